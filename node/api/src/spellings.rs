@@ -1,8 +1,9 @@
-//! The spellings that officers have confirmed. All accounts share one file, which leaves the node
-//! only in its backups.
+//! The spellings of company names that officers have confirmed. All accounts share one file, which
+//! leaves the node only in backups.
 //!
 //! Erasing a record does not change this file, so the file holds names only as keyed hashes. Each
-//! access drops the decisions whose operator's legal name has changed or is gone.
+//! access deletes outdated decisions. A decision is outdated once the operator's legal name has
+//! changed or been erased.
 
 use std::{collections::BTreeMap, fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf};
 
@@ -26,8 +27,9 @@ impl Stored {
     /// Whether the operator still has the legal name that the officer saw.
     pub(crate) fn holds(&self, checker: &Checker<'_>) -> bool {
         let ConfirmedSpelling { spelling, member, number, .. } = &self.decision;
-        let present = spelling.parse().ok().and_then(|it| checker.name_hash(it, member, number));
-        present.is_some_and(|it| it.to_hex() == self.name_hash)
+        let current_hash =
+            spelling.parse().ok().and_then(|it| checker.name_hash(it, member, number));
+        current_hash.is_some_and(|it| it.to_hex() == self.name_hash)
     }
 }
 
@@ -49,13 +51,13 @@ impl Spellings {
     /// Returns the decisions that still hold.
     pub(crate) fn read(&self, checker: &Checker<'_>) -> Result<Decisions, ApiError> {
         let mut current = None;
-        let stored = self.change(checker, |it| {
+        let write_result = self.change(checker, |it| {
             current = Some(it.clone());
             Ok(())
         });
         // A failed write, as on a full disk, is ignored. It only delays the deletion of outdated
         // decisions.
-        current.map_or_else(|| stored.map(|()| Decisions::new()), Ok)
+        current.map_or_else(|| write_result.map(|()| Decisions::new()), Ok)
     }
 
     /// Applies `change` to the decisions that still hold, and returns its result once they are on
@@ -65,7 +67,8 @@ impl Spellings {
         checker: &Checker<'_>,
         change: impl FnOnce(&mut Decisions) -> Result<T, ApiError>,
     ) -> Result<T, ApiError> {
-        // Without the names, every decision would seem to have ended.
+        // Fail if the name index is unavailable. Otherwise every decision would look outdated and
+        // be deleted.
         if checker.names.is_none() {
             let detail = "the node has no operators' names until it has caught up";
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());

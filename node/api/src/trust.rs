@@ -23,7 +23,7 @@ pub struct TrustFile {
     /// The first signer set: the nodes of the genesis and, if the genesis has protocol version 2,
     /// their members' root keys.
     pub signers: Vec<SignerEntry>,
-    /// Number of members that must have signed; more than half of them if absent.
+    /// Number of members that must have signed. Default: more than half of the members.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub members: Option<usize>,
     /// Ids of the contracts by name. A node lists the current contracts, including those installed
@@ -74,7 +74,7 @@ pub struct LinkEntry {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SignerEntry {
-    /// Id of the node; from 2^48 on, the number of a root key.
+    /// Id of the node. Values of 2^48 and above identify root keys instead.
     pub node: u64,
     /// Id of the signer's member.
     pub member: String,
@@ -82,7 +82,8 @@ pub struct SignerEntry {
     pub key: String,
 }
 
-/// A verified state that later proofs must not precede.
+/// A ledger state that has been verified. The verifier rejects proofs that are older than this
+/// state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PinEntry {

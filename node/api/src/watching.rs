@@ -1,9 +1,9 @@
 //! Each account's watch list and dismissed changes. They never leave the node, except in its
 //! backups.
 //!
-//! An account has one file in the directory. The files name operators only by lookup tag, because
-//! erasing a record does not change them. The identifier that an officer types to watch a firm is
-//! encrypted, and stays only while the firm is watched.
+//! Each account has one file. Erasing a record does not change these files, so they identify
+//! operators only by lookup tag. If an officer adds a firm by its identifier, that identifier is
+//! stored encrypted, and only while the firm is watched.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -22,8 +22,8 @@ use crate::{error::ApiError, json_file};
 pub(crate) struct Watch {
     /// Lookup tags of the watched operators, in hexadecimal.
     pub(crate) operators: BTreeSet<String>,
-    /// The encrypted identifiers of the operators that were added by identifier, in hexadecimal, by
-    /// lookup tag.
+    /// Maps a lookup tag to the operator's encrypted identifier, in hexadecimal. Contains only the
+    /// operators that were added by identifier.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) firms: BTreeMap<String, String>,
     /// The ledger time up to which all changes are dismissed; `None` until the account first lists
@@ -40,12 +40,14 @@ pub(crate) struct Watch {
     /// * `agreement:id/partner` for a notice about an agreement.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) findings: BTreeMap<String, u64>,
-    /// The recording times of the findings that the account was shown, by `member/id`. The account
-    /// is notified when such a finding ends, even if the node can no longer read the finding.
+    /// The recording times of the findings that the account was shown, keyed by `member/id`. The
+    /// account is notified when such a finding is cleared or withdrawn, even if the node can no
+    /// longer read the finding.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) told: BTreeMap<String, u64>,
-    /// The recording times of the dismissed decisions of partners, by `party/operator`. `seen_ms`
-    /// does not cover them, so that a client which does not show them cannot dismiss them.
+    /// The recording times of partners' withholding decisions that the account has dismissed, keyed
+    /// by `party/operator`. `seen_ms` does not apply here, or a client that does not display
+    /// withholdings could dismiss them unseen.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) withholdings: BTreeMap<String, u64>,
 }
@@ -89,7 +91,8 @@ impl WatchLists {
     }
 
     fn path(&self, account: &str) -> PathBuf {
-        // In hexadecimal, so that neither dots nor the case of letters matter to the file system.
+        // Encode the account name in hexadecimal, so that neither dots nor letter case matter to
+        // the file system.
         self.directory.join(format!("{}.json", hex::encode(account)))
     }
 }

@@ -69,8 +69,8 @@ pub(crate) async fn query(
     }))
 }
 
-/// Returns the first lookup tags and digests in CBOR arguments, for the audit trail. The other
-/// arguments are left out, because they may name a person.
+/// Extracts up to [`MAX_PAGE`] lookup tags and digests from CBOR arguments, for the audit trail.
+/// The other arguments are left out, because they may identify a person.
 fn hashes(args: &[u8]) -> Vec<String> {
     let mut decoder = Decoder::new(args);
     let mut found = Vec::new();

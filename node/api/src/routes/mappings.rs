@@ -2,8 +2,8 @@
 //! backups.
 //!
 //! Each kind of import has one file. A mapping's constants can be personal data, so names and
-//! mappings appear only in request and response bodies. The audit trail names a mapping by its kind
-//! and version.
+//! mappings appear only in request and response bodies. The audit trail identifies a mapping only
+//! by its kind and version.
 
 use std::{fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf};
 
@@ -33,7 +33,8 @@ use crate::{
     state::AppState,
 };
 
-/// Maximum mappings for one kind of import. With [`MAX_BYTES`], their list has at most about 3 MiB.
+/// Maximum mappings for one kind of import. Together with [`MAX_BYTES`], this limits a list
+/// response to about 3 MiB.
 const MAX_MAPPINGS: usize = 50;
 
 /// Maximum size of a mapping's JSON, in bytes: enough for a few thousand translated codes.
@@ -46,8 +47,8 @@ const MAX_NAME_CHARS: usize = 80;
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Path)]
 pub(crate) struct KindParam {
-    /// A kind of `POST /v1/imports/{kind}`, such as `authorizations`, `declarations` or
-    /// `control-result`.
+    /// The kind of import, as in `POST /v1/imports/{kind}`: for example `authorizations`,
+    /// `declarations` or `control-result`.
     #[param(example = "authorizations")]
     kind: String,
 }
@@ -57,7 +58,7 @@ pub(crate) struct KindParam {
 struct SavedMapping {
     /// Name of the mapping.
     name: String,
-    /// Version of the mapping. No two saves of a kind get the same version.
+    /// Version of the mapping. Version numbers are unique within each kind of import.
     version: u64,
     /// The mapping as it was sent.
     #[schema(value_type = Object)]
@@ -139,9 +140,12 @@ pub(crate) async fn save(
     let name = read_name(&form.name)?;
     check_mapping(form.mapping.get())?;
     let new = (form.mapping, caller.name().to_owned());
-    let follows = form.follows;
-    let record = recorder(&state, &parts, &caller);
-    respond(move || state.mappings.replace(&kind, name, follows, Some(new), record)).await
+    let expected_version = form.follows;
+    let write_audit_entry = recorder(&state, &parts, &caller);
+    respond(move || {
+        state.mappings.replace(&kind, name, expected_version, Some(new), write_audit_entry)
+    })
+    .await
 }
 
 /// Deletes a saved mapping.
@@ -162,9 +166,12 @@ pub(crate) async fn delete(
 ) -> Result<Json<MappingsAnswer>, ApiError> {
     check_responsible(&kind, &caller)?;
     let name = read_name(&form.name)?;
-    let follows = form.follows;
-    let record = recorder(&state, &parts, &caller);
-    respond(move || state.mappings.replace(&kind, name, Some(follows), None, record)).await
+    let expected_version = form.follows;
+    let write_audit_entry = recorder(&state, &parts, &caller);
+    respond(move || {
+        state.mappings.replace(&kind, name, Some(expected_version), None, write_audit_entry)
+    })
+    .await
 }
 
 /// Returns the mappings whose name, keys or values mention a person or a firm.
@@ -246,7 +253,7 @@ fn check_mapping(json: &str) -> Result<(), ApiError> {
         let rule = format!("exceeds {} KiB; keep it in a mapping file", MAX_BYTES >> 10);
         return Err(ApiError::field("mapping", rule).because(Cause::TooLong));
     }
-    // serde would also read a struct from an array.
+    // Require an object explicitly, because serde would also deserialize a struct from an array.
     if !json.starts_with('{') {
         return Err(ApiError::field("mapping", "expected an object"));
     }
@@ -259,8 +266,8 @@ fn check_mapping(json: &str) -> Result<(), ApiError> {
 /// The content of the file that holds the mappings for one kind of import.
 #[derive(Default, Serialize, Deserialize)]
 struct MappingsFile {
-    /// The last version number that was assigned. Numbers are never reused, even if a deleted
-    /// mapping's name is.
+    /// The last version number that was assigned. Numbers are never reused, even when a mapping is
+    /// deleted and then created again.
     version: u64,
     mappings: Vec<SavedMapping>,
 }
@@ -287,21 +294,21 @@ impl Mappings {
         Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
     }
 
-    /// Replaces the mapping `name`, whose present version must be `follows`. `new` is the new
-    /// mapping and its author, or `None` to delete the mapping. The change is stored only after
-    /// `record` has written its audit entry.
+    /// Replaces the mapping `name`, whose current version must equal `expected_version`. `new` is
+    /// the new mapping and its author, or `None` to delete the mapping. The change is stored only
+    /// after `write_audit_entry` succeeds.
     fn replace(
         &self,
         kind: &str,
         name: String,
-        follows: Option<u64>,
+        expected_version: Option<u64>,
         new: Option<(Box<RawValue>, String)>,
-        record: impl FnOnce(Value) -> Result<(), ApiError>,
+        write_audit_entry: impl FnOnce(Value) -> Result<(), ApiError>,
     ) -> Result<MappingsFile, ApiError> {
         let _guard = self.change_lock.lock();
         let mut stored = self.read(kind)?;
         let present = stored.mappings.iter().find(|it| it.name == name);
-        if present.map(|it| it.version) != follows {
+        if present.map(|it| it.version) != expected_version {
             let detail = match present {
                 Some(it) => format!("{} saved version {} of this mapping", it.saved_by, it.version),
                 None => "no mapping has this name any more".to_owned(),
@@ -327,7 +334,7 @@ impl Mappings {
             stored.mappings.push(SavedMapping { name, version, mapping, saved_by, saved_ms });
             stored.mappings.sort_by(|one, other| one.name.cmp(&other.name));
         }
-        record(change)?;
+        write_audit_entry(change)?;
         let path = self.path(kind);
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
         let written = created.and_then(|()| json_file::write(&path, &stored));

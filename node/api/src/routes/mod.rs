@@ -191,9 +191,9 @@ fn import_routes() -> OpenApiRouter<AppState> {
         .layer(DefaultBodyLimit::max(MAX_IMPORT_BODY_BYTES))
 }
 
-/// Routes that need the token of an account, and that clients call in bulk: an overloaded node
-/// refuses them. Governance, suspensions and revocations are not among them, so that a flood cannot
-/// lock those out.
+/// Authenticated routes that clients call in bulk. An overloaded node refuses these requests.
+/// Governance, suspensions and revocations are registered elsewhere, so that they remain available
+/// under overload.
 fn write_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default()
         .routes(routes!(transactions::submit))
@@ -342,8 +342,8 @@ fn metrics_routes() -> OpenApiRouter<AppState> {
 /// startup.
 static DOCUMENT: LazyLock<utoipa::openapi::OpenApi> = LazyLock::new(openapi);
 
-/// The operations that a national system needs, which `scripts/integration_api.py` derives from
-/// [`DOCUMENT`].
+/// The OpenAPI document reduced to the operations that a national system needs.
+/// `scripts/integration_api.py` derives it from [`DOCUMENT`].
 const INTEGRATION: ([(&str, &str); 1], &str) = (
     [("content-type", "application/json")],
     include_str!("../../../../schemas/openapi-integration.json"),
@@ -360,7 +360,7 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
         .merge(metrics_routes())
         .into_openapi();
     description::complete(&mut document);
-    // The health checks have no error response.
+    // Add the health checks last, so that they do not get the common error response.
     document.merge_from(open_routes().into_openapi())
 }
 

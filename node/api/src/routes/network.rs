@@ -114,8 +114,9 @@ pub(crate) struct NodeAnswer {
     lag: Option<u64>,
     /// Reason why the node's last connection was refused.
     refused: Option<String>,
-    /// Time of the last sign of life, Unix time in milliseconds: now for a connected node,
-    /// otherwise the time of the node's newest checkpoint here. Absent if there is none.
+    /// Time of the last contact, Unix time in milliseconds. For a connected node, this is the
+    /// current time. Otherwise it is the time of the newest checkpoint received from that node, and
+    /// absent if there is no such checkpoint.
     last_contact_ms: Option<u64>,
     /// 0 if the node holds the whole history, otherwise the height from which it holds blocks;
     /// absent if unknown.

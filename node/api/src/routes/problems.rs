@@ -22,7 +22,8 @@ use crate::{
     state::{AppState, Shared},
 };
 
-/// The contracts of records, whose earlier modules lack [`WithdrawNewest::QUERY`].
+/// The contracts that notarize records. Their outdated modules are recognized by the absence of
+/// [`WithdrawNewest::QUERY`].
 const RECORD_CONTRACTS: [&str; 6] = [
     "aeo-details",
     "control-results",
@@ -56,7 +57,7 @@ pub(crate) struct NodeProblem {
     channel: Option<String>,
     /// Description of the current situation.
     detail: String,
-    /// The operator's task.
+    /// The action that the node's operator should take.
     action: &'static str,
     /// Commands that resolve the problem. Words in capitals stand for files, directories and
     /// numbers.
@@ -94,14 +95,15 @@ pub(crate) async fn list(State(app): State<AppState>) -> Json<ProblemsAnswer> {
     Json(ProblemsAnswer { problems: all(&app).await })
 }
 
-/// Returns the problems that need no read of the ledger. They include all that stop service.
+/// Returns the problems that can be detected without reading the ledger. Every problem that makes
+/// `/readyz` fail is among them.
 pub(super) fn known_in_memory(channel: &Shared) -> BTreeMap<Code, String> {
     let health = channel.node.health();
     let cut_off = channel.node.cut_off();
-    let mut found = health.problems;
+    let mut problems = health.problems;
     let mut add = |code, is_present: bool, detail: String| {
         if is_present {
-            found.entry(code).or_insert(detail);
+            problems.entry(code).or_insert(detail);
         }
     };
     if let Some(CutOff { since_ms, .. }) = cut_off {
@@ -150,32 +152,32 @@ pub(super) fn known_in_memory(channel: &Shared) -> BTreeMap<Code, String> {
             format!("signer set {} needs the signatures of {} members", seal.version, seal.needed),
         );
     }
-    found
+    problems
 }
 
 /// Returns all problems of the request's channel and, in `main`, those of the additional channels.
 pub(super) async fn all(app: &AppState) -> Vec<NodeProblem> {
-    let own = known_in_memory(app)
+    let channel_problems = known_in_memory(app)
         .into_iter()
         .map(|(code, detail)| NodeProblem::new(code, None, detail, Vec::new()));
-    let mut found: Vec<_> = own.collect();
+    let mut problems: Vec<_> = channel_problems.collect();
     if app.trail.has_restarted() {
         let detail = "the audit trail began again at line 1".into();
-        found.push(NodeProblem::new(Code::AuditRestarted, None, detail, Vec::new()));
+        problems.push(NodeProblem::new(Code::AuditRestarted, None, detail, Vec::new()));
     }
     if let Some(detail) = app.sso.as_ref().and_then(|it| it.problem()) {
-        found.push(NodeProblem::new(Code::SingleSignOn, None, detail, Vec::new()));
+        problems.push(NodeProblem::new(Code::SingleSignOn, None, detail, Vec::new()));
     }
-    if let Err(error) = add_from_ledgers(app, &mut found).await {
-        found.push(NodeProblem::new(
+    if let Err(error) = add_from_ledgers(app, &mut problems).await {
+        problems.push(NodeProblem::new(
             Code::NotChecked,
             None,
             error.problem().detail.clone(),
             Vec::new(),
         ));
     }
-    found.sort_by_key(|it| it.kind);
-    found
+    problems.sort_by_key(|it| it.kind);
+    problems
 }
 
 async fn add_from_ledgers(app: &AppState, found: &mut Vec<NodeProblem>) -> Result<(), ApiError> {
@@ -253,22 +255,23 @@ async fn add_from_ledgers(app: &AppState, found: &mut Vec<NodeProblem>) -> Resul
     Ok(())
 }
 
-/// Describes the rules of this release that a channel lacks.
+/// Describes the upgrade steps that a channel still needs for this release. Returns `None` if the
+/// channel is up to date.
 async fn unfinished_upgrade(channel: &Shared) -> Result<Option<String>, ApiError> {
     let configuration = channel.governance.state().await?.configuration;
-    let mut lacks = Vec::new();
+    let mut missing_steps = Vec::new();
     let protocol = configuration.protocol;
     if protocol < GOVERNED_VERSION {
-        lacks.push("governance is not enabled".to_owned());
+        missing_steps.push("governance is not enabled".to_owned());
     }
     if protocol < NEWEST_VERSION {
-        lacks.push(format!("the protocol version is {protocol}, not {NEWEST_VERSION}"));
+        missing_steps.push(format!("the protocol version is {protocol}, not {NEWEST_VERSION}"));
     }
     let outdated = outdated_contracts(channel, &configuration).await?;
     if !outdated.is_empty() {
-        lacks.push(format!("these contracts have earlier rules: {}", outdated.join(", ")));
+        missing_steps.push(format!("these contracts have earlier rules: {}", outdated.join(", ")));
     }
-    Ok((!lacks.is_empty()).then(|| lacks.join("; ")))
+    Ok((!missing_steps.is_empty()).then(|| missing_steps.join("; ")))
 }
 
 /// Finds outdated contract modules by the methods and queries that they offer. Comparing hashes

@@ -39,7 +39,8 @@ pub(super) fn with_proof(query: UtoipaMethodRouter<AppState>) -> OpenApiRouter<A
 }
 
 async fn request_proof(mut request: Request) -> Request {
-    // No earlier SDK knows these paths, whatever its `User-Agent`.
+    // Use the current proof format regardless of the `User-Agent`, because older SDKs never call
+    // these paths.
     request.extensions_mut().insert(Recipient::Current);
     let query = request.uri().query().unwrap_or_default();
     if !query.split('&').any(|it| it.starts_with("proof="))

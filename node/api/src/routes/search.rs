@@ -70,8 +70,8 @@ pub(crate) struct SearchParams {
 pub(crate) struct SearchAnswer {
     /// Authorizations: first the matches by number or identifier, then the matches by name.
     operators: Vec<OperatorHit>,
-    /// Authorizations whose name only resembles the text: it has another legal form, typing errors,
-    /// or further words.
+    /// Authorizations whose holder's name is only similar to the text, because of a different legal
+    /// form, typing errors or extra words.
     similar: Vec<OperatorHit>,
     /// Present if no operator matches, and the text seems to be a mistyped identifier.
     flaw: Option<FlawAnswer>,
@@ -134,7 +134,7 @@ struct RecordHit {
     id: String,
     /// The owner's reference, if this node holds it.
     reference: Option<String>,
-    /// State of this member's copy, as for a record.
+    /// State of this member's copy, with the same values as the `state` field of a record.
     #[schema(example = "current", required = false)]
     state: &'static str,
     /// Reason for which the record was withdrawn, if it was. Its findings then no longer hold.
@@ -142,7 +142,7 @@ struct RecordHit {
     /// The number of the last version that this node has, if the node lacks the owner's correction.
     /// That version is no longer valid.
     replaces_held: Option<u32>,
-    /// Terms of use of a partner's record; absent for own records.
+    /// Terms of use of a partner's record; absent for this member's records.
     sharing: Option<Sharing>,
 }
 
@@ -212,7 +212,8 @@ pub(crate) async fn search(
         blocks.extend(state.node.block(height).await?.map(|_| height));
     }
     let keys: Vec<_> = shown.iter().map(|it| key(&it.authorization)).collect();
-    // The text may be a name or an identifier, so the trail has what was found instead.
+    // Record the results in the audit trail instead of the search text, which may be a name or an
+    // identifier.
     let audit_params = json!({
         "authorizations": keys.iter().map(|(a, b)| format!("{a}/{b}")).collect::<Vec<_>>(),
         "records": records.iter().map(|it| it.1.version.id.to_string()).collect::<Vec<_>>(),
@@ -222,9 +223,10 @@ pub(crate) async fn search(
     let results = shown.len() + records.len() + transactions.len() + documents.len();
     audit.record(names.audited(audit_params), None, results + blocks.len())?;
     let names = names.reported(&state, &caller).await;
-    for same in records.chunk_by(|a, b| a.0 == b.0) {
-        let read: Vec<_> = same.iter().map(|it| it.1.clone()).collect();
-        report_reads(&*state.records, ReadContext::of(&caller), same[0].0, &read).await?;
+    for same_type_records in records.chunk_by(|a, b| a.0 == b.0) {
+        let read: Vec<_> = same_type_records.iter().map(|it| it.1.clone()).collect();
+        report_reads(&*state.records, ReadContext::of(&caller), same_type_records[0].0, &read)
+            .await?;
     }
     // Extending withholdings to linked operators needs the indexes. A search does not wait for
     // them, and uses only the recorded withholdings while they load.
@@ -254,12 +256,12 @@ impl OperatorHit {
         found: StandingAuthorization,
         names: &Names,
         removals: &Removals,
-        own: &str,
+        member: &str,
     ) -> OperatorHit {
         // A search is about the present, so every recorded removal applies.
         let latest = aeo::AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
         let (standing, _) = removals.authorization(&found, latest);
-        let withheld = withholdings::in_force(removals, &found, &[], [], own, latest);
+        let withheld = withholdings::in_force(removals, &found, &[], [], member, latest);
         let authorization = found.authorization;
         let details = names.get(&authorization.member, &authorization.number);
         let private = || details?.identifiers.first().cloned();
@@ -325,11 +327,11 @@ impl Search<'_> {
         let (mut keys, has_names) =
             firms::authorizations(self.state, self.caller, identifiers).await?;
         if may_read(self.state, self.caller, RecordType::Aeo).await {
-            let named = self.state.search.find_names(self.text.into(), self.limit).await?;
-            self.more |= named.more;
-            self.indexing |= named.indexing || !has_names;
-            self.similar = named.similar;
-            keys.extend(named.authorizations);
+            let name_matches = self.state.search.find_names(self.text.into(), self.limit).await?;
+            self.more |= name_matches.more;
+            self.indexing |= name_matches.indexing || !has_names;
+            self.similar = name_matches.similar;
+            keys.extend(name_matches.authorizations);
         } else {
             self.indexing = !self.state.search.is_ready().await;
         }
@@ -367,20 +369,28 @@ impl Search<'_> {
                 }
             }
         }
-        for of in [RecordType::ControlResult, RecordType::ReferenceData] {
-            if may_read(self.state, self.caller, of).await {
-                let operators = self.operators_of(of).await?;
+        for searched_type in [RecordType::ControlResult, RecordType::ReferenceData] {
+            if may_read(self.state, self.caller, searched_type).await {
+                let operators = self.operators_of(searched_type).await?;
                 for terms in record_terms(self.text, &operators) {
-                    found.extend(self.find(of, terms).await?.into_iter().map(|it| (of, it)));
+                    found.extend(
+                        self.find(searched_type, terms)
+                            .await?
+                            .into_iter()
+                            .map(|it| (searched_type, it)),
+                    );
                 }
             }
         }
         Ok(distinct(found, |(_, it)| (it.version.member.clone(), it.version.id)))
     }
 
-    /// Returns the identifiers under which records of a type may name the searched operator.
-    async fn operators_of(&mut self, of: RecordType) -> Result<Vec<(Scheme, String)>, ApiError> {
-        if of != RecordType::ControlResult {
+    /// Returns the operator identifiers to search for in records of the given type.
+    async fn operators_of(
+        &mut self,
+        searched_type: RecordType,
+    ) -> Result<Vec<(Scheme, String)>, ApiError> {
+        if searched_type != RecordType::ControlResult {
             return Ok(Vec::new());
         }
         // A search does not wait for the indexes.
@@ -399,8 +409,12 @@ impl Search<'_> {
         Ok(self.identifiers.clone())
     }
 
-    async fn find(&mut self, of: RecordType, terms: Terms) -> Result<Vec<StoredRecord>, ApiError> {
-        let question = RecordSearch {
+    async fn find(
+        &mut self,
+        searched_type: RecordType,
+        terms: Terms,
+    ) -> Result<Vec<StoredRecord>, ApiError> {
+        let record_search = RecordSearch {
             terms,
             from_ms: 0,
             until_ms: u64::MAX,
@@ -411,7 +425,7 @@ impl Search<'_> {
             oldest_first: false,
             withdrawn: true,
         };
-        let found = match self.state.records.find(of, question).await {
+        let found = match self.state.records.find(searched_type, record_search).await {
             Err(error) if error.code == codes::INDEX_INCOMPLETE => {
                 self.indexing = true;
                 return Ok(Vec::new());
@@ -437,26 +451,27 @@ impl Search<'_> {
     }
 }
 
-/// Returns the alternative search terms of a control result or scan.
+/// Returns one set of search terms for each way to interpret the text: as a reference, a
+/// consignment identifier or an operator identifier.
 fn record_terms(text: &str, operators: &[(Scheme, String)]) -> Vec<Terms> {
-    let mut all = Vec::new();
+    let mut alternatives = Vec::new();
     for reference in distinct(vec![text.to_owned(), text.to_uppercase()], String::clone) {
-        all.push_mut(Terms::default()).reference(&reference);
+        alternatives.push_mut(Terms::default()).reference(&reference);
     }
     for scheme in ConsignmentScheme::ALL {
         let named =
             text.split_once([' ', ':']).filter(|it| it.0.eq_ignore_ascii_case(scheme.name()));
         for text in [text].into_iter().chain(named.map(|it| it.1)) {
             if let Ok(identifier) = scheme.normalize(&unpunctuated(text)) {
-                all.push_mut(Terms::default()).identifier(*scheme, &identifier);
+                alternatives.push_mut(Terms::default()).identifier(*scheme, &identifier);
             }
         }
     }
     if !operators.is_empty() {
-        let terms = all.push_mut(Terms::default());
+        let terms = alternatives.push_mut(Terms::default());
         operators.iter().for_each(|(scheme, it)| terms.operator(*scheme, it));
     }
-    all
+    alternatives
 }
 
 fn unpunctuated(text: &str) -> String {
@@ -470,7 +485,8 @@ fn distinct<T, K: Ord>(mut items: Vec<T>, key: impl Fn(&T) -> K) -> Vec<T> {
     items
 }
 
-/// Treats a contract that the channel does not have as no match.
+/// Converts an unknown-contract error to `None`: a channel without that contract simply has no
+/// matches.
 fn optional<T>(result: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
     match result {
         Err(error) if error.problem().code == UNKNOWN_CONTRACT => Ok(None),

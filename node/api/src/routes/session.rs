@@ -150,15 +150,15 @@ async fn begin(state: &AppState, parts: &Parts, form: LoginForm) -> Result<NewSe
     let source = source(state, &parts.extensions, &parts.headers);
     let LoginForm { name, password } = form;
     let attempt = state.accounts.log_in(&name, Zeroizing::new(password), source).await;
-    let act = |asked| Act { asked, ..anonymous_act(parts, Kind::Account) };
+    let act = |audit_params| Act { asked: audit_params, ..anonymous_act(parts, Kind::Account) };
     match attempt {
         Ok(session) => record_login(state, session, act(json!({ "source": source }))),
         Err(AccountError::WrongPassword) => {
             // Do not record an unknown name: it may be a password that was typed into the wrong
             // field.
             let account = if state.accounts.exists(&name) { name } else { String::new() };
-            let asked = json!({ "source": source, "refused": codes::WRONG_PASSWORD });
-            state.trail.record(Act { account, ..act(asked) })?;
+            let audit_params = json!({ "source": source, "refused": codes::WRONG_PASSWORD });
+            state.trail.record(Act { account, ..act(audit_params) })?;
             Err(AccountError::WrongPassword.into())
         }
         Err(other) => Err(other.into()),

@@ -29,7 +29,7 @@ use crate::{
     state::AppState,
 };
 
-/// Groups that the log lists for a person without a role.
+/// Maximum number of groups to log when a login is refused because the person has no role.
 const LOGGED_GROUPS: usize = 20;
 
 /// The data for a login page: the node's single sign-on settings, and its member.
@@ -71,9 +71,9 @@ pub(crate) struct SsoStartAnswer {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SsoFinishForm {
-    /// The authorization code; empty with `error`.
+    /// The authorization code; empty if `error` is set.
     code: String,
-    /// The state of the login.
+    /// The OAuth `state` parameter.
     state: String,
     /// The issuer, if the provider sent it (RFC 9207).
     iss: Option<String>,
@@ -88,15 +88,20 @@ pub(crate) struct SsoFinishForm {
 )]
 pub(crate) async fn show(State(state): State<AppState>) -> Json<SsoAnswer> {
     let settings = state.sso.as_ref().map(Sso::settings);
-    // The node logs the error. An unreadable ledger must not hide the login form.
+    // Ignore an error, which the node already logs: an unreadable ledger must not hide the login
+    // form.
     let members = state.node.members().await.unwrap_or_default();
-    let own = members.into_iter().find(|it| it.id == state.node.member());
+    let node_member = members.into_iter().find(|it| it.id == state.node.member());
     let has_login = state.accounts.list().iter().any(|it| it.has_password() && !it.is_disabled());
     Json(SsoAnswer {
         enabled: settings.is_some(),
         name: settings.map(|it| it.name.clone()),
         public_url: settings.map(|it| it.public_url.clone()),
-        member: own.map(|it| NodeMemberAnswer { id: it.id, name: it.name, country: it.country }),
+        member: node_member.map(|it| NodeMemberAnswer {
+            id: it.id,
+            name: it.name,
+            country: it.country,
+        }),
         needs_first_login: settings.is_none() && !has_login,
     })
 }
@@ -136,9 +141,9 @@ pub(crate) async fn finish(
     let sso = configured(&state, &parts)?;
     let _permit = sso.permit().ok_or(AccountError::Busy)?;
     let source = source(&state, &parts.extensions, &parts.headers);
-    let began = state.accounts.throttle_sso(source)?;
-    let asked = json!({ "source": source });
-    let mut act = Act { asked, ..anonymous_act(&parts, Kind::Account) };
+    let attempt_start = state.accounts.throttle_sso(source)?;
+    let audit_params = json!({ "source": source });
+    let mut act = Act { asked: audit_params, ..anonymous_act(&parts, Kind::Account) };
     let attempt = cookie::attempt(&parts.headers);
     let person = match &form.error {
         Some(error) => Err(sso.refusal(attempt, &form.state, error)),
@@ -146,7 +151,7 @@ pub(crate) async fn finish(
     };
     let session = match person {
         Ok(person) => {
-            state.accounts.forgive_sso(source, began);
+            state.accounts.forgive_sso(source, attempt_start);
             admit(&state, sso, &person, &mut act).await
         }
         Err(failure) => {
@@ -176,8 +181,8 @@ fn configured<'a>(state: &'a AppState, parts: &Parts) -> Result<&'a Sso, ApiErro
     state.sso.as_ref().ok_or_else(disabled)
 }
 
-/// Creates or updates the person's account and begins a session. Adds the account and the subject
-/// to `act`.
+/// Creates or updates the person's account and begins a session. Adds the account name and the
+/// provider's subject identifier to the audit entry `act`.
 async fn admit(
     state: &AppState,
     sso: &Sso,
@@ -201,20 +206,20 @@ async fn admit(
         }
     };
     if let Some(change) = change {
-        let mut line = act.clone();
-        line.asked["change"] = change.into();
-        line.asked["user"] = act.account.as_str().into();
-        line.asked["roles"] = role_list(&person.roles).into();
-        state.trail.record(line)?;
-        state.accounts.store_sso(&act.account, person).await.map_err(not_stored)?;
+        let mut audit_entry = act.clone();
+        audit_entry.asked["change"] = change.into();
+        audit_entry.asked["user"] = act.account.as_str().into();
+        audit_entry.asked["roles"] = role_list(&person.roles).into();
+        state.trail.record(audit_entry)?;
+        state.accounts.store_sso(&act.account, person).await.map_err(account_creation_error)?;
     }
     if person.roles.is_empty() {
-        return Err(no_role(sso, person));
+        return Err(no_role_error(sso, person));
     }
     state.accounts.log_in_sso(&person.identity).ok_or_else(disabled)
 }
 
-fn not_stored(error: AccountError) -> ApiError {
+fn account_creation_error(error: AccountError) -> ApiError {
     if matches!(error, AccountError::File(_)) {
         return error.into();
     }
@@ -222,7 +227,7 @@ fn not_stored(error: AccountError) -> ApiError {
     ApiError::new(codes::SSO_UNAVAILABLE, format!("the node cannot create your account: {error}"))
 }
 
-fn no_role(sso: &Sso, person: &Person) -> ApiError {
+fn no_role_error(sso: &Sso, person: &Person) -> ApiError {
     let claim = &sso.settings().groups_claim;
     let detail = match person.groups {
         Some(_) => format!("no group in the claim {claim:?} has a role at this node"),
@@ -243,7 +248,7 @@ impl From<Failure> for ApiError {
     fn from(failure: Failure) -> ApiError {
         match failure {
             Failure::Refused(cause) => ApiError::new(codes::SSO_FAILED, cause),
-            // The cause can name internal hosts.
+            // Omit the cause, which can contain internal host names.
             Failure::Unavailable(_) => {
                 let detail = "the identity provider is unreachable or misconfigured";
                 ApiError::new(codes::SSO_UNAVAILABLE, detail)

@@ -28,7 +28,8 @@ use crate::{
 /// Maximum number of rows on a page, and of codes in a request.
 const MAX_ITEMS: usize = 10_000;
 
-/// Size at which a page ends early, and largest size of converted codes, in bytes.
+/// Size limit of a response, in bytes. A page of rows ends early when it reaches the limit, and a
+/// code conversion fails if it exceeds the limit.
 const MAX_BYTES: usize = 4 << 20;
 
 /// A version of a table.
@@ -52,7 +53,8 @@ impl VersionPath {
             query_contract(node, (CONTRACT, "history"), &query, ConsistencyParam::default())
                 .await?;
         let entry = entries.first().and_then(|it| cbor::decode::<TableVersion>(&it.payload).ok());
-        // The entry of a withdrawal has the number of an earlier version.
+        // Compare the numbers, because this history entry may be the withdrawal of an earlier
+        // version.
         let version = entry.filter(|it| it.number == *number).ok_or_else(|| {
             ApiError::new(codes::UNKNOWN_TABLE, format!("{owner}/{name} has no version {number}"))
         })?;
@@ -87,7 +89,7 @@ pub(crate) struct TableRowsAnswer {
     code_columns: Vec<usize>,
     /// The rows in the file's order, each with one text for each heading.
     rows: Vec<Vec<String>>,
-    /// Positions in `rows` of subtitles and notes, from 0.
+    /// Zero-based indexes of the entries in `rows` that are subtitles or notes.
     remarks: Vec<usize>,
     /// Number of rows on all pages.
     total_rows: usize,
@@ -98,9 +100,9 @@ pub(crate) struct TableRowsAnswer {
 
 /// Lists the rows of a table version.
 ///
-/// The node reads a file of any supported format with the version's layout. A partner's table needs
-/// an agreement, as its file does. An unreadable file is refused with `bad-file` or `bad-rows`, and
-/// a file beyond the decoder's limits with `too-many-items`.
+/// The node parses the table's file, in any supported format, using the layout published with the
+/// version. Reading a partner's table requires an agreement. An unreadable file is refused with
+/// `bad-file` or `bad-rows`, and a file beyond the decoder's limits with `too-many-items`.
 #[utoipa::path(
     get, path = "/v1/tables/{owner}/{name}/versions/{number}/rows", operation_id = "table_rows", tag = "tables",
     params(VersionPath, RowsParams),
@@ -137,12 +139,12 @@ pub(crate) async fn rows(
     }
     path.record(audit, rows.len())?;
     let end = first + rows.len();
-    let remarks = contents.remarks.iter().filter(|at| (first..end).contains(at));
+    let remarks = contents.remarks.iter().filter(|index| (first..end).contains(index));
     Ok(Json(TableRowsAnswer {
         columns: contents.headings.clone(),
         code_columns: contents.code_columns.clone(),
         rows,
-        remarks: remarks.map(|at| at - first).collect(),
+        remarks: remarks.map(|index| index - first).collect(),
         total_rows: contents.row_count(),
         next: (end < contents.row_count()).then(|| end.to_string()),
     }))
@@ -182,8 +184,8 @@ pub(crate) struct CorrelationAnswer {
 pub(crate) struct CorrelatedCode {
     /// The digits of the code.
     code: String,
-    /// The codes in the other edition: empty if the code ended, and absent if it is unlisted and
-    /// thus unchanged.
+    /// The corresponding codes in the other edition. Empty if the code was removed. Absent if the
+    /// table does not list the code, which means that it is unchanged.
     #[serde(skip_serializing_if = "Option::is_none")]
     became: Option<Vec<String>>,
 }
@@ -214,7 +216,8 @@ pub(crate) async fn correlate(
     let version = path.find(&*node).await?;
     let table =
         records_port.correlation(ReadContext::of(&caller), version, [form.from, form.to]).await?;
-    // The refusal of a code also discloses a part of the table.
+    // Write the audit entry before converting, because even an error about a code discloses a part
+    // of the table.
     path.record(audit, form.codes.len())?;
     let mut found = Vec::new();
     let mut bytes = 0;

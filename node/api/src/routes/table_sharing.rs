@@ -27,8 +27,8 @@ use crate::{
     },
 };
 
-/// Sends the call that publishes a version, and then files the describing record if partners need
-/// one.
+/// Submits the call that publishes a table version. Then creates the `reference-table` record that
+/// describes the version, if partners need that record to fetch the file.
 pub(super) async fn publish(
     (node, records_port): (&dyn NodePort, &dyn RecordsPort),
     officer: OnBehalf,

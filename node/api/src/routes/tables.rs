@@ -81,10 +81,10 @@ pub(crate) struct PublishForm {
 /// A table of the caller's member requires the role `officer`. A table that is common to all
 /// members requires the role `supervisor`.
 ///
-/// Upload the file first. Every node fetches a common table. For a member's table, the node waits
-/// for the commit and then files the `reference-table` record that agreements share, unless the
-/// file already has one. If the response is 202, repeat the request: it files a missing record even
-/// when it fails with `already-published`.
+/// Upload the file first. Every node fetches a common table. A member's table is shared under
+/// agreements, through a `reference-table` record. The node waits for the commit and then creates
+/// that record, unless it already exists. If the response is 202, repeat the request: it creates a
+/// missing record even when it fails with `already-published`.
 #[utoipa::path(
     post, path = "/v1/tables", operation_id = "publish_table", tag = "tables", params(WaitParams), request_body = PublishForm,
     responses(Submitted),
@@ -212,7 +212,8 @@ pub(crate) struct InForceParams {
     /// Recorded time: only data that the ledger had recorded by this time is used. Format: a date,
     /// an RFC 3339 time or Unix time in milliseconds. Default: now.
     known: Option<String>,
-    /// The file stores the question, and contains every publication and withdrawal of the table.
+    /// Return a proof file, which contains the query and every publication and withdrawal of the
+    /// table.
     #[param(inline)]
     proof: Option<ProofParam>,
 }
@@ -279,9 +280,11 @@ pub(crate) async fn in_force(
 /// Downloads one chunk of the file of a published table version.
 ///
 /// A chunk has 262,144 bytes; the last chunk has the remaining bytes, and a chunk after the last is
-/// empty. If the node does not have the data, the node fetches a common table from other nodes, and
-/// a member's table from the owner of a record that describes the table; you must request the
-/// chunks in order. Verify the complete file against its digest.
+/// empty. Verify the complete file against its digest.
+///
+/// If the node lacks the data, it fetches the data on demand, and you must request the chunks in
+/// order. A common table comes from other nodes. A member's table comes from the owner of a record
+/// that describes the table.
 #[utoipa::path(
     get, path = "/v1/tables/{owner}/{name}/files/{sha256}/{chunk}", operation_id = "read_table", tag = "tables",
     params(
@@ -309,16 +312,16 @@ pub(crate) async fn read(
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))
 }
 
-/// Returns the earliest time at which any table published a file. Fails if the file is not a
-/// version of the specified table.
+/// Returns the time at which the file with this `digest` was first published, in any table. Fails
+/// if the file is not a version of the specified table.
 pub(super) async fn first_published(
     node: &dyn NodePort,
     (owner, name): (&str, &str),
     digest: Hash,
 ) -> Result<u64, ApiError> {
-    /// Maximum publications of one file that are examined: the contract's largest page.
-    const TABLES: u32 = 100;
-    let query = DigestQuery { digest, after: Vec::new(), limit: TABLES };
+    /// Maximum number of publications to examine. This is the contract's largest page size.
+    const MAX_PUBLICATIONS: u32 = 100;
+    let query = DigestQuery { digest, after: Vec::new(), limit: MAX_PUBLICATIONS };
     let local = ConsistencyParam::default();
     let (found, _): (VersionPage, AsOf) =
         query_contract(node, (CONTRACT, "digest"), &query, local).await?;

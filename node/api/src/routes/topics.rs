@@ -71,17 +71,18 @@ impl Topics {
         Ok(Topics { known, has_custom, expected })
     }
 
-    /// Refuses a topic, or a prefix that ends with a dot, that matches no event. Returns the cause.
+    /// Checks that `topic` can match an event. It may be a full topic, or a prefix that ends with a
+    /// dot. The error explains why it cannot match.
     pub(super) fn check(&self, topic: &str) -> Result<(), String> {
-        let begins_one = |prefix: &str| self.known.iter().any(|it| it.starts_with(prefix));
+        let is_known_prefix = |prefix: &str| self.known.iter().any(|it| it.starts_with(prefix));
         let prefix = format!("{}.", topic.split('.').next().unwrap_or_default());
-        let is_possible = match begins_one(&prefix) {
+        let is_possible = match is_known_prefix(&prefix) {
             true => topic == prefix || self.known.iter().any(|it| it == topic),
             false => self.has_custom && is_topic(topic.as_bytes()),
         };
         if is_possible {
             Ok(())
-        } else if begins_one(&format!("{topic}.")) {
+        } else if is_known_prefix(&format!("{topic}.")) {
             Err(format!("{topic:?} is not a topic; a prefix ends with a dot: {prefix:?}"))
         } else if topic.ends_with(".received")
             && !self.known.iter().any(|it| it.ends_with(".received"))

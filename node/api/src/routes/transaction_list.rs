@@ -31,8 +31,8 @@ use crate::{
     state::AppState,
 };
 
-/// Length of a subject's id or member, in bytes. The built-in contracts stay within it, but their
-/// upgrades might not.
+/// Maximum length of each text field of a [`TransactionSubject`], in bytes. The built-in contracts
+/// stay within this limit, but upgraded contracts might not.
 const MAX_SUBJECT_BYTES: usize = 64;
 
 /// Filters and page of the list.
@@ -100,7 +100,7 @@ struct ListedTransaction {
     subject: Option<TransactionSubject>,
 }
 
-/// The subject of a committed transaction.
+/// The subject of a committed transaction: the object that it created or changed.
 #[serde_with::skip_serializing_none]
 #[derive(Default, Serialize, ToSchema)]
 struct TransactionSubject {
@@ -116,7 +116,8 @@ struct TransactionSubject {
     /// Type of the record.
     #[serde(rename = "type")]
     record_type: Option<&'static str>,
-    /// Number of the authorization, also for the `aeo` record that has its details.
+    /// Number of the authorization. Also present if the subject is the `aeo` record with that
+    /// authorization's details.
     number: Option<String>,
     /// With `names=true`: the operator's present name.
     name: Option<String>,
@@ -132,9 +133,9 @@ impl TransactionSubject {
             number: Some(number.clone()),
             ..plain("authorization", number)
         };
-        let record = |of: RecordType, owner: MemberId, id: String| Self {
+        let record = |record_type: RecordType, owner: MemberId, id: String| Self {
             member: Some(owner),
-            record_type: Some(of.name()),
+            record_type: Some(record_type.name()),
             ..plain("record", id)
         };
         let bytes = &event.payload[..];
@@ -172,13 +173,13 @@ impl TransactionSubject {
                 Self { member: Some(owner).filter(|it| it != COMMON), ..plain("table", name) }
             }
             (other, _) => {
-                let of = NOTARIZED.into_iter().find(|it| contract(*it) == Some(other))?;
-                let version = decode_version(of, bytes).ok()?;
+                let record_type = NOTARIZED.into_iter().find(|it| contract(*it) == Some(other))?;
+                let version = decode_version(record_type, bytes).ok()?;
                 let number = match version.facts {
                     Facts::Details(facts) => Some(facts.number),
                     _ => None,
                 };
-                Self { number, ..record(of, version.member, version.id.to_string()) }
+                Self { number, ..record(record_type, version.member, version.id.to_string()) }
             }
         };
         let texts = [Some(&subject.id), subject.member.as_ref(), subject.number.as_ref()];
@@ -264,9 +265,10 @@ pub(crate) async fn list(
     let page = state.search.transactions(filter).await?;
     let mut transactions: Vec<_> =
         page.transactions.into_iter().map(ListedTransaction::from).collect();
-    let of: BTreeSet<_> =
+    let authorization_keys: BTreeSet<_> =
         transactions.iter().filter_map(|it| it.subject.as_ref()?.authorization()).collect();
-    let names = Names::read(&state, &caller, params.names, of.into_iter().collect()).await;
+    let names =
+        Names::read(&state, &caller, params.names, authorization_keys.into_iter().collect()).await;
     audit.record(names.audited(audit_params), None, transactions.len())?;
     let names = names.reported(&state, &caller).await;
     for subject in transactions.iter_mut().filter_map(|it| it.subject.as_mut()) {

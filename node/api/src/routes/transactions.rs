@@ -47,8 +47,8 @@ pub(crate) struct SubmitParams {
     wait: Option<WaitFor>,
     /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
     timeout_ms: Option<u64>,
-    /// `collect`: before submission, the node requests from other members' nodes the endorsements
-    /// that the method's policy requires and the transaction does not have yet.
+    /// `collect`: before submitting, the node collects any missing endorsements from other members'
+    /// nodes. The method's policy defines which endorsements are required.
     #[param(inline)]
     endorse: Option<Endorse>,
 }
@@ -326,7 +326,7 @@ pub(crate) struct ShowParams {
     wait: Option<WaitFor>,
     /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
     timeout_ms: Option<u64>,
-    /// The file proves the outcome of the transaction.
+    /// Return a file that proves the outcome of the transaction.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// `true`: add the transaction's decoded events.
@@ -387,8 +387,9 @@ pub(crate) async fn show(
 ) -> Result<Response, ApiError> {
     let id: TransactionId = id.parse().map_err(|error| ApiError::parameter("id", error))?;
     let wait = WaitParams { wait: params.wait, timeout_ms: params.timeout_ms };
-    // Read before and after the look-up: the backfill or a snapshot may change it meanwhile.
-    let first = node.first_height().await?;
+    // Read the first stored height both before and after the lookup. Fetching old blocks or
+    // installing a snapshot may change that height in between.
+    let first_height = node.first_height().await?;
     let view = match wait.limit()? {
         None => node.transaction(id).await?,
         Some(limit) => node.wait(vec![id], limit).await?.pop().ok_or_else(missing_result)?,
@@ -401,8 +402,8 @@ pub(crate) async fn show(
                 Some(height) => events_of(&*node, id, height).await?,
                 None => None,
             };
-            let first = first.max(node.first_height().await?);
-            let transaction = TransactionAnswer::from(view).searched_from(first);
+            let first_height = first_height.max(node.first_height().await?);
+            let transaction = TransactionAnswer::from(view).searched_from(first_height);
             Ok(Json(ShownTransaction { transaction, events }).into_response())
         }
         Some(format) => {

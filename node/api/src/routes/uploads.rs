@@ -1,4 +1,4 @@
-//! Uploaded files that no record or table names.
+//! Uploaded files that are not referenced by any record or table.
 
 use std::sync::Arc;
 
@@ -20,7 +20,8 @@ use crate::{
 
 const PAGE: usize = 1000;
 
-/// A file that no record, proposed record or published table names.
+/// An unfiled upload: a file that is not referenced by any record, proposed record or published
+/// table.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 #[schema(as = UnfiledUpload)]
 pub struct Upload {
@@ -38,8 +39,8 @@ pub struct Upload {
     pub expires_ms: u64,
 }
 
-fn as_hex<S: Serializer>(digest: &Hash, to: S) -> Result<S::Ok, S::Error> {
-    to.serialize_str(&digest.to_hex())
+fn as_hex<S: Serializer>(digest: &Hash, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&digest.to_hex())
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -60,7 +61,8 @@ pub(crate) struct UploadsAnswer {
     next: Option<String>,
 }
 
-/// Lists the uploaded files that no record, proposed record or published table names.
+/// Lists the uploaded files that are not referenced by any record, proposed record or published
+/// table.
 ///
 /// The node erases such a file after seven days. Requires the role `admin`.
 #[utoipa::path(
@@ -82,7 +84,7 @@ pub(crate) async fn list(
 
 /// Erases an unfiled upload.
 ///
-/// Any other file is `unknown-file`. Requires the role `admin`.
+/// For any other file, the request fails with `unknown-file`. Requires the role `admin`.
 #[utoipa::path(
     delete, path = "/v1/uploads/{sha256}", operation_id = "remove_upload", tag = "records",
     params(("sha256" = String, Path, description = "SHA-256 of the file, 64 hexadecimal characters")),

@@ -48,8 +48,8 @@ pub(crate) async fn export(
 
 /// Adds a copy of an account from another node of this member, or updates an earlier copy.
 ///
-/// This node then accepts exactly the copy's tokens for the account. Later changes, including a
-/// revocation, apply only at the node where they are made. Requires the role `admin`.
+/// The tokens in the copy replace all tokens that the account had at this node. Later changes,
+/// including a revocation, apply only at the node where they are made. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/user-copies", operation_id = "import_user", tag = "users", request_body = AccountCopy,
     responses((status = 200, description = "The account", body = UserAnswer)),

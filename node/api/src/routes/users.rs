@@ -48,7 +48,8 @@ pub(crate) struct UserAnswer {
     /// The account's API tokens.
     tokens: Vec<TokenAnswer>,
     /// Time of the account's last login or request at this node, Unix time in milliseconds; absent
-    /// if none is recorded. After a restart, the time can be up to an hour early.
+    /// if none is recorded. After a restart, the value can be up to an hour older than the actual
+    /// last use.
     #[serde(skip_serializing_if = "Option::is_none")]
     last_used_ms: Option<u64>,
 }
@@ -118,14 +119,14 @@ pub(super) async fn audited<T>(
 ) -> Result<T, ApiError> {
     let act = Act { asked: audit_params, ..act(parts, caller, Kind::Account) };
     state.trail.record(act.clone())?;
-    let done = work.await.map_err(ApiError::from);
-    if let Err(error) = &done {
+    let result = work.await.map_err(ApiError::from);
+    if let Err(error) = &result {
         let mut audit_params = act.asked.clone();
         audit_params["refused"] = error.problem().code.into();
         // An error is ignored here, because the attempt is already recorded.
         let _ = state.trail.record(Act { asked: audit_params, ..act });
     }
-    done
+    result
 }
 
 type Answer = Result<Json<UserAnswer>, ApiError>;
@@ -311,8 +312,8 @@ pub(crate) struct NewTokenForm {
     /// Lifetime in days, 1 to 3650. If absent, the token does not expire.
     #[schema(minimum = 1, maximum = 3650)]
     days: Option<u32>,
-    /// `true`: create a restore token, with which a partner replaces and promotes its own node
-    /// through this node. The token has no access to data. Requires `days`.
+    /// `true`: create a restore token. It lets a partner use this node's API to replace and promote
+    /// the partner's own node. The token has no access to data. Requires `days`.
     #[serde(default)]
     restore: bool,
     /// `true`: create a monitoring token, which reads only this node's metrics, status and
@@ -327,7 +328,7 @@ pub(crate) struct NewTokenAnswer {
     /// The bearer token. The token is returned only once.
     token: String,
     #[serde(flatten)]
-    kept: TokenAnswer,
+    metadata: TokenAnswer,
 }
 
 /// Creates an API token for an account, for use by an application.
@@ -368,8 +369,8 @@ pub(crate) async fn add_token(
     let lifetime = form.days.map(|days| Duration::from_secs(u64::from(days) * 24 * 60 * 60));
     let audit_params = json!({ "user": name, "token": form.name, "roles": form.roles, "days": form.days, "monitoring": form.monitoring });
     let work = state.accounts.add_token(&name, &form.name, roles, form.monitoring, lifetime);
-    let (token, kept) = audited(&state, &parts, &caller, audit_params, work).await?;
-    Ok(Json(NewTokenAnswer { token, kept: TokenAnswer::from(&kept) }))
+    let (token, metadata) = audited(&state, &parts, &caller, audit_params, work).await?;
+    Ok(Json(NewTokenAnswer { token, metadata: TokenAnswer::from(&metadata) }))
 }
 
 /// Revokes an API token of an account immediately.

@@ -27,7 +27,8 @@ const MAX_TOPICS: usize = 32;
 /// Maximum length of a topic, in bytes.
 const MAX_TOPIC_BYTES: usize = 64;
 
-/// Hours for which a replaced secret still signs by default.
+/// Default overlap after a secret is rotated, in hours. During the overlap, deliveries are signed
+/// with both the old and the new secret.
 const DEFAULT_OVERLAP_HOURS: u32 = 24;
 const MAX_OVERLAP_HOURS: u32 = 720;
 
@@ -43,18 +44,18 @@ pub(crate) struct WebhookForm {
     /// Default: all topics.
     #[serde(default)]
     topics: Vec<String>,
-    /// Deprecated: use `feed`, which also reports erasures. Whether to deliver, instead of ledger
-    /// events, an event such as `control-results.received` for each partner's record that this node
-    /// has received and verified.
+    /// Deprecated: use `feed`, which also reports erasures. If true, the webhook gets no ledger
+    /// events. Instead it gets an event such as `control-results.received` whenever this node has
+    /// received and verified a partner's record.
     #[serde(default)]
     #[schema(deprecated)]
     received: bool,
-    /// Whether to deliver, instead of events, the pages of `/v1/feed`: first everything, then each
-    /// change, and an empty page after 30 seconds without one. `topics` are then the `types` of
-    /// that route.
+    /// Whether to deliver the pages of `/v1/feed` instead of events. The node first sends the
+    /// complete state, and then each change. After 30 seconds without a change, it sends an empty
+    /// page. `topics` then has the meaning of the feed's `types` parameter.
     #[serde(default)]
     feed: bool,
-    /// With `feed`: the `purpose` of that route.
+    /// With `feed`: the `purpose` parameter of `/v1/feed`.
     purpose: Option<String>,
     /// First event to deliver: a block height or an event id, `<height>-<index>`. Default: the next
     /// block.
@@ -98,8 +99,8 @@ pub(crate) struct WebhookAnswer {
     feed: bool,
     /// Creation time, Unix time in milliseconds.
     created_ms: u64,
-    /// Delivery position: every earlier event was delivered or filtered out. `feed` for a webhook
-    /// of the feed.
+    /// Delivery position: every earlier event was delivered or filtered out. If the webhook
+    /// delivers the feed, the value is the string `feed`.
     cursor: String,
     /// Time of the last successful delivery since the node started, Unix time in milliseconds.
     delivered_ms: Option<u64>,
@@ -139,9 +140,10 @@ pub(crate) async fn add(
     let feed = form.feed.then_some(FeedOptions { purpose: form.purpose });
     let from = form.from.as_deref().map(str::parse::<Cursor>).transpose();
     let from = from.map_err(|error| ApiError::field("from", error))?;
-    let added =
+    let webhook =
         blocking(move || state.webhooks.add(url, (form.topics, form.received, feed), from)).await?;
-    let answer = NewWebhookAnswer { cursor: position(&added), id: added.id, secret: added.secret };
+    let answer =
+        NewWebhookAnswer { cursor: position(&webhook), id: webhook.id, secret: webhook.secret };
     Ok((StatusCode::CREATED, Json(answer)))
 }
 
@@ -227,7 +229,7 @@ pub(crate) async fn rotate(
     Ok(Json(WebhookSecretAnswer { secret, previous_until_ms }))
 }
 
-/// Runs work that writes a file on a blocking thread, so that it does not delay other requests.
+/// Runs `work` on a blocking thread, so that its file writes do not delay other requests.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
 ) -> Result<T, ApiError> {
@@ -242,8 +244,8 @@ fn check_feed(form: &WebhookForm) -> Result<(), ApiError> {
     }
     let purpose = form.purpose.as_deref().map(str::parse::<Purpose>).transpose();
     let purpose = purpose.map_err(|error| ApiError::field("purpose", error))?;
-    let wanted = Selection::new(&form.topics, purpose, Vec::new());
-    wanted.map(drop).map_err(|rule| ApiError::field("topics", rule))
+    let selection = Selection::new(&form.topics, purpose, Vec::new());
+    selection.map(drop).map_err(|rule| ApiError::field("topics", rule))
 }
 
 fn position(webhook: &Webhook) -> String {
@@ -251,16 +253,16 @@ fn position(webhook: &Webhook) -> String {
 }
 
 fn read_url(text: &str) -> Result<reqwest::Url, ApiError> {
-    let bad = |rule: &str| ApiError::field("url", rule);
+    let url_error = |rule: &str| ApiError::field("url", rule);
     if text.len() > MAX_URL_BYTES {
-        return Err(bad("must have at most 2048 bytes"));
+        return Err(url_error("must have at most 2048 bytes"));
     }
     let url: reqwest::Url = text.parse().map_err(|error| ApiError::field("url", error))?;
     if !matches!(url.scheme(), "http" | "https") || !url.has_host() {
-        return Err(bad("expected https://host/path or http://host/path"));
+        return Err(url_error("expected https://host/path or http://host/path"));
     }
     if !url.username().is_empty() || url.password().is_some() {
-        return Err(bad(
+        return Err(url_error(
             "must not contain a user name or password: receivers verify the signature instead",
         ));
     }
@@ -268,13 +270,15 @@ fn read_url(text: &str) -> Result<reqwest::Url, ApiError> {
 }
 
 fn check_topics(topics: &[String]) -> Result<(), ApiError> {
-    let allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-' || b == b'.';
-    let good =
-        |topic: &String| (1..=MAX_TOPIC_BYTES).contains(&topic.len()) && topic.bytes().all(allowed);
+    let is_allowed_byte =
+        |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-' || b == b'.';
+    let is_valid_topic = |topic: &String| {
+        (1..=MAX_TOPIC_BYTES).contains(&topic.len()) && topic.bytes().all(is_allowed_byte)
+    };
     if topics.len() > MAX_TOPICS {
         return Err(ApiError::field("topics", "at most 32 topics are allowed"));
     }
-    match topics.iter().find(|topic| !good(topic)) {
+    match topics.iter().find(|topic| !is_valid_topic(topic)) {
         Some(bad) => Err(ApiError::field(
             "topics",
             format!("{bad:?} must have 1 to 64 lower-case letters, digits, hyphens and dots"),

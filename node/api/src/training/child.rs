@@ -18,7 +18,7 @@ use tokio::{
 
 use super::{TrainingError, TrainingProgress, TrainingStep};
 
-/// The environment variable that makes the binary run its command as the job of a node.
+/// The environment variable that tells the binary that a node started it as a job.
 pub const JOB_VARIABLE: &str = "PRECINTO_NODE_JOB";
 
 /// Maximum size of each output stream, in bytes. An hour of progress lines has about 1 MiB.
@@ -27,10 +27,10 @@ const MAX_OUTPUT_BYTES: u64 = 8 << 20;
 const USE_THE_CLI: &str =
     "Check `precinto model list`, and run `precinto model train` on another machine.";
 
-/// The end of a job.
+/// The result of a job.
 #[derive(PartialEq, Eq, Debug)]
 pub(super) enum Outcome {
-    /// The name of the model.
+    /// The job registered a model with this name.
     Registered(String),
     Failed(TrainingError),
     Cancelled,
@@ -57,14 +57,15 @@ enum Report {
 
 /// Returns the command that trains with these options.
 pub(super) fn command(options: &[String]) -> Command {
-    // The link leads to the running binary even after an upgrade has replaced its file.
+    // Use `/proc/self/exe`, which points to the running binary even after an upgrade has replaced
+    // its file.
     let binary = match cfg!(target_os = "linux") {
         true => "/proc/self/exe".into(),
         false => env::current_exe().unwrap_or_default(),
     };
     let mut command = Command::new(binary);
     command.arg0("precinto").args(["--json", "model", "train"]).args(options);
-    // The node's environment can hold the vault key.
+    // Do not pass on the node's environment, which can contain the vault key.
     command.env_clear().envs(env::vars_os().filter(|(name, _)| name == "LD_LIBRARY_PATH"));
     command.env(JOB_VARIABLE, "1");
     command
@@ -74,7 +75,7 @@ pub(super) fn command(options: &[String]) -> Command {
 /// future kills the process.
 pub(super) async fn run(
     mut command: Command,
-    access: &str,
+    access_line: &str,
     limit: Duration,
     cancelled: impl Future<Output = ()>,
     report: impl FnMut(TrainingProgress),
@@ -88,7 +89,7 @@ pub(super) async fn run(
     };
     let outcome = tokio::select! {
         biased;
-        outcome = follow(&mut child, access, report) => outcome.unwrap_or_else(|error| {
+        outcome = await_outcome(&mut child, access_line, report) => outcome.unwrap_or_else(|error| {
             Outcome::failed(format!("failed to read the output of the training process: {error}"))
         }),
         () = cancelled => Outcome::Cancelled,
@@ -102,9 +103,9 @@ pub(super) async fn run(
     outcome
 }
 
-async fn follow(
+async fn await_outcome(
     child: &mut Child,
-    access: &str,
+    access_line: &str,
     report: impl FnMut(TrainingProgress),
 ) -> io::Result<Outcome> {
     let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
@@ -113,7 +114,7 @@ async fn follow(
     };
     // The write fails if the child has already exited. Its output and exit status then give the
     // cause.
-    let _ = input.write_all(access.as_bytes()).await;
+    let _ = input.write_all(access_line.as_bytes()).await;
     let (output, error) = tokio::try_join!(read_output(output), read_reports(reports, report))?;
     let status = child.wait().await?;
     let output: Value = serde_json::from_slice(&output).unwrap_or_default();
@@ -156,12 +157,12 @@ async fn read_reports(
     check_output_limit(stream.limit()).map(|()| error)
 }
 
-fn check_output_limit(bytes: u64) -> io::Result<()> {
+fn check_output_limit(remaining_bytes: u64) -> io::Result<()> {
     let exceeded = || io::Error::other(format!("more than {} MiB", MAX_OUTPUT_BYTES >> 20));
-    if bytes > 0 { Ok(()) } else { Err(exceeded()) }
+    if remaining_bytes > 0 { Ok(()) } else { Err(exceeded()) }
 }
 
-/// Returns the step that a progress bar of the command stands for.
+/// Maps the label of one of the command's progress bars to a training step.
 fn step(label: &str) -> Option<TrainingStep> {
     match label {
         "Receiving" => Some(TrainingStep::Waiting),
@@ -210,8 +211,9 @@ mod tests {
 
     #[tokio::test]
     async fn a_child_is_bounded_and_its_end_is_explained() {
-        let own = r#"echo '{"error":{"detail":"none","code":"no-results","exit":1}}' >&2; exit 1"#;
-        assert_eq!(failure(own, LONG).await, ("no-results".into(), "none".into()));
+        let failing_script =
+            r#"echo '{"error":{"detail":"none","code":"no-results","exit":1}}' >&2; exit 1"#;
+        assert_eq!(failure(failing_script, LONG).await, ("no-results".into(), "none".into()));
         assert_eq!(failure("exec cat", Duration::ZERO).await.0, "training-timeout");
         for (script, cause) in [
             ("exit 0", "without a result"),

@@ -1,8 +1,9 @@
-//! The access of a training job to the API: a loopback port that accepts only the job's token.
+//! Gives a training job access to the API, through a loopback port that accepts only the job's
+//! token.
 //!
-//! The job cannot use the node's normal address, whose certificate may have another name or an
-//! issuer that the host does not trust. The token belongs to no account, so every other port
-//! refuses it.
+//! The job cannot use the node's normal address. The TLS certificate there may be for a different
+//! host name, or come from an issuer that this host does not trust. The token belongs to no
+//! account, so every other port refuses it.
 
 use std::{collections::BTreeSet, io, net::Ipv4Addr, sync::Arc};
 
@@ -36,8 +37,8 @@ pub(super) struct Gate {
     token: Zeroizing<String>,
 }
 
-/// The right of a job to act for an analyst. It outlasts the analyst's session, but not the account
-/// or its role.
+/// The right of a job to act for an analyst. It remains valid after the analyst logs out, but ends
+/// if the account is disabled or loses the role `analyst`.
 struct Delegation {
     accounts: Accounts,
     account: String,
@@ -47,7 +48,8 @@ struct Delegation {
 }
 
 impl Gate {
-    /// Binds a free port. The API keeps its `prefix`, by which the audit trail names the channel.
+    /// Binds a free port. The API is served under its usual path `prefix`, because the audit trail
+    /// identifies the channel by that prefix.
     pub(super) async fn open(state: &AppState, analyst: &Caller, prefix: &str) -> io::Result<Gate> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let url = format!("http://{}{prefix}", listener.local_addr()?);
@@ -124,9 +126,9 @@ mod tests {
         };
         let refusal = |token| delegation.log_in(token).err().map(|it| it.problem().code);
         assert_eq!(*delegation.log_in("job").unwrap().roles(), delegation.roles);
-        let (own, _) =
+        let (account_token, _) =
             accounts.add_token("ana", "own", [Role::Analyst].into(), false, None).await.unwrap();
-        assert_eq!([refusal(""), refusal(&own)].map(Option::unwrap), ["unauthorized"; 2]);
+        assert_eq!([refusal(""), refusal(&account_token)].map(Option::unwrap), ["unauthorized"; 2]);
 
         accounts.set_disabled("ana", true).await.unwrap();
         assert_eq!(refusal("job").unwrap(), "unauthorized");

@@ -1,9 +1,9 @@
 //! Training jobs: the node runs `precinto --json model train` as a child process, for the analyst
 //! who requested it.
 //!
-//! The child is an ordinary client, so its requests have the role checks, audit lines and access
-//! reports of the command in a terminal. It reaches the API through a [`gate`] of its own.
-//! [`child`] starts the process and reads its reports.
+//! The child is an ordinary API client. Role checks, auditing and access reports therefore work as
+//! if the analyst ran the command in a terminal. The module [`gate`] opens a private API port for
+//! the child, and the module [`child`] starts the process and reads its reports.
 //!
 //! # Invariants
 //! * A node runs one job at a time, whichever channel it is for.
@@ -48,7 +48,7 @@ pub(crate) struct TrainingJob {
     status: TrainingStatus,
     /// Start of the job, Unix time in milliseconds.
     started_ms: u64,
-    /// Name of the account that started the job, and that is the model's author.
+    /// Name of the account that started the job. This account is the model's author.
     started_by: String,
     #[serde(flatten)]
     progress: TrainingProgress,
@@ -170,7 +170,8 @@ pub(crate) async fn start(
     tokio::spawn(async move {
         let cancelled = async {
             cancel.notified().await;
-            // The model may already be on its way to the ledger.
+            // Ignore a cancellation during registration, because the model may already be on its
+            // way to the ledger.
             if job.borrow().progress.step == TrainingStep::Registering {
                 std::future::pending::<()>().await;
             }
@@ -183,7 +184,8 @@ pub(crate) async fn start(
             _ = heights.wait_for(|_| false) => Outcome::failed("the node or its channel has stopped"),
             () = gate.serve() => unreachable!("a gate serves until it is dropped"),
         };
-        // A client that sees the end of this job can start the next.
+        // Release the slot before publishing the outcome, so that a client that sees the outcome
+        // can start the next job immediately.
         drop(slot);
         job.send_modify(|it| it.end(outcome));
     });

@@ -55,7 +55,7 @@ pub(crate) struct DeliveryState {
     pub(crate) failures: u32,
     /// Description of the last of these failures.
     pub(crate) problem: Option<String>,
-    /// Time of the first of these failures that the receiver caused.
+    /// Time of the first failure caused by the receiver since the last successful delivery.
     pub(super) refused_since: Option<Instant>,
 }
 
@@ -138,7 +138,7 @@ impl Delivery {
     pub(super) async fn run(mut self, state: Option<(Arc<StateFeed>, Trail)>) {
         let ended = match state {
             Some((feed, trail)) => self.post_pages(&feed, &trail, self.source.heights()).await,
-            None => self.follow().await,
+            None => self.deliver_events().await,
         };
         if let Err(Gone) = ended {
             tracing::warn!(
@@ -150,10 +150,11 @@ impl Delivery {
         }
     }
 
-    async fn follow(&mut self) -> Result<(), Gone> {
+    async fn deliver_events(&mut self) -> Result<(), Gone> {
         let mut heights = self.source.heights();
         loop {
-            // Marked as seen before reading: a block that is applied meanwhile wakes us again.
+            // Mark the height as seen before reading, so that a block applied during the read wakes
+            // this task again.
             heights.mark_unchanged();
             match self.source.events(self.webhook.cursor, EVENT_PAGE).await {
                 Ok(page) => {
@@ -175,15 +176,16 @@ impl Delivery {
         }
     }
 
-    /// Waits for the events at the cursor. Returns the node's first position if they do not arrive.
+    /// Waits until the node has fetched the events at the webhook's cursor, and then returns
+    /// `None`. If they do not arrive, returns the position of the earliest event that the node has.
     async fn await_history(&self) -> Result<Option<Cursor>, NodeError> {
-        let until = Instant::now() + HISTORY_TIMEOUT;
+        let deadline = Instant::now() + HISTORY_TIMEOUT;
         loop {
             let first = self.source.first().await?;
             if first.height <= self.webhook.cursor.height.max(1) {
                 return Ok(None);
             }
-            if !self.source.expects_history() || Instant::now() >= until {
+            if !self.source.expects_history() || Instant::now() >= deadline {
                 return Ok(Some(first));
             }
             sleep(FIRST_PAUSE).await;
@@ -214,8 +216,9 @@ impl Delivery {
     /// position is stored before it is sent.
     async fn deliver_all(&mut self, page: Vec<EventView>) -> Result<(), Gone> {
         let Some(end) = page.last().map(|last| last.cursor.next()) else { return Ok(()) };
-        let wanted: Vec<EventView> = page.into_iter().filter(|view| self.wants(view)).collect();
-        let mut rest = &wanted[..];
+        let matching_events: Vec<EventView> =
+            page.into_iter().filter(|view| self.wants(view)).collect();
+        let mut rest = &matching_events[..];
         while let Some(first) = rest.first() {
             let fits =
                 |it: &&EventView| self.webhook.sending_until.is_none_or(|end| it.cursor <= end);
@@ -272,7 +275,7 @@ impl Delivery {
     pub(super) async fn send(&self, id: &str, body: Vec<u8>) -> Result<(), Gone> {
         let mut pause = FIRST_PAUSE;
         loop {
-            let (problem, requested) = match self.post(id, body.clone()).await {
+            let (problem, requested_pause) = match self.post(id, body.clone()).await {
                 Ok(response) if response.status().is_success() => {
                     self.progress.record_success();
                     return Ok(());
@@ -286,14 +289,14 @@ impl Delivery {
             let url = &self.webhook.url;
             tracing::warn!(webhook, url, problem, "failed to deliver to a webhook; retrying");
             self.progress.refused(problem);
-            sleep(with_jitter(pause).max(requested.unwrap_or_default())).await;
+            sleep(with_jitter(pause).max(requested_pause.unwrap_or_default())).await;
             pause = (pause * 2).min(LONGEST_PAUSE);
         }
     }
 
     async fn post(&self, id: &str, body: Vec<u8>) -> reqwest::Result<Response> {
         let timestamp_s = now_ms() / 1000;
-        // Read for each attempt, so that a rotation also reaches a delivery that is being retried.
+        // Read the secrets on each attempt, so that a retry uses a newly rotated secret.
         let secrets = self.store.secrets(&self.webhook.id);
         let signatures = secrets.iter().map(|it| signature::sign(it, id, timestamp_s, &body));
         let signature = signatures.collect::<Vec<_>>().join(" ");
@@ -309,7 +312,8 @@ impl Delivery {
     }
 }
 
-/// Returns the pause that a response requests, in seconds or as an HTTP date.
+/// Returns the pause that the `Retry-After` header requests. The header may contain seconds or an
+/// HTTP date.
 fn retry_after(response: &Response) -> Option<Duration> {
     let text = response.headers().get(header::RETRY_AFTER)?.to_str().ok()?;
     let until = || httpdate::parse_http_date(text).ok()?.duration_since(SystemTime::now()).ok();

@@ -33,8 +33,8 @@ pub(super) fn read(
     };
     let mut fields = aeo::fields();
     if survey.head.format == Format::Xml {
-        let unstated = fields.iter_mut().filter(|it| it.0 == "consent" || it.0 == "publish");
-        unstated.for_each(|(_, is_required)| *is_required = false);
+        let optional_in_xml = fields.iter_mut().filter(|it| it.0 == "consent" || it.0 == "publish");
+        optional_in_xml.for_each(|(_, is_required)| *is_required = false);
     }
     let list = match List::read(Cursor::new(file), mapping, accept_irregular_rfc) {
         Ok(list) => list,

@@ -20,7 +20,7 @@ pub(super) fn read(
     output: &mut Output,
 ) -> Result<ImportPreviewAnswer, ApiError> {
     let survey = Survey::read(file, mapping, field)?;
-    let (all, summary) = match declarations::read(Cursor::new(file), mapping, defaults) {
+    let (converted_rows, summary) = match declarations::read(Cursor::new(file), mapping, defaults) {
         Ok(read) => read,
         Err(error) => {
             let plan = Plan::new(&survey.head, mapping, defaults)?;
@@ -29,7 +29,7 @@ pub(super) fn read(
             return Ok(answer);
         }
     };
-    for declaration in all {
+    for declaration in converted_rows {
         output.message(&match declaration {
             Ok(Declaration { place, lines, text, .. }) => {
                 let document = RawValue::from_string(text).expect("a declaration is JSON");

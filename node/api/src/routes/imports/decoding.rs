@@ -104,14 +104,15 @@ pub(super) fn send_errors(errors: &[RowError], output: &mut Output) {
     }
 }
 
-/// Returns the preview without rows, its finished rows, and the authorizations to compare with the
-/// ledger. A table of records needs a `checker`.
+/// Collects the messages of the decoder process. Returns the preview (without rows), the rows that
+/// are complete, and the authorizations that must still be compared with the ledger. `checker` is
+/// required when the file contains records.
 pub(super) fn receive(
     child: &mut Child,
     mut checker: Option<Checker>,
 ) -> Result<(ImportPreviewAnswer, Rows, Vec<aeo::Row>), ApiError> {
     let mut rows = Rows::default();
-    let mut listed = Vec::new();
+    let mut authorization_rows = Vec::new();
     loop {
         match child.message()? {
             Message::Refused(place, lines, errors) => {
@@ -154,7 +155,7 @@ pub(super) fn receive(
             }
             Message::Authorization(row) => {
                 check_size(child.received())?;
-                listed.push(row);
+                authorization_rows.push(row);
             }
             Message::Record(record) => {
                 checker.as_mut().ok_or(Failure::Crashed)?.add(record, &mut rows)?
@@ -162,7 +163,7 @@ pub(super) fn receive(
             Message::Spoiled(lines) => {
                 checker.take().ok_or(Failure::Crashed)?.finish(&lines, &mut rows)?
             }
-            Message::End(answer) => return Ok(((*answer)?, rows, listed)),
+            Message::End(answer) => return Ok(((*answer)?, rows, authorization_rows)),
         }
     }
 }

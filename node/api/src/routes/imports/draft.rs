@@ -15,9 +15,9 @@ use super::answers::{ImportColumnAnswer, ImportProblemAnswer};
 /// A mapping for the user to complete and confirm.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub(crate) struct ImportDraftAnswer {
-    /// The request's mapping, with the proposals and the known translations. It has `draft: true`,
-    /// and no preview returns rows for it until the user has confirmed it and the client has
-    /// removed that key.
+    /// The request's mapping, extended with the proposed sources and the known translations. It
+    /// contains `draft: true`, so a preview that uses it returns no rows. The client removes that
+    /// key after the user has confirmed the mapping.
     #[schema(value_type = Object)]
     mapping: Value,
     /// The columns of the file. Each `heading` is the name that a mapping uses, such as `#7` for a
@@ -35,18 +35,21 @@ pub(crate) struct ImportDraftAnswer {
 pub(crate) struct ImportDraftFieldAnswer {
     /// Name of the field, as a mapping writes it.
     name: String,
-    /// `given` by the request's mapping or an exact heading; `proposed` by the draft, in its source
-    /// or its translations; `required`, and without a source; or `conditional`: without a source,
-    /// and required only under its `condition`.
+    /// One of:
+    ///
+    /// - `given`: the request's mapping or an exact heading supplies the field.
+    /// - `proposed`: the draft proposes the field's source or translations.
+    /// - `required`: the field has no source, but needs one.
+    /// - `conditional`: the field has no source, and needs one only if its `condition` is met.
     state: String,
-    /// The column that supplies the field, if it is a single one.
+    /// The column that supplies the field, if exactly one column does.
     column: Option<String>,
-    /// The allowed values; empty unless they are few.
+    /// The allowed values. Listed only if there are few of them.
     allowed: Vec<String>,
     /// The different values of a coded column, up to 1000; empty if the import understands all of
     /// them as they are.
     codes: Vec<ImportDraftCodeAnswer>,
-    /// The other field whose values require this one.
+    /// The condition under which this field is required.
     condition: Option<ImportDraftConditionAnswer>,
     /// The `when` condition to add if this field gets a constant. The field describes a column that
     /// some rows leave empty, and the constant must not apply to those rows.
@@ -68,36 +71,36 @@ pub(crate) struct ImportDraftCodeAnswer {
     translation: Option<String>,
 }
 
-/// The values of one field that require another.
+/// A condition that makes a field required: another field has one of the listed values.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub(crate) struct ImportDraftConditionAnswer {
-    /// Name of the field.
+    /// Name of the other field.
     field: String,
-    /// Its values.
+    /// The values that meet the condition.
     values: Vec<String>,
 }
 
 impl ImportDraftAnswer {
-    /// Returns the draft for a file, unless the file is not a table, which the preview itself
-    /// reports.
+    /// Returns the draft for a file, or `None` if the file is not a table. The preview reports that
+    /// error separately.
     pub(super) fn of(file: &[u8], kind: Kind, mapping: &Mapping) -> Option<ImportDraftAnswer> {
         let Draft { mapping, columns, fields, questions, .. } =
             Draft::new(Cursor::new(file), kind, mapping).ok()?;
-        let field = |it: DraftField| ImportDraftFieldAnswer {
-            name: it.name,
-            state: it.state.name().into(),
-            column: it.column,
-            allowed: it.allowed.into_iter().map(|it| it.0).collect(),
-            codes: it
+        let field = |draft_field: DraftField| ImportDraftFieldAnswer {
+            name: draft_field.name,
+            state: draft_field.state.name().into(),
+            column: draft_field.column,
+            allowed: draft_field.allowed.into_iter().map(|it| it.0).collect(),
+            codes: draft_field
                 .codes
                 .into_iter()
                 .map(|(value, translation)| ImportDraftCodeAnswer { value, translation })
                 .collect(),
-            condition: it
+            condition: draft_field
                 .condition
                 .map(|(field, values)| ImportDraftConditionAnswer { field, values }),
-            when: it.when,
-            offers: it.offers,
+            when: draft_field.when,
+            offers: draft_field.offers,
         };
         Some(ImportDraftAnswer {
             mapping: json!(mapping),

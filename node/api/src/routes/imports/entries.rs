@@ -25,9 +25,10 @@ const FIELD: &str = "entry";
 /// A party of a manifest, such as the shipper.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub(crate) struct ImportPartyAnswer {
-    /// Heading of the party's first column. As the request's `column`, it chooses the party.
+    /// Heading of the party's first column. To select this party, pass the heading as the request's
+    /// `column`.
     column: String,
-    /// The supply chain role that the party's headings name.
+    /// The supply chain role that appears in the party's column headings.
     #[serde(skip_serializing_if = "Option::is_none")]
     role: Option<String>,
     /// Whether the rows describe this party.
@@ -48,27 +49,28 @@ pub(super) fn read(
     }
     let sheet = Sheet::read(file, column, &mapping.options()?).map_err(refusal)?;
     let mut answer = ImportPreviewAnswer::new(&sheet.head);
-    for (at, column) in answer.columns.iter_mut().enumerate() {
-        let samples = sheet.values(at).take(SAMPLES);
+    for (index, column) in answer.columns.iter_mut().enumerate() {
+        let samples = sheet.values(index).take(SAMPLES);
         column.samples = samples.map(|it| it.chars().take(SAMPLE_LENGTH).collect()).collect();
     }
-    let mut bound = Vec::new();
+    let mut field_columns = Vec::new();
     let found = sheet.entries(parts, fields::optional("role", role)?);
-    let party = |it: Party| ImportPartyAnswer {
-        column: sheet.head.headings[it.column].clone(),
-        role: it.role.map(|it| it.to_string()),
-        chosen: found.as_ref().is_ok_and(|found| found.party == Some(it)),
+    let describe_party = |party: Party| ImportPartyAnswer {
+        column: sheet.head.headings[party.column].clone(),
+        role: party.role.map(|it| it.to_string()),
+        chosen: found.as_ref().is_ok_and(|found| found.party == Some(party)),
     };
-    answer.parties = sheet.parties().into_iter().map(party).collect();
+    answer.parties = sheet.parties().into_iter().map(describe_party).collect();
     match found {
         Ok(found) => {
             answer.role = found.role.map(|it| it.to_string());
             let headings = &sheet.head.headings;
             let unread =
-                (0..headings.len()).filter(|at| found.columns.iter().all(|it| it.1 != *at));
-            answer.unread = unread.map(|at| headings[at].clone()).collect();
+                (0..headings.len()).filter(|index| found.columns.iter().all(|it| it.1 != *index));
+            answer.unread = unread.map(|index| headings[index].clone()).collect();
             let read = [(FIELD, found.column)].into_iter().chain(found.columns);
-            bound.extend(read.map(|(field, at)| (field.to_owned(), headings[at].clone())));
+            field_columns
+                .extend(read.map(|(field, index)| (field.to_owned(), headings[index].clone())));
             answer.notices = found.notices.into_iter().map(Into::into).collect();
             answer.total_rows = found.entries.len() as u64;
             found.entries.into_iter().for_each(|it| output.message(&Message::Entry(it)));
@@ -77,7 +79,7 @@ pub(super) fn read(
     }
     answer.set_fields(
         [FIELD].into_iter().chain(PARTS).map(|it| (it.to_owned(), it == FIELD)).collect(),
-        bound,
+        field_columns,
     );
     Ok(answer)
 }

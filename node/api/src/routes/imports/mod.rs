@@ -63,7 +63,7 @@ pub(crate) struct ImportForm {
     #[schema(value_type = Option<Object>)]
     #[serde(default, deserialize_with = "bounded_mapping")]
     mapping: Option<Mapping>,
-    /// For `authorizations`: accept Mexican RFCs whose check digit does not fit.
+    /// For `authorizations`: accept Mexican RFCs (tax identifiers) whose check digit is wrong.
     #[serde(default)]
     accept_irregular_rfc: bool,
     /// For `authorizations`: apply the statuses of the list, with this reason class. A row whose
@@ -76,18 +76,19 @@ pub(crate) struct ImportForm {
     /// them.
     #[serde(default)]
     no_amend: bool,
-    /// For `authorizations`: whether a new first day renews an authorization (`renew`) or corrects
-    /// a mistyped one (`correct`), if the row's last day is not later too. Without it, such a row
-    /// is in conflict.
+    /// For `authorizations`: how to treat a row that changes the first day of validity without
+    /// extending the last day. `renew` renews the authorization, and `correct` corrects a mistyped
+    /// date. If omitted, such a row is a conflict.
     first_day: Option<String>,
     /// For `authorizations`: the reason class of `POST /v1/aeo/authorizations/missing`. A row then
     /// reinstates an authorization that was suspended for its absence from a list.
     suspend_missing: Option<String>,
-    /// For `authorizations`: the numbers of the rows that end a suspension in spite of the error
+    /// For `authorizations`: authorization numbers. Their rows end a suspension despite the error
     /// `status-undated`.
     #[serde(default)]
     reinstate: Vec<String>,
-    /// For `authorizations`: the numbers of the rows that are imported without ending a suspension.
+    /// For `authorizations`: authorization numbers. Their rows are imported without ending a
+    /// suspension.
     #[serde(default)]
     keep_suspended: Vec<String>,
     /// For `authorizations` and records: also return the `draft` of a mapping that completes
@@ -97,14 +98,15 @@ pub(crate) struct ImportForm {
     /// For `entries`: the heading of the column to read, or its position from 1. Default: the only
     /// or best column.
     column: Option<String>,
-    /// For `entries`: the column of `identifier`, `number`, `name` or `country`, or an empty text
-    /// to read none. Default: the columns whose headings describe the same party as `column`.
+    /// For `entries`: maps `identifier`, `number`, `name` or `country` to the column that supplies
+    /// it. An empty string skips that part. Default: the columns whose headings describe the same
+    /// party as `column`.
     #[serde(default)]
     parts: BTreeMap<String, String>,
     /// For `entries`: the supply chain role to check. Without `column`, it chooses among several
     /// parties.
     role: Option<String>,
-    /// Required for `table`: the version as which the file would be published.
+    /// Required for `table`: the table version that publishing the file would create.
     table: Option<ImportTableForm>,
     /// For `declarations`: the value of each field that no column supplies, such as `direction`,
     /// `transport_mode`, `hs_edition` or `exporter/scheme`. `currency` applies to every amount, and
@@ -167,7 +169,7 @@ impl Kind {
     fn check_role(self, caller: &Caller) -> Result<(), ApiError> {
         match self {
             Kind::Declarations => check_reader(caller, RecordType::ControlResult),
-            // Reading a file reveals nothing of the node.
+            // Any caller may read entries: the result contains only data from the uploaded file.
             Kind::Entries => Ok(()),
             _ => require_any(caller, self.responsible_roles()),
         }
@@ -233,11 +235,11 @@ impl Slot {
         work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
         let permit = self.0.clone();
-        let done = spawn_blocking(move || {
+        let task = spawn_blocking(move || {
             let _held = permit;
             work()
         });
-        done.await.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?
+        task.await.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?
     }
 }
 
@@ -301,7 +303,7 @@ pub(crate) async fn preview(
     if !defaults.is_empty() && !matches!(kind, Kind::Declarations) {
         return Err(ApiError::field("defaults", "applies only to declarations"));
     }
-    let of_lists = [
+    let authorization_options = [
         ("statuses", statuses.is_some()),
         ("restore", restore),
         ("no_amend", no_amend),
@@ -311,7 +313,7 @@ pub(crate) async fn preview(
         ("keep_suspended", !keep_suspended.is_empty()),
     ];
     if let Some((name, _)) =
-        of_lists.into_iter().find(|it| it.1 && !matches!(kind, Kind::Authorizations))
+        authorization_options.into_iter().find(|it| it.1 && !matches!(kind, Kind::Authorizations))
     {
         return Err(ApiError::field(name, "applies only to authorizations"));
     }
@@ -344,17 +346,19 @@ pub(crate) async fn preview(
         draft,
         member,
     };
-    let (mut answer, mut rows, mut listed) =
+    let (mut answer, mut rows, mut authorization_rows) =
         state.decoder.run(job, file, |child| decoding::receive(child, checker)).await?;
     planning::check_sender(&state, answer.sender.as_deref()).await?;
     if answer.problem.is_none() {
-        let refused = |field| move |rule: String| ApiError::field(field, rule);
-        Decision::Reinstate.set(&mut listed, &reinstate).map_err(refused("reinstate"))?;
+        let field_error = |field| move |rule: String| ApiError::field(field, rule);
+        Decision::Reinstate
+            .set(&mut authorization_rows, &reinstate)
+            .map_err(field_error("reinstate"))?;
         Decision::KeepSuspended
-            .set(&mut listed, &keep_suspended)
-            .map_err(refused("keep_suspended"))?;
+            .set(&mut authorization_rows, &keep_suspended)
+            .map_err(field_error("keep_suspended"))?;
     }
-    planner::plan_all(&state, &caller, &listed, options, &mut rows).await?;
+    planner::plan_all(&state, &caller, &authorization_rows, options, &mut rows).await?;
     if answer.problem.is_none() {
         answer.rows = rows.into_sorted();
     }

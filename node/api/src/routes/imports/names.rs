@@ -1,7 +1,7 @@
-//! The company names of a list, as changes to the member's `aeo` records.
+//! Converts the company names in an import file into changes to the member's `aeo` records.
 //!
-//! A name that cannot be filed does not make its row invalid: the authorization does not depend on
-//! it.
+//! A row remains valid even if its name cannot be stored, because the authorization does not depend
+//! on the name.
 
 use std::collections::BTreeMap;
 
@@ -28,13 +28,14 @@ const AEO: RecordType = RecordType::Aeo;
 pub(super) struct Names<'a> {
     records_port: &'a dyn RecordsPort,
     member: String,
-    /// Records with a proposal that awaits approval, by number; `None` for a withdrawal.
+    /// The proposals that await approval, keyed by authorization number. The value is the proposed
+    /// record, or `None` for a proposed withdrawal.
     pending: BTreeMap<String, Option<Value>>,
     /// Whether some of the member's records have not reached this node.
     is_behind: bool,
-    /// The reason why the caller can file no name at this node.
+    /// The reason why the caller cannot store any name through this node.
     obstacle: Option<NameRefusal>,
-    /// Whether a name that differs is only reported.
+    /// If `true`, a name that differs from the stored one is reported but not updated.
     no_amend: bool,
 }
 
@@ -87,7 +88,7 @@ impl<'a> Names<'a> {
         &self,
         rows: Vec<(&Row, &Facts, &mut ImportRowAnswer)>,
     ) -> Result<(), ApiError> {
-        let mut open = Vec::new();
+        let mut rows_to_check = Vec::new();
         let mut submitted = Vec::new();
         for (row, facts, answer) in rows {
             let Some(name) = &row.name else { continue };
@@ -121,13 +122,13 @@ impl<'a> Names<'a> {
                 }
             };
             submitted.push(Submission::new(AEO, &document.to_string(), None, Some(version)));
-            open.push((answer, raw(&document), change));
+            rows_to_check.push((answer, raw(&document), change));
         }
-        if open.is_empty() {
+        if rows_to_check.is_empty() {
             return Ok(());
         }
         for ((answer, document, change), checked) in
-            open.into_iter().zip(self.records_port.check(AEO, submitted).await?)
+            rows_to_check.into_iter().zip(self.records_port.check(AEO, submitted).await?)
         {
             match checked {
                 Ok(comparison) if comparison.verdict == RecordVerdict::Withdrawn => answer
@@ -150,8 +151,8 @@ impl<'a> Names<'a> {
         Ok(())
     }
 
-    /// Returns the newest version of a row's record, which is 0 if there is none, and the decision
-    /// on the name.
+    /// Decides what to do with a row's company name. Also returns the newest version number of the
+    /// operator's record, or 0 if there is no record.
     async fn decide(
         &self,
         row: &Row,
@@ -161,26 +162,28 @@ impl<'a> Names<'a> {
             return Ok((0, Err(obstacle.clone())));
         }
         let (version, existing) = self.existing(&row.number).await?.unzip();
-        let known = match (self.pending.get(&row.number), &existing) {
+        let named_record = match (self.pending.get(&row.number), &existing) {
             (Some(Some(proposed)), _) => NamedRecord::Proposed(proposed),
             (Some(None), _) => NamedRecord::Withdrawing,
             (None, Some(filed)) => NamedRecord::Filed(filed),
             (None, None) => NamedRecord::Absent { is_behind: self.is_behind },
         };
-        let mut naming = Naming::of(row, known);
+        let mut naming = Naming::of(row, named_record);
         if facts.is_merged() {
-            let both: Vec<_> = facts.identifier.iter().chain(&row.identifier).cloned().collect();
-            naming = naming.map(|it| it.merging(known, &both));
+            let identifiers: Vec<_> =
+                facts.identifier.iter().chain(&row.identifier).cloned().collect();
+            naming = naming.map(|it| it.merging(named_record, &identifiers));
         }
         Ok((version.unwrap_or(0), naming))
     }
 
-    /// Returns the number and the document of the newest version of an operator's record.
+    /// Finds the `aeo` record of the authorization `number`. Returns its newest version number and
+    /// that version's document.
     async fn existing(&self, number: &str) -> Result<Option<(u32, Value)>, ApiError> {
         let mut terms = Terms::default();
         terms.member(&self.member);
         terms.reference(number);
-        let mut question = RecordSearch {
+        let mut search = RecordSearch {
             terms,
             from_ms: 0,
             until_ms: u64::MAX,
@@ -192,7 +195,7 @@ impl<'a> Names<'a> {
             withdrawn: true,
         };
         loop {
-            let page = self.records_port.find(AEO, question.clone()).await?;
+            let page = self.records_port.find(AEO, search.clone()).await?;
             let found = page.records.into_iter().find_map(|stored| {
                 let (_, record) = parse(stored.document).filter(|it| it.0 == number)?;
                 Some((stored.version.number, record))
@@ -200,7 +203,7 @@ impl<'a> Names<'a> {
             if found.is_some() || page.next.is_none() {
                 return Ok(found);
             }
-            question.after = page.next;
+            search.after = page.next;
         }
     }
 }

@@ -52,9 +52,9 @@ struct Planner<'a> {
     node: &'a dyn NodePort,
     officer: OnBehalf,
     options: PlanOptions,
-    /// See [`Facts::renews`].
+    /// Whether the active `aeo` contract supports renewals. See [`Facts::renews`].
     renews: bool,
-    /// Numbers of the authorizations with a proposal that can still be approved.
+    /// The authorization numbers that have an unexpired proposal.
     proposed: BTreeSet<String>,
 }
 
@@ -62,11 +62,11 @@ struct Planner<'a> {
 pub(super) async fn plan_all(
     state: &AppState,
     caller: &Caller,
-    listed: &[Row],
+    import_rows: &[Row],
     options: PlanOptions,
     rows: &mut Rows,
 ) -> Result<(), ApiError> {
-    let Some(first) = listed.first() else { return Ok(()) };
+    let Some(first) = import_rows.first() else { return Ok(()) };
     let node = &*state.node;
     let officer = caller.simulating(Role::Officer, &node.channel());
     let mut planner =
@@ -75,22 +75,27 @@ pub(super) async fn plan_all(
     planner.facts(first, ConsistencyParam::Linearizable).await?;
     planner.renews = revision(node).await? >= RENEWING_REVISION;
     planner.read_proposals().await?;
-    let names = match listed.iter().any(|row| row.name.is_some()) {
+    let names = match import_rows.iter().any(|row| row.name.is_some()) {
         true => Some(Names::read(state, caller, options.no_amend).await?),
         false => None,
     };
-    for chunk in listed.chunks(CHUNK) {
+    for chunk in import_rows.chunks(CHUNK) {
         let mut answers = Vec::with_capacity(chunk.len());
-        let mut named = Vec::new();
+        let mut has_authorization = Vec::new();
         let (facts, plans) = planner.plan(chunk).await?;
         for ((row, facts), planned) in chunk.iter().zip(&facts).zip(plans) {
-            named.push(planned.as_ref().is_ok_and(Plan::has_authorization));
+            has_authorization.push(planned.as_ref().is_ok_and(Plan::has_authorization));
             answers.push(answer(row, facts, planned));
         }
         if let Some(names) = &names {
-            let all = chunk.iter().zip(&facts).zip(&mut answers).zip(named).filter(|it| it.1);
+            let authorized_rows =
+                chunk.iter().zip(&facts).zip(&mut answers).zip(has_authorization).filter(|it| it.1);
             names
-                .add(all.map(|(((row, facts), answer), _)| (row, facts, answer)).collect())
+                .add(
+                    authorized_rows
+                        .map(|(((row, facts), answer), _)| (row, facts, answer))
+                        .collect(),
+                )
                 .await?;
         }
         answers.into_iter().try_for_each(|it| rows.push(it))?;
@@ -118,19 +123,20 @@ fn answer(row: &Row, facts: &Facts, planned: PlanResult) -> ImportRowAnswer {
             answer.status_change = status.map(Into::into);
         }
         Err(refusal) => {
-            let taken =
+            let conflicting =
                 facts.ledger.get(&facts.number).filter(|_| refusal.cause == Some("number-taken"));
-            answer.recorded =
-                taken.zip(facts.timeline.as_ref()).map(|(it, timeline)| ImportRecordedAnswer {
+            answer.recorded = conflicting.zip(facts.timeline.as_ref()).map(|(entry, timeline)| {
+                ImportRecordedAnswer {
                     number: facts.number.clone(),
-                    operator: it.operator.to_hex(),
+                    operator: entry.operator.to_hex(),
                     identifier: facts
                         .identifier
                         .as_ref()
                         .map(|(scheme, it)| format!("{scheme} {it}")),
                     version: timeline.moments.len(),
-                    standing: it.standing.name(),
-                });
+                    standing: entry.standing.name(),
+                }
+            });
             answer.conflict(refusal);
         }
     }
@@ -145,24 +151,25 @@ impl Planner<'_> {
             let facts = self.facts(row, ConsistencyParam::Local).await?;
             plans.push(Plan::of(row, &facts, self.options));
             all_facts.push(facts);
-            // Queries run on this thread, which also serves other requests.
+            // Yield after each row: the queries run on this thread, which also serves other
+            // requests.
             yield_now().await;
         }
         let rejections = self.simulate(&plans).await?;
         if rejections.iter().any(Option::is_some) {
             self.read_proposals().await?;
         }
-        let all = rows.iter().zip(&mut all_facts).zip(&mut plans).zip(rejections);
-        for (((row, facts), planned), mut rejection) in all {
+        let simulated_rows = rows.iter().zip(&mut all_facts).zip(&mut plans).zip(rejections);
+        for (((row, facts), planned), mut rejection) in simulated_rows {
             for attempt in 1..=ATTEMPTS {
                 let Some(error) = rejection else { break };
                 *facts = self.facts(row, ConsistencyParam::Local).await?;
-                let again = Plan::of(row, facts, self.options);
-                if again == *planned || attempt == ATTEMPTS {
+                let new_plan = Plan::of(row, facts, self.options);
+                if new_plan == *planned || attempt == ATTEMPTS {
                     let problem = error.explain_older_contract().problem();
                     let refusal =
                         Refusal::rejected(row, problem.code, problem.detail, problem.hint);
-                    let has_terms = again.is_ok_and(|it| it.request.is_some());
+                    let has_terms = new_plan.is_ok_and(|it| it.request.is_some());
                     *planned = Err(if has_terms {
                         refusal.with_suspension(row, facts, self.options)
                     } else {
@@ -170,15 +177,15 @@ impl Planner<'_> {
                     });
                     break;
                 }
-                *planned = again;
+                *planned = new_plan;
                 rejection = self.simulate(std::slice::from_ref(planned)).await?.pop().flatten();
             }
         }
         Ok((all_facts, plans))
     }
 
-    /// Returns, for each plan, the error with which the batch route or the contract would refuse
-    /// its first request.
+    /// Simulates the first request of each plan. Returns one entry per plan: the error, if the
+    /// batch route or the contract would refuse that request.
     async fn simulate(&self, plans: &[PlanResult]) -> Result<Vec<Option<ApiError>>, ApiError> {
         let mut calls = Vec::new();
         let mut results = Vec::with_capacity(plans.len());
@@ -208,9 +215,9 @@ impl Planner<'_> {
         let mut query =
             PendingQuery { member: self.node.member(), after: Vec::new(), limit: MAX_PAGE };
         while self.options.statuses.is_some() {
-            let (page, at): (PendingPage, _) =
+            let (page, as_of): (PendingPage, _) =
                 query_aeo(self.node, "pending", &query, ConsistencyParam::Local).await?;
-            let open = page.items.into_iter().filter(|it| at.time_ms <= it.expires_ms);
+            let open = page.items.into_iter().filter(|it| as_of.time_ms <= it.expires_ms);
             self.proposed.extend(open.map(|it| it.number));
             if page.next.is_empty() {
                 break;
@@ -243,23 +250,24 @@ impl Planner<'_> {
         let node = self.node;
         let tag = row.identifier.as_ref().map(|(scheme, it)| node.lookup_tag(*scheme, it));
         let query = NumberQuery { member: node.member(), number, as_of: None };
-        let (present, at): (Option<StandingAuthorization>, _) =
+        let (present, as_of): (Option<StandingAuthorization>, _) =
             query_aeo(node, "number", &query, consistency).await?;
         let mut present = present.map(|it| it.authorization);
-        let mut facts = Facts::new(query.number, tag, at.time_ms, self.renews);
+        let mut facts = Facts::new(query.number, tag, as_of.time_ms, self.renews);
         facts.operator = present.as_ref().map(|it| it.operator);
         if let Some(tag) = facts.listed(row).filter(|it| Some(*it) != facts.operator) {
             let find = FindQuery { tag, viewer: None, as_of: None };
             let (found, _): (FindAnswer, _) =
                 query_aeo(node, "find", &find, ConsistencyParam::Local).await?;
             facts.add_operators(&query.member, row, &found.operators);
-            // A spreadsheet may have altered the number, for example by dropping zeros. The altered
-            // number may belong to another operator.
-            if let Some(twin) = facts.similar_number(row).filter(|_| !facts.is_merged()) {
-                let all = found.operators.into_iter().flat_map(|it| it.authorizations);
-                present = all
+            // Look for a similar authorization number. A spreadsheet may have altered the row's
+            // number, for example by dropping zeros, and the altered number may belong to another
+            // operator.
+            if let Some(similar_number) = facts.similar_number(row).filter(|_| !facts.is_merged()) {
+                let authorizations = found.operators.into_iter().flat_map(|it| it.authorizations);
+                present = authorizations
                     .map(|it| it.authorization)
-                    .find(|it| it.member == query.member && it.number == *twin);
+                    .find(|it| it.member == query.member && it.number == *similar_number);
                 facts.operator = None;
             } else if let Some(present) = &present {
                 facts.identifier = self.identifier(present).await;
@@ -267,24 +275,28 @@ impl Planner<'_> {
         }
         if let Some(Authorization { operator, number, .. }) = present {
             let history = History::read(node, operator, &query.member, &number).await?;
-            facts.add_history(row, &history.all, at.time_ms, self.proposed.contains(&number));
+            facts.add_history(row, &history.all, as_of.time_ms, self.proposed.contains(&number));
         }
         Ok(facts)
     }
 
-    /// Returns the identifier of an authorization, if the ledger has it or the caller may read it
-    /// in the `aeo` record.
-    async fn identifier(&self, of: &Authorization) -> Option<(Scheme, String)> {
-        let published = &of.terms.identifier;
-        let keys = vec![aeo::names::key(of)];
+    /// Returns the identifier of the operator that holds an authorization. The identifier comes
+    /// from the ledger if it is published there, or else from the `aeo` record if the caller may
+    /// read that record.
+    async fn identifier(&self, authorization: &Authorization) -> Option<(Scheme, String)> {
+        let published = &authorization.terms.identifier;
+        let keys = vec![aeo::names::key(authorization)];
         let names =
             aeo::names::Names::read(self.state, self.caller, published.is_none(), keys).await;
         let names = names.reported(self.state, self.caller).await;
-        let private = names.get(&of.member, &of.number).into_iter().flat_map(|it| &it.identifiers);
-        published.iter().chain(private).find_map(|it| {
-            let scheme: Scheme = it.scheme.parse().ok()?;
-            (self.node.lookup_tag(scheme, &it.value) == of.operator)
-                .then(|| (scheme, it.value.clone()))
+        let private = names
+            .get(&authorization.member, &authorization.number)
+            .into_iter()
+            .flat_map(|it| &it.identifiers);
+        published.iter().chain(private).find_map(|identifier| {
+            let scheme: Scheme = identifier.scheme.parse().ok()?;
+            (self.node.lookup_tag(scheme, &identifier.value) == authorization.operator)
+                .then(|| (scheme, identifier.value.clone()))
         })
     }
 }

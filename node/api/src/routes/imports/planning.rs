@@ -24,7 +24,7 @@ use crate::{
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PlanForm {
-    /// 1 to 1000 rows with different numbers.
+    /// 1 to 1000 rows, each with a different authorization number.
     #[schema(value_type = Vec<PlanRow>)]
     rows: Vec<Box<RawValue>>,
     /// Apply the statuses of the rows, with this reason class. Without it, a row whose status
@@ -36,8 +36,9 @@ pub(crate) struct PlanForm {
     /// Report differing terms and names, but return no request that amends them.
     #[serde(default)]
     no_amend: bool,
-    /// Whether a new first day renews an authorization (`renew`) or corrects a mistyped one
-    /// (`correct`), if the row's last day is not later too. Without it, such a row is in conflict.
+    /// Selects how to treat a row that changes the first day of validity without extending the last
+    /// day. `renew` renews the authorization, and `correct` corrects a mistyped date. If omitted,
+    /// such a row is a conflict.
     first_day: Option<String>,
     /// The reason class of `POST /v1/aeo/authorizations/missing`. A row then reinstates an
     /// authorization that was suspended for its absence from a list.
@@ -63,9 +64,10 @@ pub(crate) struct PlanRow {
     /// The operator's identifier.
     #[schema(example = "214033020011")]
     identifier: Option<String>,
-    /// Whether a Mexican RFC whose check digit does not fit may be granted.
+    /// Whether to accept a Mexican RFC (tax identifier) whose check digit is wrong.
     accept_irregular_rfc: Option<bool>,
-    /// The operator's lookup tag. A row without an identifier needs it, and is only compared.
+    /// The operator's lookup tag. Required if the row has no identifier; such a row is only
+    /// compared with the ledger.
     operator: Option<String>,
     /// Authorization number.
     #[schema(example = "UY-OEC-0001")]
@@ -85,7 +87,8 @@ pub(crate) struct PlanRow {
     /// Whether the holder consents to benefits abroad. If absent, a known authorization keeps its
     /// value, and a new one has `false`.
     consent: Option<bool>,
-    /// Whether the identifier is on the ledger in plaintext. If absent, as for `consent`.
+    /// Whether the identifier is on the ledger in plaintext. If absent, a known authorization keeps
+    /// its value, and a new one has `false`.
     publish: Option<bool>,
     /// The status that the list states.
     status: Option<PlanStatus>,
@@ -95,8 +98,8 @@ pub(crate) struct PlanRow {
     decision: Option<String>,
     /// The operator's legal name.
     name: Option<String>,
-    /// Whether the list's format cuts long names, so that the start of the recorded name counts as
-    /// equal.
+    /// Whether the list's format truncates long names. If so, a prefix of the recorded name counts
+    /// as a match.
     name_may_be_cut: Option<bool>,
     /// The registered address, for a new `aeo` record.
     address: Option<PlanAddress>,
@@ -117,9 +120,9 @@ pub(crate) struct PlanStatus {
     since_day: Option<String>,
     /// Whether the list has an unreadable date for the status. A change of status is then refused.
     since_unreadable: Option<bool>,
-    /// Heading of the status column, which an error repeats.
+    /// Heading of the status column, for use in error messages.
     column: Option<String>,
-    /// The status as the list writes it, which an error repeats.
+    /// The original text of the status in the list, for use in error messages.
     text: Option<String>,
 }
 
@@ -164,15 +167,15 @@ pub(super) fn options(
 /// authorizations again.
 pub(super) async fn check_sender(state: &AppState, sender: Option<&str>) -> Result<(), ApiError> {
     let Some(sender) = sender else { return Ok(()) };
-    let own = state.node.member();
-    let Some(member) = state.node.members().await?.into_iter().find(|it| it.id == own) else {
+    let member_id = state.node.member();
+    let Some(member) = state.node.members().await?.into_iter().find(|it| it.id == member_id) else {
         return Ok(());
     };
     if wco::is_sent_by(sender, &member.id, &member.country) {
         return Ok(());
     }
     let detail = format!(
-        "the message is from {sender:?}, so it is not a list of {own} ({})",
+        "the message is from {sender:?}, so it is not a list of {member_id} ({})",
         member.country
     );
     Err(ApiError::new(codes::PARTNER_MESSAGE, detail))
@@ -180,9 +183,9 @@ pub(super) async fn check_sender(state: &AppState, sender: Option<&str>) -> Resu
 
 /// Plans the import of rows of a list of authorizations.
 ///
-/// The request changes nothing. The node decides as in the preview of a file, and has the contract
-/// simulate the first request of each row. A row's name is planned only for an account with the
-/// role `officer`.
+/// The request changes nothing. The node applies the same rules as in the preview of a file, and
+/// simulates the first request of each row. Changes to company names are planned only if the caller
+/// has the role `officer`.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/plan", operation_id = "plan_authorizations", tag = "imports",
     request_body = PlanForm,
@@ -201,19 +204,28 @@ pub(crate) async fn plan(
         form.no_amend,
     )?;
     check_sender(&state, form.sender.as_deref()).await?;
-    let read = |(at, row): (usize, &RawValue)| {
+    let parse_row = |(index, row): (usize, &RawValue)| {
         serde_json::from_str::<Row>(row.get())
-            .map_err(|error| ApiError::field("rows", format!("row {}: {error}", at + 1)))
+            .map_err(|error| ApiError::field("rows", format!("row {}: {error}", index + 1)))
     };
-    let listed =
-        form.rows.iter().map(|it| &**it).enumerate().map(read).collect::<Result<Vec<Row>, _>>()?;
+    let import_rows = form
+        .rows
+        .iter()
+        .map(|it| &**it)
+        .enumerate()
+        .map(parse_row)
+        .collect::<Result<Vec<Row>, _>>()?;
     let mut numbers = std::collections::BTreeSet::new();
-    if let Some(row) = listed.iter().find(|it| !numbers.insert(&it.number)) {
+    if let Some(row) = import_rows.iter().find(|it| !numbers.insert(&it.number)) {
         return Err(ApiError::field("rows", format!("two rows have the number {}", row.number)));
     }
     let mut rows = Rows::default();
-    plan_all(&state, &caller, &listed, options, &mut rows).await?;
+    plan_all(&state, &caller, &import_rows, options, &mut rows).await?;
     rows.iter_mut().for_each(|it| it.understood = None);
-    audit.record(json!({ "kind": "authorizations", "rows": listed.len() }), None, listed.len())?;
+    audit.record(
+        json!({ "kind": "authorizations", "rows": import_rows.len() }),
+        None,
+        import_rows.len(),
+    )?;
     Ok(Json(PlanAnswer { rows: rows.into_vec() }))
 }

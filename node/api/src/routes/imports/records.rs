@@ -37,7 +37,8 @@ use crate::{
 /// memory.
 const BATCH: usize = 100;
 
-/// Size at which a batch is validated before it is full, in bytes.
+/// A batch is validated as soon as it reaches this many bytes, even with fewer than [`BATCH`]
+/// records.
 const BATCH_BYTES: usize = 1 << 20;
 
 /// A placeholder for the author's pseudonym during validation.
@@ -61,8 +62,9 @@ pub(super) fn read(
     member: &str,
     output: &mut Output,
 ) -> Result<ImportPreviewAnswer, ApiError> {
-    let known = records::fields(record_type);
-    let names: BTreeMap<_, _> = known.iter().map(|(name, _)| (fold(name), name.clone())).collect();
+    let known_fields = records::fields(record_type);
+    let names: BTreeMap<_, _> =
+        known_fields.iter().map(|(name, _)| (fold(name), name.clone())).collect();
     let field = |heading: &str| names.get(&fold(heading)).cloned();
     let survey = Survey::read(file, mapping, field)?;
     let send_record = |record: Result<Record, RefusedRecord>| {
@@ -83,13 +85,14 @@ pub(super) fn read(
     };
     let mut summary = match records::read(Cursor::new(file), record_type, mapping, send_record) {
         Ok(summary) => summary,
-        Err(error) => return survey.refused(error, mapping, known, field),
+        Err(error) => return survey.refused(error, mapping, known_fields, field),
     };
     output.message(&Message::Spoiled(take(&mut summary.incomplete)));
-    Ok(survey.summarized(summary, known))
+    Ok(survey.summarized(summary, known_fields))
 }
 
-/// Validates records as filing would, from the blocking thread that receives them.
+/// Validates records with the same checks that apply when a record is filed. Runs on the blocking
+/// thread that receives the records from the decoder.
 pub(super) struct Checker {
     records_port: Arc<dyn RecordsPort>,
     runtime: Handle,

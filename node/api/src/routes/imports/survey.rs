@@ -11,10 +11,10 @@ use crate::{error::ApiError, http::limits::MAX_PREVIEW_ROWS};
 /// Number of sample values of a column.
 pub(super) const SAMPLES: usize = 3;
 
-/// Characters of a sample value.
+/// Maximum length of a sample value, in characters.
 pub(super) const SAMPLE_LENGTH: usize = 60;
 
-/// The outline of a file, which is available even if the columns do not fit.
+/// The outline of a file. It is available even if the columns do not match the import's fields.
 pub(super) struct Survey {
     pub(super) head: Head,
     samples: Vec<Vec<String>>,
@@ -22,8 +22,8 @@ pub(super) struct Survey {
 }
 
 impl Survey {
-    /// Reads a file, and refuses too many rows before an import keeps them in memory. `field`
-    /// returns the field that a heading names.
+    /// Surveys a file. Fails if the file has too many rows, so that the import never loads them
+    /// into memory. `field` maps a heading to its field name.
     pub(super) fn read(
         file: &[u8],
         mapping: &Mapping,
@@ -70,27 +70,28 @@ impl Survey {
         answer
     }
 
-    /// Returns the preview, without rows, of a table of records or declarations that has the
-    /// `known` fields.
+    /// Builds the preview (without rows) for a table of records or declarations. `known_fields`
+    /// pairs each field name with `true` if the field is required.
     pub(super) fn summarized(
         self,
         summary: Summary,
-        known: Vec<(String, bool)>,
+        known_fields: Vec<(String, bool)>,
     ) -> ImportPreviewAnswer {
         let mut answer = self.answer(&summary.head);
-        answer.set_fields(known, summary.columns);
+        answer.set_fields(known_fields, summary.columns);
         answer.unread = summary.unread;
         answer.total_rows = summary.rows;
         answer.notices = summary.notices.into_iter().map(Into::into).collect();
         answer
     }
 
-    /// Returns the preview of a file that the import refused, if a mapping can remove the cause.
+    /// Handles a file that the import refused. If a mapping could fix `error`, returns a preview
+    /// that describes the problem. Otherwise returns the error.
     pub(super) fn refused(
         self,
         error: Error,
         mapping: &Mapping,
-        known: Vec<(String, bool)>,
+        known_fields: Vec<(String, bool)>,
         field: impl Fn(&str) -> Option<String>,
     ) -> Result<ImportPreviewAnswer, ApiError> {
         if !matches!(error.code, "bad-columns" | "mixed-cells" | "other-sheets") {
@@ -98,15 +99,15 @@ impl Survey {
         }
         let head = self.head.clone();
         let mut answer = self.answer(&head);
-        let mut bound = Vec::new();
+        let mut field_columns = Vec::new();
         // Report the columns that do match, so that the user has to map only the others.
         if let Ok(binding) = mapping.bind_partly(&head, field) {
-            bound.extend(binding.fields.into_iter().map(|it| (it.name, it.column)));
+            field_columns.extend(binding.fields.into_iter().map(|it| (it.name, it.column)));
             answer
                 .unread
                 .extend(binding.unread.into_iter().map(|it| it.1).filter(|it| !it.is_empty()));
         }
-        answer.set_fields(known, bound);
+        answer.set_fields(known_fields, field_columns);
         let missing = error.remedy.iter().filter(|it| it.option == "fields");
         answer.missing = missing.flat_map(|it| it.values.clone()).collect();
         answer.problem = Some(error.into());

@@ -19,11 +19,11 @@ use crate::{
     routes::common::fields::{bounded, named},
 };
 
-/// Maximum number of bad rows whose lines the remedy lists, for clients that know only
-/// `accept_rows`.
+/// With at most this many bad rows, the remedy lists their line numbers. This supports clients that
+/// know `accept_rows` but not `skip_bad`.
 const MAX_LISTED: usize = 20;
 
-/// The table version as which a file would be published.
+/// The table version that publishing the file would create.
 #[derive(Deserialize, ToSchema, Serialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ImportTableForm {
@@ -36,8 +36,9 @@ pub(crate) struct ImportTableForm {
     /// Name that the table's maintainer uses for this version.
     #[schema(example = "2026-1")]
     label: String,
-    /// Source and licence of the table; may be empty. The response returns it with the file's
-    /// layout. Without this field, a file that needs a layout is refused.
+    /// Source and licence of the table; may be empty. The response returns this text with the
+    /// file's layout added: the options needed to read the file. If this field is omitted, a file
+    /// that needs such options is refused.
     source: Option<String>,
     /// Headings or numbers (from 1) of the code columns; for a correlation table, the older edition
     /// first. Default: detected.
@@ -100,15 +101,15 @@ pub(super) fn read(
     if table.errors.is_empty() {
         answer.source = form.source.map(|it| publication.source(&it)).transpose()?;
     }
-    let bad: BTreeSet<u64> =
+    let bad_lines: BTreeSet<u64> =
         table.accepted.iter().map(|it| it.line).chain(table.bad.iter().copied()).collect();
-    let listed = |remedy| match bad.len() {
+    let with_line_numbers = |remedy| match bad_lines.len() {
         ..=MAX_LISTED => {
-            Remedy::new("accept_rows", &Vec::from_iter(bad.iter().map(u64::to_string)))
+            Remedy::new("accept_rows", &Vec::from_iter(bad_lines.iter().map(u64::to_string)))
         }
         _ => remedy,
     };
-    answer.remedy = table.refusal().and_then(|it| it.remedy).map(|it| listed(it).into());
+    answer.remedy = table.refusal().and_then(|it| it.remedy).map(|it| with_line_numbers(it).into());
     answer.total_rows = table.rows.into();
     answer.digest = Some(sha256(&[file]).to_hex());
     answer.notices = publication.notices.into_iter().map(Into::into).collect();

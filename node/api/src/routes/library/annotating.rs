@@ -32,9 +32,9 @@ use crate::{
 pub(crate) struct AnnotationsForm {
     /// Number of the version that the caller worked on.
     version: u32,
-    /// The table of labels; required for shapes if the record names none. If it differs from the
-    /// record's table, the scan moves to this table, provided that the labels of the other
-    /// annotators have the same meanings there.
+    /// The label table. Required if the request has shapes and the record has no table yet.
+    /// Specifying a different table switches the scan to that table, but only if the other
+    /// annotators' labels keep their meanings.
     taxonomy: Option<LabelTableName>,
     /// The caller's shapes. An empty list states that the caller sees nothing.
     annotations: Vec<Drawn>,
@@ -42,10 +42,10 @@ pub(crate) struct AnnotationsForm {
 
 /// Replaces the caller's annotations on a scan of the caller's member.
 ///
-/// The node keeps the annotations of other people, computes agreement and consensus again, and
-/// files a new version. A changed answer ends an adjudication, whose shapes then count as one more
-/// answer. The error is `not-newest` if the record has changed since `version`. Requires the role
-/// `annotator` or `officer`.
+/// The node keeps the annotations of other people, recomputes agreement and consensus, and stores a
+/// new version. Changing the annotations cancels any adjudication; the adjudicator's shapes then
+/// count as ordinary annotations. The error is `not-newest` if the record has changed since
+/// `version`. Requires the role `annotator` or `officer`.
 #[utoipa::path(
     put, path = "/v1/library/scans/{id}/annotations", operation_id = "annotate_scan", tag = "library",
     params(("id" = String, Path, description = "Id of the record"), WaitParams),
@@ -73,13 +73,13 @@ pub(crate) async fn annotate(
 pub(crate) struct AdjudicationForm {
     /// Number of the version that the caller examined.
     version: u32,
-    /// All final shapes of the scan. An empty list states that there is nothing. The shapes replace
-    /// the caller's own answer.
+    /// All final shapes of the scan. An empty list states that there is nothing to mark. The shapes
+    /// replace the caller's own annotations.
     annotations: Option<Vec<Drawn>>,
     /// The table of labels, as for annotations.
     taxonomy: Option<LabelTableName>,
-    /// Without `annotations`: ids of the annotations that are correct, at most one for each object
-    /// that is not unanimous.
+    /// Without `annotations`: ids of the annotations that are correct. Specify at most one for each
+    /// object on which the annotators disagree.
     #[serde(default)]
     accept: Vec<String>,
     /// Without `annotations`: ids of annotations that mark an object that does not exist. One id
@@ -126,7 +126,7 @@ pub(crate) async fn adjudicate(
     .await
 }
 
-/// Applies `edit` to a version of a scan, and files the result as the next version.
+/// Applies `edit` to a version of a scan, then stores and notarizes the result as the next version.
 async fn change(
     state: &AppState,
     caller: &Caller,
@@ -153,15 +153,15 @@ async fn change(
         let annotations = edited["annotations"].as_array().into_iter().flatten();
         let labels =
             annotations.filter(|it| it["author"] != author).filter_map(|it| it["label"].as_str());
-        let moved = tables.check_move(&before, &after, labels);
-        moved.map_err(|cause| invalid(format!("taxonomy: {cause}")))?;
+        let table_check = tables.check_move(&before, &after, labels);
+        table_check.map_err(|cause| invalid(format!("taxonomy: {cause}")))?;
         Ok(edited)
     });
     let edited = Submission::new(ReferenceData, &edited.await?.to_string(), None, Some(version));
     let records_port = state.records.clone();
-    let file =
+    let file_record =
         move |edited| async move { records_port.file(person, ReferenceData, edited, true).await };
-    let filed = change_records(vec![edited], file).await.pop();
+    let filed = change_records(vec![edited], file_record).await.pop();
     let filed = filed.expect("the node returns one result for each document")?;
     settle_one(&*state.node, &filed, limit).await.map(Json)
 }

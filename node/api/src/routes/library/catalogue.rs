@@ -23,11 +23,11 @@ use crate::{
     state::AppState,
 };
 
-/// Length of a text in a filter, in bytes: a scanner's maker and model can have 500 characters
-/// each.
+/// Maximum length of a filter value, in bytes. It must fit a scanner's maker and model, which can
+/// have 500 characters each.
 const MAX_FILTER_BYTES: usize = 4096;
 
-/// The conditions that a scan must meet, and the page.
+/// The filters and pagination of the scan list.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -39,15 +39,17 @@ pub(crate) struct ScanParams {
     /// Category of an irregularity, such as `narcotics`; `none` for scans that are known to be
     /// clean, and `unknown` for the other scans without one.
     threat: Option<String>,
-    /// Label of an annotation that was not rejected, named as in the outlines. A code that the
-    /// member's own and common tables lack matches that code in any table.
+    /// Label of an annotation that was not rejected, spelled as in this list's results. If the code
+    /// is in neither the member's own tables nor the common ones, it matches the same code in any
+    /// table.
     label: Option<String>,
-    /// Maker and model of the scanner, as the report names them.
+    /// Maker and model of the scanner, spelled as in the library report.
     scanner: Option<String>,
     /// Progress of the annotation.
     #[param(inline)]
     review: Option<ReviewState>,
-    /// A part of the owner's reference, or of an own scan's original file name, in any letter case.
+    /// Text to find in the owner's reference, ignoring letter case. For this member's scans, the
+    /// original file name is searched too.
     reference: Option<String>,
     /// Whether the caller has annotated the scan, or found nothing in it.
     answered: Option<bool>,
@@ -145,15 +147,21 @@ async fn check_label(
     tables: &Arc<LabelTables>,
     label: &str,
 ) -> Result<(), ApiError> {
-    let mut known: Vec<String> = tables.held().into_iter().flat_map(|it| it.labels).collect();
-    known.sort_unstable();
-    known.dedup();
-    let Err(unknown) = check_known("label", label, "in a published table of labels", &known) else {
+    let mut known_labels: Vec<String> =
+        tables.held().into_iter().flat_map(|it| it.labels).collect();
+    known_labels.sort_unstable();
+    known_labels.dedup();
+    let Err(unknown) = check_known("label", label, "in a published table of labels", &known_labels)
+    else {
         return Ok(());
     };
     let filter = ScanFilter { label: Some(label.into()), ..ScanFilter::default() };
-    let used = state.library.scans(tables.clone(), filter, None, 1).await?;
-    if known.is_empty() || used.indexing || used.total > 0 { Ok(()) } else { Err(unknown) }
+    let matching_scans = state.library.scans(tables.clone(), filter, None, 1).await?;
+    if known_labels.is_empty() || matching_scans.indexing || matching_scans.total > 0 {
+        Ok(())
+    } else {
+        Err(unknown)
+    }
 }
 
 /// The threshold below which the report lists a label as a gap.
@@ -161,7 +169,8 @@ async fn check_label(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ReportParams {
-    /// The number of own images below which a label can be a gap: 1 to 1000000, default 20.
+    /// A label can be reported as a gap only if the member owns fewer than this many images with
+    /// that label: 1 to 1000000, default 20.
     few: Option<u64>,
 }
 
@@ -201,12 +210,12 @@ pub(crate) async fn report(
 #[derive(Serialize, ToSchema)]
 #[schema(as = LabelTables)]
 pub(crate) struct LabelsAnswer {
-    /// The member's own tables, then the common ones, then those of partners. Each has its newest
-    /// version first.
+    /// The member's own tables, then the common ones, then those of partners. The versions of each
+    /// table are listed newest first.
     tables: Vec<LabelTable>,
 }
 
-/// Lists the tables of labels that a scan can name, with the meaning of each label.
+/// Lists the label tables that a scan can use, with the meaning of each label.
 #[utoipa::path(
     get, path = "/v1/library/labels", operation_id = "list_label_tables", tag = "library",
     responses((status = 200, description = "The tables whose files this node has", body = LabelsAnswer)),

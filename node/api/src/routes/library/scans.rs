@@ -52,7 +52,7 @@ pub(super) async fn compute<T: Send + 'static>(
     tokio::task::spawn_blocking(work).await.map_err(failed)?
 }
 
-fn reviewed(stored: StoredRecord, tables: &LabelTables) -> Result<ScanAnswer, ApiError> {
+fn with_review(stored: StoredRecord, tables: &LabelTables) -> Result<ScanAnswer, ApiError> {
     let document = document(&stored)?;
     let review = match &stored.version.facts {
         Facts::Reference(facts) => ScanReview::of_copy(&document, facts, &stored.withheld),
@@ -93,7 +93,7 @@ pub(crate) async fn show(
     )
     .await?;
     let tables = state.records.label_tables().await;
-    compute(move || reviewed(found, &tables)).await.map(Json)
+    compute(move || with_review(found, &tables)).await.map(Json)
 }
 
 /// Selects a page of training data.
@@ -123,8 +123,8 @@ pub(crate) struct TrainingScans {
 /// Lists the reference data that the caller's member owns, or receives for `risk-model-training`.
 ///
 /// Withdrawn records and withheld fields are left out. The client must still select by licence,
-/// review state and the meanings of the labels. The owners see each record as read; for the role
-/// `analyst`, as read for training.
+/// review state and the meanings of the labels. Each read is reported to the record's owner. If the
+/// caller has the role `analyst`, it is reported as a read for training.
 #[utoipa::path(
     get, path = "/v1/library/training", operation_id = "list_training_scans", tag = "library", params(TrainingParams),
     responses((status = 200, description = "One page of records", body = TrainingScans)),
@@ -136,7 +136,7 @@ pub(crate) async fn training(
     ApiQuery(params): ApiQuery<TrainingParams>,
 ) -> Result<Json<TrainingScans>, ApiError> {
     check_reader(&caller, ReferenceData)?;
-    let question = RecordSearch {
+    let search = RecordSearch {
         terms: Terms::default(),
         from_ms: 0,
         until_ms: u64::MAX,
@@ -147,12 +147,12 @@ pub(crate) async fn training(
         oldest_first: false,
         withdrawn: false,
     };
-    let found = state.records.find(ReferenceData, question).await?;
+    let found = state.records.find(ReferenceData, search).await?;
     audit.record(json!({ "type": ReferenceData.name() }), None, found.records.len())?;
     report_reads(&*state.records, ReadContext::training(&caller), ReferenceData, &found.records)
         .await?;
     let tables = state.records.label_tables().await;
     let records = found.records.into_iter();
-    let scans = compute(move || records.map(|it| reviewed(it, &tables)).collect()).await?;
+    let scans = compute(move || records.map(|it| with_review(it, &tables)).collect()).await?;
     Ok(Json(TrainingScans { scans, next: found.next, excluded: found.excluded }))
 }

@@ -13,8 +13,9 @@ pub(super) const COLUMNS: [&str; 8] =
 /// The field of a control result that says why the consignment was selected.
 const SELECTION: &str = "selection";
 
-/// The data that the answer includes: always the records of `member`, plus the partners' records
-/// (`owners`) and the reasons for selection if the supervisor chose to add them.
+/// The data that the answer includes. The records of `member` are always included. The supervisor
+/// can add the records of partners (`owners`) and the reasons why consignments were selected for
+/// control (`selection`).
 pub(super) struct Scope<'a> {
     pub(super) member: &'a str,
     pub(super) owners: Vec<&'a str>,
@@ -47,9 +48,11 @@ impl Scope<'_> {
         let withdrawn = newest.as_ref().and_then(|it| it.withdrawn);
         let mut facts = Vec::from_iter(withdrawn.map(|it| ("withdrawn".into(), it.name().into())));
         add_fields(String::new(), &document, &mut facts);
-        let start = [record.record_type.name().into(), record.owner.clone(), record.id.to_string()];
-        let row =
-            |version: &[String; 3], (item, value)| [&start[..], version, &[item, value]].concat();
+        let record_cells =
+            [record.record_type.name().into(), record.owner.clone(), record.id.to_string()];
+        let row = |version: &[String; 3], (item, value)| {
+            [&record_cells[..], version, &[item, value]].concat()
+        };
         let filing = notarized.as_ref().map(|it| (it.0.number.to_string(), time(it.0.recorded_ms)));
         let (number, recorded) = filing.unwrap_or_default();
         let version = [number, state.into(), recorded];
@@ -66,17 +69,17 @@ pub(super) fn time(time_ms: u64) -> String {
 }
 
 /// Adds each value of a document with its JSON pointer.
-fn add_fields(pointer: String, value: &Value, all: &mut Vec<(String, String)>) {
+fn add_fields(pointer: String, value: &Value, fields: &mut Vec<(String, String)>) {
     match value {
         Value::Object(it) => {
-            it.iter().for_each(|(name, it)| add_fields(format!("{pointer}/{name}"), it, all))
+            it.iter().for_each(|(name, it)| add_fields(format!("{pointer}/{name}"), it, fields))
         }
-        Value::Array(it) => {
-            (0..).zip(it).for_each(|(at, it)| add_fields(format!("{pointer}/{at}"), it, all))
-        }
+        Value::Array(it) => (0..)
+            .zip(it)
+            .for_each(|(index, it)| add_fields(format!("{pointer}/{index}"), it, fields)),
         Value::Null => {}
-        Value::String(text) => all.push((pointer, text.clone())),
-        other => all.push((pointer, other.to_string())),
+        Value::String(text) => fields.push((pointer, text.clone())),
+        other => fields.push((pointer, other.to_string())),
     }
 }
 
@@ -87,9 +90,9 @@ fn delivery((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)> {
         format!("versions before {}: {}", it.before, it.destroyed_ms.map_or("not yet".into(), time))
     });
     let erased = destroyed_ms.map(time).or(replaced).map(|it| format!("; erased: {it}"));
-    let given = format!("{member}, node {node}, under {agreement}, {}", time(*given_ms));
+    let last_delivery = format!("{member}, node {node}, under {agreement}, {}", time(*given_ms));
     let (item, value) = match is_certain {
-        true => ("last delivered to", given),
+        true => ("last delivered to", last_delivery),
         false => ("possibly delivered earlier to", format!("{member}, node {node}")),
     };
     let mut facts = vec![(item.into(), value + &erased.unwrap_or_default())];
@@ -97,11 +100,11 @@ fn delivery((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)> {
         let reads = &reader.reads;
         let until = time(reader.until_ms);
         let roles = Vec::from_iter(reads.roles.iter().map(|it| it.name())).join(", ");
-        let by = if reads.is_training() { "model training" } else { &roles };
+        let read_by = if reads.is_training() { "model training" } else { &roles };
         let purposes = Vec::from_iter(reads.purposes.iter().map(|it| it.name())).join(", ");
-        let why = if purposes.is_empty() { "none agreed" } else { &purposes };
+        let purpose_text = if purposes.is_empty() { "none agreed" } else { &purposes };
         let read = format!(
-            "{member}, by {by}, for {why}: {} x {}, before {until}",
+            "{member}, by {read_by}, for {purpose_text}: {} x {}, before {until}",
             reads.count, reads.content
         );
         facts.push(("read at".into(), read));

@@ -59,33 +59,36 @@ pub(crate) struct RecordAnswer {
     /// The document as its author wrote it; absent if this node does not hold the document.
     #[schema(value_type = Option<Object>)]
     pub(super) record: Option<Box<RawValue>>,
-    /// In an outline: the owner's reference, if the document at this node has one.
+    /// The owner's reference, if this node's copy of the document has one. Returned in outlines,
+    /// which are list entries without the document.
     reference: Option<String>,
-    /// In an outline: the time of the control or image, as the document at this node has it.
+    /// In an outline: the time of the control or image, taken from this node's copy of the
+    /// document.
     happened: Option<String>,
     /// In the outline of a control result: its operators and goods. See the parameter `subjects`.
     subject: Option<ControlSubject>,
-    /// State of this member's copy. `current`; `uncovered`: no agreement in force covers it;
-    /// `withdrawn`; `replaced`: a correction follows. Without a document also `expired`, after the
-    /// retention period, and `erased`. Only a `current` copy enters counts and training.
+    /// State of this member's copy: `current`, `uncovered` (no agreement in force covers it),
+    /// `withdrawn` or `replaced` (a later version corrects it). A copy without a document can also
+    /// be `expired` (its retention period has ended) or `erased`. Only `current` copies are used
+    /// for counts and training.
     #[schema(example = "current", required = false)]
     state: &'static str,
     /// Present and true if the document has only the fields that its owner shares.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     partial: bool,
-    /// The fields that an agreement withholds of the document, as JSON pointers. The document may
-    /// never have had them.
+    /// The fields that an agreement withholds, as JSON pointers. A listed field does not
+    /// necessarily exist in the original document.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     withheld: Vec<String>,
-    /// Present if this node lacks the corrected document of a partner's record: the number of the
-    /// last version that the node has. That version is no longer valid, and `reference` is taken
-    /// from it.
+    /// The last version of a partner's record that this node holds. Present only if the partner has
+    /// corrected the record and this node lacks the corrected document. The held version is no
+    /// longer valid, but `reference` is taken from it.
     replaces_held: Option<u32>,
     /// Present and true if the owner has lost the document, and no partner could return it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     lost: bool,
-    /// Terms of use of a partner's record; absent for own records.
+    /// Terms of use of a partner's record; absent for this member's records.
     sharing: Option<Sharing>,
 }
 
@@ -204,8 +207,8 @@ impl RecordAnswer {
         Ok(RecordAnswer { subject, ..RecordAnswer::outline(stored)? })
     }
 
-    /// Returns a record without its document, but with the two fields by which a person picks it
-    /// from a list.
+    /// Returns the outline of a record. It omits the document, but keeps `reference` and
+    /// `happened`, so that a user can recognize the record in a list.
     pub(crate) fn outline(mut stored: StoredRecord) -> Result<RecordAnswer, ApiError> {
         #[derive(Default, Deserialize)]
         struct Outline {

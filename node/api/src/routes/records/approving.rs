@@ -57,9 +57,9 @@ struct WaitingProposal {
     id: String,
     /// Id with which to approve the proposal: the commitment of the document in `record`.
     proposal: String,
-    /// Reason for the proposed withdrawal; absent if the proposal is to file the document. The
-    /// value `replaced-versions` proposes to erase the replaced versions, of which `record` is the
-    /// last; the record stays.
+    /// Reason for the proposed withdrawal; absent if the proposal is to store the document. The
+    /// special value `replaced-versions` proposes to erase only the replaced versions and to keep
+    /// the record. In that case, `record` is the last replaced version.
     withdrawal: Option<&'static str>,
     /// Number of the version that the proposal corrects or withdraws; absent for a new record.
     changes_version: Option<u32>,
@@ -70,7 +70,7 @@ struct WaitingProposal {
     role: String,
     /// Time of the proposal by this node's clock, Unix time in milliseconds.
     proposed_ms: u64,
-    /// The document to file, or the document of the record to withdraw.
+    /// The proposed document, or the document of the record to withdraw.
     #[schema(value_type = Option<Object>)]
     record: Option<Box<RawValue>>,
 }
@@ -204,8 +204,8 @@ pub(crate) async fn decline(
     let proposed = form.read()?;
     if !caller.roles().contains(&Role::Supervisor) {
         let author = caller.acting_as_one_of(authors(record_type), &node.channel())?;
-        let by = proposer(&*records_port, record_type, proposed).await?;
-        if by.is_some_and(|by| by.pseudonym != author.pseudonym) {
+        let proposed_by = proposer(&*records_port, record_type, proposed).await?;
+        if proposed_by.is_some_and(|proposed_by| proposed_by.pseudonym != author.pseudonym) {
             caller.require(Role::Supervisor)?;
         }
     }
@@ -224,9 +224,9 @@ async fn proposer(
     record_type: RecordType,
     proposed: ProposalRef,
 ) -> Result<Option<OnBehalf>, ApiError> {
-    // Request the page that begins with this record.
-    let before = u128::from_be_bytes(proposed.id.0).checked_sub(1);
-    let before = before.map(|id| RecordId(id.to_be_bytes()));
-    let waiting = records_port.pending(record_type, before, 1).await?.pending;
+    // The cursor is exclusive, so use the preceding id to get a page that begins with this record.
+    let preceding_id = u128::from_be_bytes(proposed.id.0).checked_sub(1);
+    let preceding_id = preceding_id.map(|id| RecordId(id.to_be_bytes()));
+    let waiting = records_port.pending(record_type, preceding_id, 1).await?.pending;
     Ok(waiting.into_iter().find(|it| it.proposed == proposed).map(|it| it.by))
 }

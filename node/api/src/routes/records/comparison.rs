@@ -12,9 +12,9 @@ use crate::ports::submission::{Comparison, RecordVerdict};
 pub(crate) struct ComparisonAnswer {
     /// The relation of the document to the record.
     verdict: RecordVerdict,
-    /// Number of the newest version, 0 if the record is new. Pass it as `follows` when you file the
-    /// document; for the verdict `earlier`, only if the document is meant to replace the later
-    /// version.
+    /// Number of the newest version, or 0 if the record is new. Pass it as `follows` when you
+    /// submit the document. If the verdict is `earlier`, do so only if the document should replace
+    /// the later version.
     newest: u32,
     /// For `earlier`: the version that the document repeats. Absent if this node cannot compare the
     /// document with all earlier versions.
@@ -22,7 +22,8 @@ pub(crate) struct ComparisonAnswer {
     /// Up to 20 differences from the newest version, if this node holds that version.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     changes: Vec<ChangeAnswer>,
-    /// Number of further or large differences that `changes` omits.
+    /// Number of differences omitted from `changes` because there are too many or they are too
+    /// large.
     more_changes: Option<usize>,
     /// Values that are valid, but probably mistaken.
     #[serde(skip_serializing_if = "Vec::is_empty")]

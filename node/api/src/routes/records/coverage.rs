@@ -14,7 +14,7 @@ use crate::{
     ports::records::{Coverage, RecordsPort},
 };
 
-/// The purpose to count for.
+/// The filter for the coverage counts.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -29,15 +29,16 @@ use crate::{
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct EraseReplacedForm {
-    /// The version that stays. The request fails with `not-newest` if that version is not the
-    /// newest.
+    /// The version to keep. The request fails with `not-newest` if that version is not the newest.
     follows: Option<u32>,
 }
 
-/// Erases the replaced versions of an own record, at this member and at all partners.
+/// Erases the replaced versions of one of this member's records, at this member and at all
+/// partners.
 ///
-/// The newest version, the reference and all commitments stay. Each node declares its erasure,
-/// which the record's holders show. A repetition changes nothing. Requires the role `supervisor`.
+/// The newest version, the reference and all commitments are kept. Each node declares its erasure,
+/// and the declarations appear in the list of the record's holders. Repeating the request changes
+/// nothing. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/records/{type}/{id}/erase-replaced", operation_id = "erase_replaced_versions", tag = "records",
     params(
@@ -73,10 +74,10 @@ pub(crate) struct EraseCopiesForm {
     /// Id of the member or former member that owns the records.
     #[schema(example = "pe-sunat")]
     member: String,
-    /// Type of one record.
+    /// Type of the record to erase.
     #[serde(rename = "type")]
     record_type: Option<String>,
-    /// Id of that record. The caller's member never receives the record again.
+    /// Id of the record to erase. The caller's member never receives the record again.
     id: Option<String>,
     /// `true`: all of the owner's records. Every agreement with the owner must have ended. A later
     /// agreement delivers the records again.

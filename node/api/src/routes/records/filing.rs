@@ -54,9 +54,9 @@ pub(crate) struct FileParams {
     wait: Option<WaitFor>,
     /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
     timeout_ms: Option<u64>,
-    /// `true`, for control results only: fill in `entered` (now) and `author.pseudonym` (the
-    /// caller's) where a document omits them, and `hs_edition` where it has no HS code. Repeating
-    /// the request changes nothing.
+    /// For control results only: `true` fills in missing fields. `entered` becomes the current
+    /// time, and `author.pseudonym` the caller's pseudonym. `hs_edition` is filled in only if the
+    /// document has no HS code. Repeating the request changes nothing.
     #[serde(default)]
     complete: bool,
 }
@@ -107,7 +107,7 @@ pub(crate) struct FilingAnswer {
     /// All validation errors of the document.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
-    /// The error, if the document was refused although it may be valid.
+    /// The error, if the document was refused for a reason other than its own validation errors.
     error: Option<Problem>,
     /// For the outcome `good`: the comparison of the document with its record.
     comparison: Option<ComparisonAnswer>,
@@ -173,13 +173,15 @@ impl FiledAnswer {
     }
 }
 
-/// Files records of the caller's member.
+/// Stores and notarizes records of the caller's member.
 ///
 /// The node stores the documents and writes their commitments to the ledger. A document with a
-/// known reference becomes a new version of that record. Filing is idempotent: a document with the
-/// same content as the newest version changes nothing, and one that is still pending gets the first
-/// transaction, so a request can be repeated. A document that repeats a replaced version is refused
-/// with `earlier-version`, unless `follows` names the newest version.
+/// known reference becomes a new version of that record. A document that repeats a replaced version
+/// is refused with `earlier-version`, unless `follows` specifies the newest version.
+///
+/// Filing is idempotent, so a request can be repeated. A document with the same content as the
+/// newest version changes nothing. If the same document is still pending, its original transaction
+/// is returned.
 ///
 /// The node always waits for the commit. If the time runs out first, the request fails with
 /// `request-timeout`: repeat it.
@@ -213,16 +215,20 @@ pub(crate) async fn file(
         return Err(ApiError::field("follows", "must have one entry for each document"));
     }
     let completion = params.complete.then_some((now.as_str(), pseudonym.as_str()));
-    let submission = |at: usize, follows| {
-        Submission::new(record_type, form.records[at].get(), completion, follows)
+    let submission = |index: usize, follows| {
+        Submission::new(record_type, form.records[index].get(), completion, follows)
     };
     let documents: Vec<_> =
-        follows.iter().enumerate().map(|(at, it)| submission(at, *it)).collect();
+        follows.iter().enumerate().map(|(index, it)| submission(index, *it)).collect();
     let results = if form.mode == BatchMode::Check {
         let checked = records_port.check(record_type, documents).await?;
-        let shown = checked.iter().flatten().filter(|it| !it.changes.is_empty()).count();
-        if shown > 0 {
-            audit.record(json!({ "type": record_type.name(), "mode": "check" }), None, shown)?;
+        let disclosed_count = checked.iter().flatten().filter(|it| !it.changes.is_empty()).count();
+        if disclosed_count > 0 {
+            audit.record(
+                json!({ "type": record_type.name(), "mode": "check" }),
+                None,
+                disclosed_count,
+            )?;
         }
         checked.into_iter().map(FilingAnswer::checked).collect()
     } else {
@@ -236,20 +242,21 @@ pub(crate) async fn file(
         })
         .await;
         let mut results = settle(&*node, filed, limit).await?;
-        // The transaction that came first may be an earlier attempt of this request, with the same
-        // content.
-        let overtaken: Vec<_> =
-            (0..results.len()).filter(|at| results[*at].is_conflict()).collect();
-        if !overtaken.is_empty() {
-            let again = overtaken.iter().map(|at| submission(*at, Some(NO_VERSION))).collect();
-            for (at, filed) in overtaken
+        // Check each conflict again. The competing transaction may be an earlier attempt of this
+        // request. If its content is the same, report the document as unchanged.
+        let conflict_indexes: Vec<_> =
+            (0..results.len()).filter(|index| results[*index].is_conflict()).collect();
+        if !conflict_indexes.is_empty() {
+            let resubmissions =
+                conflict_indexes.iter().map(|index| submission(*index, Some(NO_VERSION))).collect();
+            for (index, filed) in conflict_indexes
                 .into_iter()
-                .zip(records_port.file(officer, record_type, again, false).await)
+                .zip(records_port.file(officer, record_type, resubmissions, false).await)
             {
                 match filed {
-                    Ok(unchanged) => results[at] = FilingAnswer::accepted(&unchanged, None),
+                    Ok(unchanged) => results[index] = FilingAnswer::accepted(&unchanged, None),
                     Err(FilingError::Refused(error)) if error.retryable => {
-                        results[at] = FilingAnswer::refused(&error.into());
+                        results[index] = FilingAnswer::refused(&error.into());
                     }
                     Err(_) => {}
                 }
@@ -279,12 +286,13 @@ async fn await_final(
     let unfinished =
         views.iter().filter(|it| matches!(it.status, Status::Pending | Status::Unknown));
     let unfinished = unfinished.count();
-    let all = views.len();
+    let total = views.len();
     if unfinished == 0 {
         return Ok(views);
     }
-    let detail =
-        format!("{unfinished} of {all} changes of records are not committed yet, and may never be");
+    let detail = format!(
+        "{unfinished} of {total} changes of records are not committed yet, and may never be"
+    );
     let hint = "Repeat the same request until it succeeds; a repetition files nothing twice.";
     Err(ApiError::new(codes::REQUEST_TIMEOUT, detail).with_hint(hint).retryable())
 }

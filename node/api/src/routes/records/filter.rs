@@ -1,7 +1,8 @@
-//! The parameters of a search for records, and the search terms that they become.
+//! The parameters of a record search, and their conversion to search terms.
 //!
-//! A new search term (see `node/records/src/terms.rs`) goes into `coded_terms` if the audit trail
-//! may hold its value, and otherwise into `add_texts`. `check_fields` lists its record types.
+//! To add a search term (see `node/records/src/terms.rs`), handle it in `coded_terms` if its value
+//! may appear in the audit trail, and otherwise in `add_texts`. Then list the record types that
+//! support it in `check_fields`.
 
 use precinto_import::{codes_named, country};
 use precinto_protocol::records::{Category, Finding, RecordId};
@@ -21,7 +22,8 @@ use crate::{
 /// Maximum page size of a list of outlines, which have no documents.
 pub(super) const MAX_OUTLINES: u32 = 1000;
 
-/// The code lists whose names a search understands, with their fields.
+/// The code lists whose entries can be searched by name. Each list is paired with the field that
+/// uses its codes.
 const NAMED_CODE_LISTS: [(&str, CodedField); 3] = [
     ("transport-modes", CodedField::TransportMode),
     ("drug-types", CodedField::Drug),
@@ -47,10 +49,10 @@ pub(crate) struct FindParams {
     pub(super) reference: Option<String>,
     /// A scheme followed by an identifier. The identifier belongs to a consignment
     /// (`container CSQU3054383`, `mrn ...`, `ucr ...`, `parcel ...`) or, in control results and
-    /// operator details, to an operator (`uy-rut ...`). Several operators, separated by commas,
-    /// match the records that name any of them. An operator matches with its equivalent TIN or tax
-    /// number, its head office and its branches; in control results also with the aliases and other
-    /// identifiers that the node knows.
+    /// operator details, to an operator (`uy-rut ...`). Separate several operators with commas to
+    /// find the records that mention any of them. A search for an operator also covers its
+    /// equivalent TIN or tax number, its head office and its branches. For control results, it also
+    /// covers the aliases and other identifiers that the node knows.
     pub(super) identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits.
     pub(super) hs: Option<String>,
@@ -60,9 +62,9 @@ pub(crate) struct FindParams {
     pub(super) irregularity: Option<String>,
     /// Category of irregularities, such as `narcotics`.
     pub(super) category: Option<String>,
-    /// A country anywhere on the route of a control result. Give a code, or a name in English,
-    /// Spanish, French or Portuguese. The same applies to the other countries, `transport_mode`,
-    /// `drug` and `concealment`.
+    /// A country anywhere on the route of a control result. Specify a code, or a name in English,
+    /// Spanish, French or Portuguese. The other country filters, `transport_mode`, `drug` and
+    /// `concealment` also accept codes and names.
     country: Option<String>,
     /// Country of dispatch.
     departure: Option<String>,
@@ -80,9 +82,9 @@ pub(crate) struct FindParams {
     concealment: Option<String>,
     /// Id of the result that prompted the control.
     prompted_by: Option<String>,
-    /// Words to search for in descriptions and remarks. In control results, the name of a country,
-    /// a mode of transport, an irregularity, a drug or a method of concealment also matches that
-    /// code, and so does the code of a country or a place.
+    /// Words to search for in descriptions and remarks. In control results, the words also match
+    /// coded fields. Countries, modes of transport, irregularities, drugs and methods of
+    /// concealment match by name. Countries and places match by code.
     pub(super) text: Option<String>,
     /// Earliest time of the control or image, not of its recording: a date (UTC), an RFC 3339 time
     /// or Unix time in milliseconds.
@@ -90,20 +92,21 @@ pub(crate) struct FindParams {
     /// Latest time of the control or image, in the same formats as `from`. A date means the end of
     /// that day.
     pub(super) until: Option<String>,
-    /// Only own records, and partners' records that an agreement in force shares for this purpose,
-    /// such as `risk-model-training`. Fields that this agreement withholds are removed.
+    /// Only this member's records, and partners' records that an agreement in force shares for this
+    /// purpose, such as `risk-model-training`. Fields that this agreement withholds are removed.
     pub(super) purpose: Option<String>,
     /// Only records that were filed, corrected, withdrawn or received since this point: the
     /// `resume` value of an earlier response, a date or a time. Records come in no particular
-    /// order. A record without a document was erased, or no longer matches or is no longer shared
-    /// after a correction: drop your copy. Only `member` filters erased records.
+    /// order. If a record comes without a document, drop your copy: the record was erased, or its
+    /// corrected version no longer matches or is no longer shared. No filter except `member`
+    /// applies to erased records.
     pub(super) changed_since: Option<String>,
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     pub(super) cursor: Option<String>,
     /// `true`: omit the documents except for `reference` and `happened`, for example to show a
-    /// list. No read is reported to the owners, unless the search is for an operator, for words, or
-    /// by a filter from `country` to `prompted_by`. The outline of a control result has `subject`
-    /// if the result is an own one, or if the read is reported.
+    /// list. Reads are then reported to the owners only if the search uses an operator, `text`, or
+    /// one of the filters listed from `country` to `prompted_by`. The outline of a control result
+    /// includes `subject` if this member owns the result, or if the read is reported.
     #[serde(default)]
     pub(super) outline: bool,
     /// With `outline`: `true` adds `subject` to partners' control results too, and reports the
@@ -208,7 +211,8 @@ impl FindParams {
         read_country("country", &self.country)
     }
 
-    /// Adds the reference, the place and the words, which may name a person.
+    /// Adds the search terms for `reference`, `place` and `text`. These values may identify a
+    /// person, so they stay out of the audit trail.
     pub(super) fn add_texts(
         &self,
         record_type: RecordType,
@@ -315,10 +319,10 @@ fn read_code(name: &str, list: &str, text: &str) -> Result<String, ApiError> {
         _ => {
             // For numeric codes, such as modes of transport, suggest the texts instead.
             let is_number = |code: &str| code.bytes().all(|it| it.is_ascii_digit());
-            let offered =
+            let suggestions =
                 codes.iter().map(|it| if is_number(&it.code) { &it.text } else { &it.code });
             let message =
-                unknown(text, &format!("in the code list {list}"), &Vec::from_iter(offered));
+                unknown(text, &format!("in the code list {list}"), &Vec::from_iter(suggestions));
             Err(ApiError::parameter(name, message).because(Cause::UnknownValue))
         }
     }
@@ -330,15 +334,17 @@ fn read_place(text: &str) -> Option<String> {
         .then(|| text.to_ascii_uppercase())
 }
 
-/// Adds the words of a text. The longest runs of words that name a code match either as words or as
-/// that code.
+/// Adds the words of `text` as search terms. A phrase that is the name of a code, such as "Costa
+/// Rica", matches either as plain words or as that code. Longer phrases are tried first.
 fn add_words_and_names(text: &str, terms: &mut Terms) {
-    let all = Vec::from_iter(text.split_whitespace());
-    let mut rest = &all[..];
+    let words = Vec::from_iter(text.split_whitespace());
+    let mut rest = &words[..];
     while !rest.is_empty() {
-        let runs = (1..=rest.len().min(MAX_NAME_WORDS)).rev();
-        let mut named = runs.map(|count| (count, meanings(&rest[..count].join(" "))));
-        let (count, mut queries) = named.find(|it| !it.1.is_empty()).unwrap_or((1, Vec::new()));
+        let phrase_lengths = (1..=rest.len().min(MAX_NAME_WORDS)).rev();
+        let mut candidates =
+            phrase_lengths.map(|count| (count, meanings(&rest[..count].join(" "))));
+        let (count, mut queries) =
+            candidates.find(|it| !it.1.is_empty()).unwrap_or((1, Vec::new()));
         let phrase = rest[..count].join(" ");
         if queries.is_empty() {
             terms.words(&phrase);

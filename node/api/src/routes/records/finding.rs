@@ -67,8 +67,9 @@ pub(crate) struct FoundAnswer {
     /// On the first page: pass this value as `changed_since` to this node later to get every
     /// further change. A record may then be returned again.
     resume: Option<String>,
-    /// Present and true if a searched firm has an unpublished identifier that this node does not
-    /// know. Results that name only that identifier are missing: search for the identifier itself.
+    /// Present and true if the search is for a firm that has an unpublished identifier unknown to
+    /// this node. Results that contain only that identifier are missing. To find them, search for
+    /// that identifier directly.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     unknown_identifiers: bool,
@@ -123,8 +124,9 @@ pub(crate) async fn find(
     let record_type = read_type(&record_type)?;
     check_reader(&caller, record_type)?;
     if record_type == RecordType::Aeo {
-        let normal = params.reference.as_deref().and_then(precinto_protocol::aeo::normalize_number);
-        params.reference = normal.or(params.reference);
+        let normalized =
+            params.reference.as_deref().and_then(precinto_protocol::aeo::normalize_number);
+        params.reference = normalized.or(params.reference);
     }
     check_member(&*node, "member", params.member.as_deref()).await?;
     let mut terms = params.coded_terms()?;
@@ -138,10 +140,14 @@ pub(crate) async fn find(
     params.check_fields(record_type, !operators.is_empty())?;
     let tags = operators.iter().map(|(scheme, it)| node.lookup_tag(*scheme, it).to_string());
     audit_params["operator"] = tags.reduce(|all, next| format!("{all},{next}")).into();
-    // A match discloses the private field that was searched.
-    let discloses = !operators.is_empty() || params.text.as_ref().is_some_and(|it| !it.is_empty());
-    let is_read =
-        discloses || params.result_filter().is_some() || params.subjects || !params.outline;
+    // A match discloses the private field that was searched, so it counts as a read even when only
+    // outlines are returned.
+    let match_discloses_field =
+        !operators.is_empty() || params.text.as_ref().is_some_and(|it| !it.is_empty());
+    let is_read = match_discloses_field
+        || params.result_filter().is_some()
+        || params.subjects
+        || !params.outline;
     let withdrawn = params.withdrawn.unwrap_or(!params.is_for_findings());
     if withdrawn && params.purpose.is_some() {
         return Err(ApiError::parameter(
@@ -159,7 +165,7 @@ pub(crate) async fn find(
     for (scheme, identifier) in operators {
         terms.operator(scheme, &identifier);
     }
-    let question = RecordSearch {
+    let search = RecordSearch {
         terms,
         from_ms: params.from.as_deref().map_or(Ok(0), first_ms)?,
         until_ms: params.until.as_deref().map_or(Ok(u64::MAX), |text| last_ms("until", text))?,
@@ -170,40 +176,41 @@ pub(crate) async fn find(
         oldest_first: params.oldest_first,
         withdrawn,
     };
-    if question.changed_since.is_some() && (params.oldest_first || params.total) {
+    if search.changed_since.is_some() && (params.oldest_first || params.total) {
         let rule = "cannot be combined with `oldest_first` or `total`";
         return Err(ApiError::parameter("changed_since", rule));
     }
-    check_range(("from", question.from_ms), ("until", question.until_ms))?;
-    let reader = ReadContext { purpose: question.purpose, ..ReadContext::of(&caller) };
+    check_range(("from", search.from_ms), ("until", search.until_ms))?;
+    let reader = ReadContext { purpose: search.purpose, ..ReadContext::of(&caller) };
     // Hide external models by default. Clients of earlier releases treat every card without
     // `classifier` as a built-in risk model.
-    let hides = record_type == RecordType::Model && !params.external && params.reference.is_none();
-    let find = |question| {
-        records_port.find(record_type, question).map_ok(move |mut found| {
-            found.records.retain(|it| !(hides && is_external(it)));
+    let hides_external =
+        record_type == RecordType::Model && !params.external && params.reference.is_none();
+    let find = |search| {
+        records_port.find(record_type, search).map_ok(move |mut found| {
+            found.records.retain(|it| !(hides_external && is_external(it)));
             found
         })
     };
-    let found = find(question.clone()).await?;
+    let found = find(search.clone()).await?;
     let mut total = None;
     let read = Mutex::new(BTreeSet::new());
-    let note = |records: &[StoredRecord]| {
-        let of = |it: &StoredRecord| RecordRef {
-            owner: it.version.member.clone(),
+    let mark_as_read = |records: &[StoredRecord]| {
+        let record_ref = |record: &StoredRecord| RecordRef {
+            owner: record.version.member.clone(),
             record_type,
-            id: it.version.id,
+            id: record.version.id,
         };
         let held = records.iter().filter(|it| it.document.is_some());
-        read.lock().extend(held.map(of));
+        read.lock().extend(held.map(record_ref));
     };
     if params.total {
-        // Counting must read the records. The index also has replaced versions, and matches in
-        // withheld fields.
+        // Count by reading the records. The index alone would give too high a count, because it
+        // includes replaced versions and withheld fields.
         let page = |after: Option<String>| {
-            let question = RecordSearch { after, limit: MAX_OUTLINES as usize, ..question.clone() };
-            find(question).map_ok(|it| {
-                note(if discloses { &it.records } else { &[] });
+            let search = RecordSearch { after, limit: MAX_OUTLINES as usize, ..search.clone() };
+            find(search).map_ok(|it| {
+                mark_as_read(if match_discloses_field { &it.records } else { &[] });
                 (it.records.len(), it.next)
             })
         };
@@ -216,7 +223,7 @@ pub(crate) async fn find(
             found.records.iter().map(|it| it.version.id.to_string()).collect();
     }
     audit.record(audit_params, None, found.records.len())?;
-    note(if is_read { &found.records } else { &[] });
+    mark_as_read(if is_read { &found.records } else { &[] });
     let read = read.into_inner();
     records_port.report_reads(reader, Content::Document, read.into_iter().collect()).await?;
     let member = node.member();
@@ -267,24 +274,25 @@ pub(in crate::routes) fn last_ms(name: &str, text: &str) -> Result<u64, ApiError
     read_time(text).map_err(|rule| ApiError::parameter(name, rule).because(Cause::BadTime))
 }
 
-/// Reads `identifier`. Adds a consignment to the terms, and returns the operators.
+/// Parses the parameter `identifier`. A consignment identifier is added to `terms`. Operator
+/// identifiers are returned.
 pub(super) fn read_identifiers(
     identifier: Option<&str>,
     terms: &mut Terms,
 ) -> Result<Vec<(Scheme, String)>, ApiError> {
-    let all: Vec<&str> = identifier.iter().flat_map(|it| it.split(',')).collect();
-    let wrong = |error| FieldError::identifier(error).parameter();
+    let identifier_texts: Vec<&str> = identifier.iter().flat_map(|it| it.split(',')).collect();
+    let parameter_error = |error| FieldError::identifier(error).parameter();
     let consignments = ConsignmentScheme::ALL.iter().map(|it| it.name());
     let mut operators = Vec::new();
-    for text in &all {
+    for text in &identifier_texts {
         let (scheme, value) = text.trim().split_once([' ', ':']).unwrap_or((text, ""));
         let scheme = scheme.to_ascii_lowercase();
         match (scheme.parse::<Scheme>(), scheme.parse::<ConsignmentScheme>()) {
-            (Ok(it), _) if all.len() <= MAX_OPERATORS => {
-                operators.push((it, it.normalize_lenient(value).map_err(wrong)?));
+            (Ok(it), _) if identifier_texts.len() <= MAX_OPERATORS => {
+                operators.push((it, it.normalize_lenient(value).map_err(parameter_error)?));
             }
-            (_, Ok(it)) if all.len() == 1 => {
-                terms.identifier(it, &it.normalize(value).map_err(wrong)?);
+            (_, Ok(it)) if identifier_texts.len() == 1 => {
+                terms.identifier(it, &it.normalize(value).map_err(parameter_error)?);
             }
             (Err(_), Err(_)) => {
                 let known = consignments.chain(Scheme::ALL.iter().map(|it| it.name()));
@@ -321,12 +329,12 @@ pub(crate) struct ShowParams {
     /// Return the newest version only if it may be used for this purpose, such as
     /// `risk-model-training`, and without the fields that the agreement for that purpose withholds.
     purpose: Option<String>,
-    /// The file proves all versions of the record.
+    /// Return a proof file, which covers all versions of the record.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// For a proof: the fields to disclose in the file (selective disclosure), as comma-separated
-    /// JSON pointers such as `/result,/lines/0/hs`. The file reveals nothing about other fields. Of
-    /// a partner's records, only the `/images` of a scan can be disclosed.
+    /// JSON pointers such as `/result,/lines/0/hs`. The file reveals nothing about other fields. If
+    /// a partner owns the record, only the `/images` of a scan can be disclosed.
     fields: Option<String>,
 }
 
@@ -361,7 +369,7 @@ pub(crate) async fn show(
         return Err(ApiError::parameter("purpose", "cannot be combined with `version` or `proof`"));
     }
     let owner = member.unwrap_or_else(|| node.member());
-    // A partner that holds an image must be able to prove that it is genuine.
+    // Allow partners to disclose `/images`, so that they can prove that an image is genuine.
     let is_images =
         record_type == RecordType::ReferenceData && fields.as_deref() == Some("/images");
     if fields.is_some() && owner != node.member() && !is_images {

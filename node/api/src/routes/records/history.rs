@@ -27,8 +27,8 @@ use crate::{
     routes::analytics::reasons::ActivationReason,
 };
 
-/// Number of versions on one page. It is small, because each version may have a megabyte of
-/// document to compare.
+/// Number of versions on one page. It is small because the versions' documents are compared, and
+/// each can be a megabyte in size.
 const PAGE: u32 = 20;
 
 /// Maximum differences listed for one version. A client that needs more can compare the documents.
@@ -93,7 +93,8 @@ pub(super) struct ChangeAnswer {
 fn changed_value() -> ArrayBuilder {
     let types = [Type::Object, Type::Array, Type::String, Type::Number, Type::Boolean, Type::Null];
     let description = "The value at the pointer in that version; absent if there is none.";
-    // Generators of clients drop a schema that allows an array and has no `items`.
+    // Set `items` explicitly: client generators drop a schema that allows an array but has no
+    // `items`.
     let any = ObjectBuilder::new().schema_type(SchemaType::AnyValue);
     ArrayBuilder::new()
         .schema_type(SchemaType::from_iter(types))
@@ -109,23 +110,27 @@ impl From<Change> for ChangeAnswer {
 
 impl VersionAnswer {
     /// Describes a version, and compares its `document` with the previous version's document,
-    /// `before`.
+    /// `previous_document`.
     fn new(
         stored: StoredRecord,
         document: Option<&Value>,
-        before: Option<&Value>,
+        previous_document: Option<&Value>,
         activation: ActivationReason,
     ) -> Result<VersionAnswer, ApiError> {
-        let changed = before.zip(document).map(|(before, after)| changes(before, after));
-        let more = changed.as_ref().map_or(0, |it| it.len().saturating_sub(MAX_CHANGES));
-        let shown = |it: Vec<Change>| it.into_iter().take(MAX_CHANGES).map(Into::into).collect();
+        let differences = previous_document
+            .zip(document)
+            .map(|(previous_document, after)| changes(previous_document, after));
+        let omitted_count =
+            differences.as_ref().map_or(0, |it| it.len().saturating_sub(MAX_CHANGES));
+        let to_answers =
+            |it: Vec<Change>| it.into_iter().take(MAX_CHANGES).map(Into::into).collect();
         let mut version = RecordAnswer::try_from(stored)?;
         version.record = None;
         Ok(VersionAnswer {
             version,
             author: document.and_then(|it| it.get("author").cloned()),
-            changes: changed.map(shown),
-            more_changes: Some(more).filter(|more| *more > 0),
+            changes: differences.map(to_answers),
+            more_changes: Some(omitted_count).filter(|omitted_count| *omitted_count > 0),
             activation,
         })
     }
@@ -170,19 +175,24 @@ pub(crate) async fn versions(
     let audit_params = json!({ "type": record_type.name(), "id": id.to_string(), "from": first });
     audit.record(audit_params, None, found.len())?;
     // Report a single read, however many of the documents this node holds.
-    let read = found.iter().find(|it| it.document.is_some());
-    let read = read.map(std::slice::from_ref).unwrap_or_default();
-    report_reads(&*records_port, ReadContext::of(&caller), record_type, read).await?;
+    let read_version = found.iter().find(|it| it.document.is_some());
+    let read_version = read_version.map(std::slice::from_ref).unwrap_or_default();
+    report_reads(&*records_port, ReadContext::of(&caller), record_type, read_version).await?;
     let mut versions = Vec::new();
-    let mut before = None;
+    let mut previous_document = None;
     for stored in found {
         // The vault holds only validated documents, so parsing does not fail.
         let document = stored.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
         if stored.version.number >= first {
             let reason = ActivationReason::of(&*node, &*records_port, &stored.version).await?;
-            versions.push(VersionAnswer::new(stored, document.as_ref(), before.as_ref(), reason)?);
+            versions.push(VersionAnswer::new(
+                stored,
+                document.as_ref(),
+                previous_document.as_ref(),
+                reason,
+            )?);
         }
-        before = document;
+        previous_document = document;
     }
     let next = Some(last).filter(|last| *last < newest.version.number).map(|last| last + 1);
     Ok(Json(VersionsAnswer { versions, next }))

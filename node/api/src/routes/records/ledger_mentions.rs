@@ -23,7 +23,7 @@ type Facts = Vec<(&'static str, String)>;
 /// One entry of the ledger.
 struct Entry {
     recorded_ms: u64,
-    /// The facts that the ledger has.
+    /// The facts that are stored on the ledger.
     public: Facts,
     /// The facts that only this node keeps.
     private: Facts,
@@ -103,7 +103,7 @@ fn change_facts(change: &Transition) -> Facts {
 }
 
 /// Describes one party's withholding decisions on an operator. The grounds can reveal an
-/// investigation, so they are included only if `scope` includes the reasons for selection.
+/// investigation, so they are included only if `scope.selection` is set.
 fn decisions(
     log: &[RecordedWithholding],
     authorization: &Authorization,
@@ -148,7 +148,7 @@ fn mention(
     let mut rows = Vec::new();
     for (version, entry) in (1u32..).zip(&entries) {
         for (state, facts) in [("ledger", &entry.public), ("private", &entry.private)] {
-            let start = [
+            let leading_cells = [
                 kind,
                 member,
                 &authorization.number,
@@ -156,11 +156,11 @@ fn mention(
                 state,
                 &time(entry.recorded_ms),
             ];
-            let start = start.map(str::to_owned);
-            let stated = facts.iter().filter(|it| !it.1.is_empty());
-            rows.extend(
-                stated.map(|(item, value)| [&start[..], &[(*item).into(), value.clone()]].concat()),
-            );
+            let leading_cells = leading_cells.map(str::to_owned);
+            let nonempty_facts = facts.iter().filter(|it| !it.1.is_empty());
+            rows.extend(nonempty_facts.map(|(item, value)| {
+                [&leading_cells[..], &[(*item).into(), value.clone()]].concat()
+            }));
         }
     }
     let is_included = scope.includes(member);

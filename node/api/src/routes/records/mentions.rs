@@ -1,4 +1,5 @@
-//! The documents that mention a person or a firm, for a request for access, correction or erasure.
+//! Finds the documents that mention a person or a firm, to answer a data subject's request for
+//! access, correction or erasure.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -53,10 +54,11 @@ fn mention_answer(found: MentioningDocument, scope: &Scope<'_>) -> Result<Mentio
 
 /// Lists every document at this node that mentions a person or a firm, in any field.
 ///
-/// The search adds the aliases, branches, numbers and other identifiers of each firm that has the
-/// name or an identifier. It covers all record types, replaced versions, withdrawn records and
-/// drafts. It reads the whole vault, about a second for each page. Partners' documents are reported
-/// to their owners as reads. Requires the role `supervisor` or `auditor`.
+/// If the name or an identifier belongs to a known firm, the node also searches for that firm's
+/// aliases, branches, authorization numbers and other identifiers. The search covers all record
+/// types, replaced versions, withdrawn records and drafts. It scans the whole vault, and each page
+/// takes about a second. Partners' documents are reported to their owners as reads. Requires the
+/// role `supervisor` or `auditor`.
 #[utoipa::path(
     post, path = "/v1/mentions", operation_id = "find_mentions", tag = "records", request_body = MentionParams,
     responses((status = 200, description = "One page of results", body = MentionsAnswer)),
@@ -87,19 +89,19 @@ pub(crate) async fn find(
     let query = Mention::new(&text, &operators).ok_or_else(|| {
         ApiError::parameter("text", "must have a word, unless `identifier` is present")
     })?;
-    let from = params.cursor.as_deref().map_or(Ok(Hash::ZERO), |it| read("cursor", it))?;
+    let cursor = params.cursor.as_deref().map_or(Ok(Hash::ZERO), |it| read("cursor", it))?;
     let excluded = read_identifiers(params.exclude.as_deref(), &mut Terms::default())?;
     let node = state.node.clone();
     let tag = move |scheme: Scheme, identifier: &str| node.lookup_tag(scheme, identifier);
     let is_excluded = |firm: &Firm| excluded.iter().any(|it| firm.has(it.0, &it.1, &tag));
-    let all = firms::mentioned(&state, &caller, &operators, &query).await?;
-    let (namesakes, firms): (Vec<_>, Vec<_>) = all.into_iter().partition(is_excluded);
+    let matching_firms = firms::mentioned(&state, &caller, &operators, &query).await?;
+    let (namesakes, firms): (Vec<_>, Vec<_>) = matching_firms.into_iter().partition(is_excluded);
     let query = query.with_firms(&firms, &namesakes, Arc::new(tag));
-    let mappings = match from {
+    let mappings = match cursor {
         Hash::ZERO => mappings::mentioning(state.clone(), query.clone()).await?,
         _ => Vec::new(),
     };
-    let page = state.records.mentions(query, from).await?;
+    let page = state.records.mentions(query, cursor).await?;
     let owners = params.include_owners.iter().flat_map(|it| it.split(',')).map(str::trim);
     let member = state.node.member();
     let scope = Scope {
@@ -107,7 +109,7 @@ pub(crate) async fn find(
         owners: owners.collect(),
         selection: params.include_selection == Some(true),
     };
-    let ledger = match from {
+    let ledger = match cursor {
         Hash::ZERO => ledger_mentions::of_firms(&state, &firms, &scope).await?,
         _ => Vec::new(),
     };
@@ -132,7 +134,11 @@ pub(crate) async fn find(
         mappings,
         ledger,
         columns: COLUMNS.map(str::to_owned).into(),
-        added: firms.iter().map(|it| added(it, &operators)).filter(|it| !it.is_empty()).collect(),
+        added: firms
+            .iter()
+            .map(|it| additional_identifiers(it, &operators))
+            .filter(|it| !it.is_empty())
+            .collect(),
         damaged: page.damaged,
         next: page.next.map(|it| it.to_hex()),
     }))
@@ -155,7 +161,7 @@ pub(crate) async fn list(
 }
 
 /// Returns a firm's identifiers besides the `searched` ones.
-fn added(firm: &Firm, searched: &[(Scheme, String)]) -> Vec<String> {
+fn additional_identifiers(firm: &Firm, searched: &[(Scheme, String)]) -> Vec<String> {
     let is_new =
         |it: &&(Scheme, String)| searched.iter().all(|other| canonical(other.0, &other.1) != **it);
     firm.identifiers.iter().filter(is_new).map(|it| format!("{} {}", it.0.name(), it.1)).collect()

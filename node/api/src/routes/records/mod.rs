@@ -1,6 +1,6 @@
-//! Routes for private records, such as control results. `filing` writes the member's own records,
-//! and `finding` searches own and received ones. Handlers check the caller's role, and then call
-//! `RecordsPort` (`ports::records`).
+//! Routes for private records, such as control results. The module `filing` writes the member's own
+//! records, and `finding` searches both those and the records received from partners. Handlers
+//! check the caller's role, and then call `RecordsPort` (`ports::records`).
 
 pub(crate) mod agreeing;
 mod answering;
@@ -52,12 +52,12 @@ pub(super) async fn report_reads(
     record_type: RecordType,
     records: &[StoredRecord],
 ) -> Result<(), ApiError> {
-    let read = records.iter().filter(|it| it.document.is_some()).map(|it| RecordRef {
+    let read_records = records.iter().filter(|it| it.document.is_some()).map(|it| RecordRef {
         owner: it.version.member.clone(),
         record_type,
         id: it.version.id,
     });
-    Ok(records_port.report_reads(reader, Content::Document, read.collect()).await?)
+    Ok(records_port.report_reads(reader, Content::Document, read_records.collect()).await?)
 }
 
 pub(super) fn read_id(text: &str) -> Result<RecordId, ApiError> {
@@ -76,11 +76,12 @@ pub(super) fn authors(record_type: RecordType) -> &'static [Role] {
 
 /// Checks that the caller has a role that may read records of this type.
 pub(crate) fn check_reader(caller: &Caller, record_type: RecordType) -> Result<(), ApiError> {
-    const OTHERS: [Role; 3] = [Role::Analyst, Role::Supervisor, Role::Auditor];
-    // Everyone who may ask for a score may read the card of the model behind it.
-    let like =
+    const GENERAL_READERS: [Role; 3] = [Role::Analyst, Role::Supervisor, Role::Auditor];
+    // Models have the same readers as control results, so that everyone who may request a score can
+    // also read the model's card.
+    let effective_type =
         if record_type == RecordType::Model { RecordType::ControlResult } else { record_type };
-    let mut readers = authors(like).iter().chain(&OTHERS);
+    let mut readers = authors(effective_type).iter().chain(&GENERAL_READERS);
     match readers.any(|role| caller.roles().contains(role)) {
         true => Ok(()),
         false => caller.require(Role::Analyst),

@@ -57,9 +57,14 @@ pub(crate) async fn prove(
     let record_type = read_type(&record_type)?;
     check_reader(&caller, record_type)?;
     check_count(form.records.len())?;
-    let read = |it: RecordName| Ok((it.member, read_id(&it.id)?));
-    // A record with several rows of a table is proven once.
-    let records = form.records.into_iter().map(read).collect::<Result<BTreeSet<_>, ApiError>>()?;
+    let parse_record_name = |it: RecordName| Ok((it.member, read_id(&it.id)?));
+    // Remove duplicates: a client may list the same record once for each table row that it
+    // produced.
+    let records = form
+        .records
+        .into_iter()
+        .map(parse_record_name)
+        .collect::<Result<BTreeSet<_>, ApiError>>()?;
     audit.record(json!({ "type": record_type.name(), "proof": true }), None, records.len())?;
     let contract = contract(record_type).expect("the path names a type that has one");
     let claims =

@@ -31,8 +31,8 @@ pub(crate) struct SummaryParams {
     from: Option<String>,
     /// Last month of the controls, `YYYY-MM`.
     until: Option<String>,
-    /// `false`: leave `hit_rates` empty, so that the node need not load the rates for scoring.
-    /// Default: `true`.
+    /// `false`: leave `hit_rates` empty. The node then does not have to load the hit rates, which
+    /// it computes for scoring. Default: `true`.
     hit_rates: Option<bool>,
 }
 
@@ -49,8 +49,8 @@ pub(crate) struct SummaryAnswer {
 
 /// Counts the control results that this node's member may use.
 ///
-/// The node builds the counters in memory at the first request or together with the rates for
-/// scoring, and then keeps them current.
+/// The node builds the counters in memory on the first request, or earlier if it loads the hit
+/// rates for scoring. It then keeps the counters up to date.
 #[utoipa::path(
     get, path = "/v1/records/control-result/summary", operation_id = "summarize_control_results", tag = "records", params(SummaryParams),
     responses((status = 200, description = "The counts", body = SummaryAnswer)),

@@ -50,7 +50,7 @@ use crate::{
     state::AppState,
 };
 
-/// Length of the past period that an account's first request covers.
+/// An account's first request covers this many milliseconds into the past.
 const INITIAL_PERIOD_MS: u64 = 30 * DAY_MS;
 
 /// The changes to return.
@@ -92,11 +92,11 @@ pub(crate) async fn list(
     let OpenResults { first: results, on_authorizations: findings, own: own_findings, .. } =
         results.unwrap_or_default();
     let total_own_findings = own_findings.len();
-    let signed = state.search.agreements().await?;
+    let signed_agreements = state.search.agreements().await?;
     let naming = if limit == 0 { Naming::Unneeded } else { Naming::Preferred };
     let reader = RegisterReader::new(&state, &caller, naming).await?;
     let RegisterState { height, time_ms } = reader.register.state();
-    let own = state.node.member();
+    let member = state.node.member();
     let watch = state.watching.change(caller.name(), |watch| {
         watch.seen_ms.get_or_insert(time_ms.saturating_sub(INITIAL_PERIOD_MS));
         Ok(())
@@ -105,17 +105,17 @@ pub(crate) async fn list(
     let is_watched = |it: &StandingAuthorization| operators.contains(&it.authorization.operator);
     let register = &**reader.register;
     let now = reader.as_of(None).times();
-    let view = View { register, removals: &reader.removals, party: &own, now };
-    let open = open_changes(&view, &watch);
+    let view = View { register, removals: &reader.removals, party: &member, now };
+    let undismissed = open_changes(&view, &watch);
     let changes_ms = register.next_status_change_ms();
     let arrangements =
         open_arrangements(&view, &watch).into_iter().map(arrangement_notice).collect();
-    let agreements = open_agreements(&signed, &view, &watch);
-    let total = open.len();
-    let watched = open.iter().filter(|it| is_watched(it.authorization)).count();
-    let verdict = |of: &StandingAuthorization| {
-        Inquiry::new(own.clone(), now).verdict(
-            std::slice::from_ref(of),
+    let agreements = open_agreements(&signed_agreements, &view, &watch);
+    let total = undismissed.len();
+    let watched = undismissed.iter().filter(|it| is_watched(it.authorization)).count();
+    let verdict = |candidate: &StandingAuthorization| {
+        Inquiry::new(member.clone(), now).verdict(
+            std::slice::from_ref(candidate),
             register.mras(),
             view.removals,
         )
@@ -133,12 +133,13 @@ pub(crate) async fn list(
         let backdated_ms = register.backdated_ms(&change);
         let losses = open_losses(&view, &watch, &change);
         let Change { authorization, lost, changed_ms, cause } = change;
-        let all = register.reach(authorization.authorization.operator, &own, now);
+        let all = register.reach(authorization.authorization.operator, &member, now);
         let is_valid = |it: &_| view.removals.authorization(it, now).0 == Standing::Valid.name();
-        let instead = all.into_iter().find(|it| lost && cause == Cause::Status && is_valid(it));
+        let valid_alternative =
+            all.into_iter().find(|it| lost && cause == Cause::Status && is_valid(it));
         Some(OpenChange {
             verdict: verdict(authorization)?,
-            valid_instead: instead,
+            valid_instead: valid_alternative,
             lost,
             cause,
             changed_ms,
@@ -146,45 +147,46 @@ pub(crate) async fn list(
             losses,
         })
     };
-    let open: Vec<_> = open.into_iter().take(limit).filter_map(decide).collect();
-    let standing = |it: Holder| {
+    let undismissed: Vec<_> = undismissed.into_iter().take(limit).filter_map(decide).collect();
+    let with_verdict = |it: Holder| {
         Some((verdict(&register.authorization(&it.named.member, &it.named.number, now)?)?, it))
     };
     let named = |all: Vec<NamedAuthorization>| {
-        Vec::from_iter(all.into_iter().map(Holder::from).filter_map(standing))
+        Vec::from_iter(all.into_iter().map(Holder::from).filter_map(with_verdict))
     };
     let [findings, own_findings] = [findings, own_findings]
         .map(|all| Vec::from_iter(all.into_iter().take(limit).map(|it| (it.0, named(it.1)))));
     let holders =
-        results.iter().map(|it| it.holders.iter().cloned().filter_map(standing).collect());
+        results.iter().map(|it| it.holders.iter().cloned().filter_map(with_verdict).collect());
     let holders: Vec<Vec<_>> = holders.collect();
 
     let lacks_names = reader.names.is_none() && super::may_read_names(&caller);
     let indexing = limit > 0 && (lacks_names || total_findings.is_none());
-    let shown =
-        open.iter().flat_map(|it| it.valid_instead.iter().chain([&it.verdict.authorization]));
+    let shown = undismissed
+        .iter()
+        .flat_map(|it| it.valid_instead.iter().chain([&it.verdict.authorization]));
     let shown =
         shown.chain(histories.iter().chain(&extensions).flat_map(WithholdingHistory::shown));
     let named = findings.iter().chain(&own_findings).map(|it| &it.1).chain(&holders).flatten();
     let (names, removals) = reader.finish(shown.chain(named.map(|it| &it.0.authorization)));
-    let mut read = Vec::from_iter(results.iter().flat_map(|it| it.readable_versions()));
-    let documents = if read.is_empty() {
+    let mut read_versions = Vec::from_iter(results.iter().flat_map(|it| it.readable_versions()));
+    let documents = if read_versions.is_empty() {
         Vec::new()
     } else {
-        state.search.alert_documents(read.clone()).await?
+        state.search.alert_documents(read_versions.clone()).await?
     };
-    read.extend(findings.iter().chain(&own_findings).map(|it| it.0.clone()));
-    let ids = BTreeSet::from_iter(read.iter().map(|it| it.key.1.to_string()));
+    read_versions.extend(findings.iter().chain(&own_findings).map(|it| it.0.clone()));
+    let ids = BTreeSet::from_iter(read_versions.iter().map(|it| it.key.1.to_string()));
     audit.record(
         names.audited(json!({ "findings": ids })),
         height,
-        open.len() + histories.len() + extensions.len() + ids.len(),
+        undismissed.len() + histories.len() + extensions.len() + ids.len(),
     )?;
-    record_shown(&state, &caller, read).await?;
+    record_shown(&state, &caller, read_versions).await?;
     let has_findings = total_findings.is_some() && limit > 0;
     let unpermitted = state.feed.findings.unpermitted(has_findings).await?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
-    let changes = open.into_iter().map(|change| {
+    let changes = undismissed.into_iter().map(|change| {
         let OpenChange { verdict, valid_instead, lost, cause, changed_ms, backdated_ms, losses } =
             change;
         let watched = is_watched(&verdict.authorization);

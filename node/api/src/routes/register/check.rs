@@ -39,8 +39,8 @@ use crate::{
     state::AppState,
 };
 
-/// Maximum number of rows in one bundle of a proof. The number is halved while a bundle is too
-/// large.
+/// Maximum number of rows in one bundle of a proof. If a bundle is too large, its row count is
+/// halved until it fits.
 const ROWS_PER_PART: usize = 500;
 
 /// A list of operators.
@@ -95,9 +95,9 @@ pub(crate) struct CheckParams {
     /// `effective_ms` as `date`, and its `known_ms` as `known`.
     #[param(inline)]
     proof: Option<ProofParam>,
-    /// `true`: the proof also discloses two fields of the issuer's private `aeo` record for each
-    /// deciding authorization: the holder's legal name, and the identifier that the entry contains.
-    /// Applies only with `proof`. Verifiers before release 0.4 refuse such a file.
+    /// `true`: the proof also discloses the holder's legal name and the identifier that the entry
+    /// contains. Both come from the issuer's private `aeo` record of the authorization that decides
+    /// the entry. Applies only with `proof`. Verifiers before release 0.4 refuse such a file.
     #[serde(default)]
     names: bool,
     /// `true`: add `findings` to the rows. A proof never contains findings.
@@ -107,7 +107,7 @@ pub(crate) struct CheckParams {
 
 /// Checks the status and the eligibility of up to 10,000 operators.
 ///
-/// Every entry gets a row, also an unknown or invalid one. The node stores no entry. The names in
+/// Every entry gets a row, even if it is unknown or invalid. The node stores no entry. The names in
 /// the response are reported to their owners as reads.
 #[utoipa::path(
     post, path = "/v1/aeo/check", operation_id = "check_list", tag = "aeo", params(CheckParams), request_body = CheckForm,
@@ -157,7 +157,8 @@ pub(crate) async fn check(
         inquiry.aeo_type = aeo_type;
         inquiry.role = role;
         let height = reader.register.state().height;
-        let check = |checker: &Checker<'_>, at: usize| checker.check(entries[at], scheme, &inquiry);
+        let check =
+            |checker: &Checker<'_>, index: usize| checker.check(entries[index], scheme, &inquiry);
         let (reader, results) = reader.check_all(&state, 0..entries.len(), check).await?;
         if !reader.learn_links(&state, results.iter().collect()).await {
             break (reader, results, inquiry, height, as_of);
@@ -172,15 +173,18 @@ pub(crate) async fn check(
         // A match through a private record reveals which operator the record describes. It
         // therefore counts as a read, even if the proof contains no names.
         let has_names = params.names && format != ProofParam::Bare;
-        let private = results
+        let private_matches = results
             .iter()
             .filter(|it| it.matched == Match::OtherIdentifier || it.evidence.contains(&Part::Name));
         let deciding = results.iter().filter_map(|it| it.verdict.as_ref().filter(|_| has_names));
-        let read: Vec<_> =
-            private.flat_map(shown).chain(deciding.map(|it| &it.authorization)).cloned().collect();
+        let read_authorizations: Vec<_> = private_matches
+            .flat_map(shown)
+            .chain(deciding.map(|it| &it.authorization))
+            .cloned()
+            .collect();
         let rows =
             texts.into_iter().zip(results).map(|it| proof_row(it, &reader.register)).collect();
-        let (names, _) = reader.finish(read.iter());
+        let (names, _) = reader.finish(read_authorizations.iter());
         audit.record(names.audited(audit_details), height, None)?;
         let names = Some(names.report(&state, &caller).await?).filter(|_| has_names);
         return prove(&state, format, inquiry, rows, &names.unwrap_or_default()).await;
@@ -189,7 +193,7 @@ pub(crate) async fn check(
     let unnamed = reader.register.unnamed(reader.name_index());
     let (names, removals) = reader.finish(results.iter().flat_map(shown));
     audit.record(names.audited(audit_details), height, results.len())?;
-    let counts = match params.findings {
+    let finding_counts = match params.findings {
         true => state.feed.findings.count(&caller, &results).await?,
         false => vec![None; results.len()],
     };
@@ -200,7 +204,7 @@ pub(crate) async fn check(
         let spelling = checked.open_name.map(|it| it.spelling.to_hex());
         CheckRow { entry, result: rows.checked(checked), findings, spelling, confirmed }
     };
-    let rows = texts.into_iter().zip(results).zip(counts).zip(decisions).map(row).collect();
+    let rows = texts.into_iter().zip(results).zip(finding_counts).zip(decisions).map(row).collect();
     let role = inquiry.role.map(|it| it.name().to_owned());
     let unpermitted = state.feed.findings.unpermitted(params.findings).await?;
     let answer =
@@ -211,8 +215,8 @@ pub(crate) async fn check(
     Ok(([(CONTENT_TYPE, "application/json")], body).into_response())
 }
 
-/// Fails if the proof would show a withheld operator as eligible. That happens when the ledger has
-/// no entry for the extension of a withholding.
+/// Fails if the proof would show a withheld operator as eligible. That happens when a withholding
+/// extends to a linked operator, but the ledger has not recorded the extension.
 fn check_provable(
     reader: &RegisterReader,
     results: &[CheckedEntry],
@@ -228,8 +232,8 @@ fn check_provable(
             _ => queried.iter().flat_map(reach).collect(),
         };
         let proven = inquiry.verdict_for(&queried, &reached, reader.register.mras(), &removals);
-        if let Some(due) = proven.filter(|it| it.is_due()) {
-            return Err(not_recorded(&due.authorization));
+        if let Some(eligible_verdict) = proven.filter(|it| it.is_due()) {
+            return Err(not_recorded(&eligible_verdict.authorization));
         }
     }
     Ok(())
@@ -238,7 +242,7 @@ fn check_provable(
 /// A row of a list proof, with the keys of the data that proves it.
 struct ProofRow {
     row: ListRow,
-    /// The operators to which the aliases among the row's subjects refer.
+    /// For each of the row's subjects that is an alias, the operators that the alias stands for.
     alias_targets: Vec<Hash>,
     /// The issuer and the number of the authorization on which the decision is based.
     deciding: Option<(String, String)>,
@@ -247,7 +251,7 @@ struct ProofRow {
 fn proof_row((entry, checked): (String, CheckedEntry), register: &Register) -> ProofRow {
     let deciding = checked.verdict.as_ref().map(|it| key(&it.authorization.authorization));
     let alias_targets = checked.subjects.iter().flat_map(|it| register.meanings(&it.0)).collect();
-    let only = checked
+    let matched_by_number = checked
         .verdict
         .filter(|_| checked.matched == Match::Number)
         .map(|it| it.authorization.authorization);
@@ -259,11 +263,12 @@ fn proof_row((entry, checked): (String, CheckedEntry), register: &Register) -> P
         .into_iter()
         .map(|it| ListSubject::new(it.0, it.1.map(public_identifier)))
         .collect();
-    row.only = only.map(|it| (it.member, it.number));
+    row.only = matched_by_number.map(|it| (it.member, it.number));
     ProofRow { row, alias_targets, deciding }
 }
 
-/// The header that warns of content which the proof's recipient may not be meant to read.
+/// The response header that warns that a proof contains sensitive data, such as the grounds of a
+/// withholding.
 const DISCLOSES: &str = "precinto-discloses";
 
 /// Responds with the proof of a list.

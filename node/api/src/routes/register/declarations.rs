@@ -43,8 +43,8 @@ const MAX_FINDINGS: usize = 5;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct DeclarationsParams {
-    /// `true`: add own and partners' recent serious findings to each declaration. They never change
-    /// a status or an eligibility, and are reported to their owners as reads.
+    /// `true`: add recent serious findings, from this member and its partners, to each declaration.
+    /// They never change a status or an eligibility, and are reported to their owners as reads.
     #[serde(default)]
     findings: bool,
 }
@@ -68,9 +68,10 @@ pub(crate) struct DeclarationsEligibility {
 struct DeclarationEligibility {
     /// The declaration's reference; absent if the declaration was refused.
     reference: Option<String>,
-    /// The time of acceptance, for which the results hold, Unix time in milliseconds.
+    /// The time at which the declaration was accepted, Unix time in milliseconds. The results apply
+    /// to this time.
     effective_ms: Option<u64>,
-    /// One result for each operator of the declaration, in its order.
+    /// One result for each operator, in the same order as in the declaration.
     operators: Vec<OperatorEligibility>,
     /// With `findings=true`: up to five serious findings. A finding matches if it is from the last
     /// 90 days and names the exporter or the importer, or is from the last 30 days and names the
@@ -81,8 +82,7 @@ struct DeclarationEligibility {
     /// The validation errors of a refused declaration.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
-    /// The invalid values of a declaration that was checked nevertheless. An invalid identifier
-    /// matches nothing.
+    /// Invalid values that did not prevent the check. An invalid identifier matches nothing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     warnings: Vec<FaultAnswer>,
@@ -104,9 +104,9 @@ struct CheckedOperator {
 }
 
 fn results(
-    declared: &[Result<CheckedDeclaration, Vec<Fault>>],
+    checked_declarations: &[Result<CheckedDeclaration, Vec<Fault>>],
 ) -> impl Iterator<Item = &CheckedEntry> {
-    let operators = declared.iter().flatten().flat_map(|it| &it.operators);
+    let operators = checked_declarations.iter().flatten().flat_map(|it| &it.operators);
     operators.filter_map(|it| Some(&it.checked.as_ref()?.1))
 }
 
@@ -133,45 +133,46 @@ pub(crate) async fn check(
     let is_single = list.is_none();
     let texts = list.unwrap_or_else(|| vec![body]);
     check_count(texts.len())?;
-    let (read, warnings): (Vec<_>, Vec<_>) = texts.iter().map(|text| parse(text.get())).unzip();
-    if let (true, Some(Err(faults))) = (is_single, read.first()) {
+    let (parsed, warnings): (Vec<_>, Vec<_>) = texts.iter().map(|text| parse(text.get())).unzip();
+    if let (true, Some(Err(faults))) = (is_single, parsed.first()) {
         let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
         return Err(ApiError::new(codes::INVALID_FIELD, faults.join("; ")));
     }
     let _slot = state.checks.acquire().await;
     let matches = match params.findings {
-        true => Some(matching_findings(&state, &caller, &read).await?),
+        true => Some(matching_findings(&state, &caller, &parsed).await?),
         false => None,
     };
     let party = state.node.member();
-    let (reader, declared, RegisterState { height, time_ms }) = loop {
+    let (reader, checked_declarations, RegisterState { height, time_ms }) = loop {
         let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
-        let at = reader.register.state();
+        let register_state = reader.register.state();
         let check = |checker: &Checker<'_>, index: usize| {
-            let declaration = read[index].as_ref().map_err(Clone::clone);
-            declaration.map(|it| check_one(checker, it, (&party, at.time_ms)))
+            let declaration = parsed[index].as_ref().map_err(Clone::clone);
+            declaration.map(|it| check_one(checker, it, (&party, register_state.time_ms)))
         };
-        let (reader, declared) = reader.check_all(&state, 0..read.len(), check).await?;
-        if !reader.learn_links(&state, results(&declared).collect()).await {
-            break (reader, declared, at);
+        let (reader, checked_declarations) =
+            reader.check_all(&state, 0..parsed.len(), check).await?;
+        if !reader.learn_links(&state, results(&checked_declarations).collect()).await {
+            break (reader, checked_declarations, register_state);
         }
     };
-    let all_shown = || results(&declared).flat_map(shown);
+    let all_shown = || results(&checked_declarations).flat_map(shown);
     let (names, removals) = reader.finish(all_shown());
-    let refused = declared.iter().filter(|it| it.is_err()).count();
+    let refused = checked_declarations.iter().filter(|it| it.is_err()).count();
     let matched = matches.iter().flatten().flat_map(|it| &it.1).map(|it| it.finding.clone());
     let matched = Vec::from_iter(matched);
     let mut audit_details = names.audited(audit_summary(all_shown()));
     if params.findings {
         audit_details["findings"] = matched.len().into();
     }
-    audit.record(audit_details, height, declared.len() - refused)?;
+    audit.record(audit_details, height, checked_declarations.len() - refused)?;
     if !matched.is_empty() {
         super::results::record_shown(&state, &caller, matched).await?;
     }
     let as_of = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
     let mut rows = Rows { names: names.report(&state, &caller).await?, removals, as_of };
-    let answer = |declared: Result<CheckedDeclaration, Vec<Fault>>| match declared {
+    let answer = |declaration: Result<CheckedDeclaration, Vec<Fault>>| match declaration {
         Err(faults) => DeclarationEligibility {
             faults: faults.into_iter().map(Into::into).collect(),
             ..Default::default()
@@ -192,7 +193,7 @@ pub(crate) async fn check(
             }
         }
     };
-    let mut declarations: Vec<_> = declared.into_iter().map(answer).collect();
+    let mut declarations: Vec<_> = checked_declarations.into_iter().map(answer).collect();
     for (declaration, warnings) in declarations.iter_mut().zip(warnings) {
         declaration.warnings = warnings.into_iter().map(Into::into).collect();
     }
@@ -217,12 +218,12 @@ pub(crate) async fn check(
 /// warnings if each concerns a single value, and so cannot affect the result for another operator.
 fn parse(text: &str) -> (Result<Value, Vec<Fault>>, Vec<Fault>) {
     use precinto_records::Fault::{CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm};
-    let is_local = |it: &Fault| {
+    let affects_one_value = |it: &Fault| {
         [CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm].contains(&it.code)
             && !["", "/accepted", "/operators"].contains(&it.pointer.as_str())
     };
     match read_declaration(text.as_bytes()) {
-        Err(faults) if faults.len() < MAX_PROBLEMS && faults.iter().all(is_local) => {
+        Err(faults) if faults.len() < MAX_PROBLEMS && faults.iter().all(affects_one_value) => {
             match serde_json::from_str(text) {
                 Ok(declaration) => (Ok(declaration), faults),
                 Err(_) => (Err(faults), Vec::new()),
@@ -240,19 +241,19 @@ async fn matching_findings(
     declarations: &[Result<Value, Vec<Fault>>],
 ) -> Result<Vec<(usize, Vec<FindingMatch>)>, ApiError> {
     check_reader(caller, RecordType::ControlResult)?;
-    let read = state.feed.findings.read(INDEX_WAIT, |it| {
-        let of_one = |declaration: &Result<Value, _>| {
+    let read = state.feed.findings.read(INDEX_WAIT, |index| {
+        let match_declaration = |declaration: &Result<Value, _>| {
             let shipment = declaration.as_ref().map(Shipment::read).unwrap_or_default();
-            let found = it.links.matching(&shipment, it.checker, it.party, it.now);
+            let found = index.links.matching(&shipment, index.checker, index.party, index.now);
             (found.len(), found.into_iter().take(MAX_FINDINGS).collect())
         };
-        declarations.iter().map(of_one).collect()
+        declarations.iter().map(match_declaration).collect()
     });
     read.await
 }
 
-/// Checks the operators of a valid declaration for a party, with everything that was recorded by
-/// `recorded_ms`.
+/// Checks whether the operators of a valid declaration are eligible at the border of `party`. Uses
+/// the data that the ledger had recorded by `recorded_ms`.
 fn check_one(
     checker: &Checker<'_>,
     declaration: &Value,

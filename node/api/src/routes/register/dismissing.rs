@@ -1,4 +1,4 @@
-//! An account's dismissal of the changes and findings that it has seen.
+//! Lets an account dismiss the changes and findings that it has seen.
 
 use axum::{extract::State, http::StatusCode};
 use precinto_protocol::{aeo, proof::Removals};
@@ -41,12 +41,14 @@ pub(crate) struct DismissForm {
     /// Partners' changes of agreements. `until_ms` never dismisses them.
     #[serde(default)]
     agreements: Vec<DismissedAgreement>,
-    /// Partners' withholdings and liftings. `until_ms` never dismisses them.
+    /// Partners' decisions to withhold benefits or to lift a withholding. `until_ms` never
+    /// dismisses them.
     #[serde(default)]
     withholdings: Vec<DismissedWithholding>,
     /// Dismiss every change up to this ledger time. Pass the `time_ms` of the response that the
-    /// caller has seen. If this request has no `findings`, the entries of that response's
-    /// `findings` up to this time are dismissed too, but they remain in `results`.
+    /// caller has seen. If this request omits `findings`, all findings up to this time are
+    /// dismissed too. They disappear from the `findings` list of `/v1/aeo/changes`, but remain in
+    /// its `results` list.
     until_ms: Option<u64>,
 }
 
@@ -58,8 +60,8 @@ struct DismissedChange {
     member: String,
     /// Authorization number.
     number: String,
-    /// The cause of the change. Without it, the authorization's earlier changes of other causes are
-    /// dismissed too.
+    /// The cause of the change. If omitted, all earlier changes of the authorization are dismissed
+    /// too, whatever their cause.
     cause: Option<String>,
     /// Time of the change, Unix time in milliseconds.
     changed_ms: u64,
@@ -136,10 +138,10 @@ pub(crate) async fn dismiss(
     };
     let until_ms =
         form.until_ms.map(|it| require_past("until_ms", it, newest.time_ms)).transpose()?;
-    let mut seen = Vec::new();
+    let mut dismissals = Vec::new();
     for DismissedFinding { member, id, recorded_ms, awaited } in form.findings.iter().flatten() {
         let key = key(fields::bounded("member", member)?, fields::bounded("id", id)?);
-        seen.push((
+        dismissals.push((
             key,
             Notice::stamp(require_past("recorded_ms", *recorded_ms, newest.time_ms)?, *awaited),
         ));
@@ -149,22 +151,25 @@ pub(crate) async fn dismiss(
             fields::bounded("agreement", agreement)?,
             fields::bounded("partner", partner)?,
         );
-        seen.push((key, require_past("changed_ms", *changed_ms, newest.time_ms)?));
+        dismissals.push((key, require_past("changed_ms", *changed_ms, newest.time_ms)?));
     }
     if form.all_results && until_ms.is_none() {
         return Err(ApiError::field("all_results", "requires until_ms"));
     }
     if let Some(until_ms) = until_ms.filter(|_| form.findings.is_none() || form.all_results) {
         // If the node cannot list the findings, the caller has not seen them, so none is dismissed.
-        let open = open_results(&state, &caller, &state.watching.read(caller.name())?, 0).await;
-        let open = open.unwrap_or_default();
+        let undismissed =
+            open_results(&state, &caller, &state.watching.read(caller.name())?, 0).await;
+        let undismissed = undismissed.unwrap_or_default();
         if form.all_results {
-            for (it, is_awaited) in open.all.iter().filter(|it| it.0.recorded_ms <= until_ms) {
-                seen.push((finding_key(it), Notice::stamp(it.recorded_ms, *is_awaited)));
+            for (it, is_awaited) in undismissed.all.iter().filter(|it| it.0.recorded_ms <= until_ms)
+            {
+                dismissals.push((finding_key(it), Notice::stamp(it.recorded_ms, *is_awaited)));
             }
         } else {
-            let shown = open.on_authorizations.iter().filter(|it| it.0.recorded_ms <= until_ms);
-            seen.extend(shown.map(|it| (findings_list_key(&it.0), it.0.recorded_ms)));
+            let shown =
+                undismissed.on_authorizations.iter().filter(|it| it.0.recorded_ms <= until_ms);
+            dismissals.extend(shown.map(|it| (findings_list_key(&it.0), it.0.recorded_ms)));
         }
     }
     let removals = match form.withholdings.is_empty() {
@@ -174,8 +179,8 @@ pub(crate) async fn dismiss(
     let withholdings = removals.withholdings();
     state.watching.change(caller.name(), |watch: &mut Watch| {
         for &DismissedWithholding { ref party, ref operator, recorded_ms } in &form.withholdings {
-            let then = aeo::AsOf { effective_ms: recorded_ms, recorded_ms };
-            let found = withholdings.deciding(&fields::hash("operator", operator)?, party, then);
+            let as_of = aeo::AsOf { effective_ms: recorded_ms, recorded_ms };
+            let found = withholdings.deciding(&fields::hash("operator", operator)?, party, as_of);
             let unknown = || ApiError::field("withholdings", "names no recorded decision");
             let found = found.ok_or_else(unknown)?;
             let seen_ms = watch.withholdings.entry(withholdings::key(found)).or_default();
@@ -201,7 +206,7 @@ pub(crate) async fn dismiss(
             let seen_ms = watch.dismissed.entry(key).or_default();
             *seen_ms = require_past("changed_ms", *changed_ms, newest.now_ms())?.max(*seen_ms);
         }
-        for (key, recorded_ms) in seen {
+        for (key, recorded_ms) in dismissals {
             let seen_ms = watch.findings.entry(key).or_default();
             *seen_ms = recorded_ms.max(*seen_ms);
         }
@@ -209,9 +214,9 @@ pub(crate) async fn dismiss(
         watch.seen_ms = watch.seen_ms.max(until_ms);
         let seen_ms = watch.seen_ms;
         watch.dismissed.retain(|_, it| Some(*it) > seen_ms);
-        let has_single =
+        let has_individual_dismissals =
             form.findings.iter().any(|it| !it.is_empty()) || !form.agreements.is_empty();
-        let has_too_many = has_single && watch.findings.len() > MAX_WATCHED;
+        let has_too_many = has_individual_dismissals && watch.findings.len() > MAX_WATCHED;
         if watch.dismissed.len() > MAX_WATCHED || has_too_many {
             let detail = format!("an account can dismiss up to {MAX_WATCHED} single changes");
             return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)

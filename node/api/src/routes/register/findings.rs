@@ -33,7 +33,7 @@ pub(crate) struct FindingsParams {
     operator: String,
 }
 
-/// The serious findings of the last 90 days that name a firm as exporter or importer.
+/// The serious findings of the last 90 days in which a firm is the exporter or importer.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FindingsAnswer {
     /// Up to 20 findings, newest control first.
@@ -44,9 +44,10 @@ pub(crate) struct FindingsAnswer {
     unpermitted: Unpermitted,
 }
 
-/// Lists the member's own and its partners' recent serious findings on an operator.
+/// Lists recent serious findings on an operator, from this member and its partners.
 ///
-/// A list check counts the same findings. Each listed one is reported to its owner as a read.
+/// These are the findings that `POST /v1/aeo/check` counts. Each returned finding is reported to
+/// its owner as a read.
 #[utoipa::path(
     get, path = "/v1/aeo/findings", operation_id = "list_operator_findings", tag = "aeo", params(FindingsParams),
     responses((status = 200, description = "The findings", body = FindingsAnswer)),
@@ -60,12 +61,13 @@ pub(crate) async fn list(
     check_reader(&caller, RecordType::ControlResult)?;
     let operator = fields::hash("operator", &params.operator).map_err(FieldError::parameter)?;
     let linker = &state.feed.findings;
-    let read = linker.read(INDEX_WAIT, |it| {
-        let found =
-            it.links.of_firm(&it.checker.firm_of(operator, it.party).tags, it.now.effective_ms);
-        (Vec::from_iter(found.into_iter().cloned()), it.checker.register.state().height)
+    let lookup = linker.read(INDEX_WAIT, |index| {
+        let found = index
+            .links
+            .of_firm(&index.checker.firm_of(operator, index.party).tags, index.now.effective_ms);
+        (Vec::from_iter(found.into_iter().cloned()), index.checker.register.state().height)
     });
-    let (mut found, height) = read.await?;
+    let (mut found, height) = lookup.await?;
     let total = found.len();
     found.sort_by_key(|it| Reverse(it.controlled_ms));
     found.truncate(MAX_LISTED);

@@ -31,7 +31,7 @@ const MAX_SEARCH_IDENTIFIERS: usize = 1000;
 /// Maximum number of firms that one data subject's request may match.
 const MAX_MENTIONED_FIRMS: usize = 200;
 
-/// An operator's identifier, as a control result or a declaration may have it.
+/// An operator's identifier, as it appears in a control result or a declaration.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RecordedIdentifier {
@@ -43,7 +43,7 @@ struct RecordedIdentifier {
     identifier: String,
 }
 
-/// Identifiers whose aliases to look up.
+/// The identifiers to check for aliases.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct FirmsForm {
@@ -70,8 +70,8 @@ struct LinkedIdentifier {
 
 /// Groups identifiers into firms, according to the declared aliases.
 ///
-/// Risk models pool the results of such identifiers. Only the aliases in force for the node's
-/// member count.
+/// Risk models combine the control results of all identifiers of one firm. Only aliases that are in
+/// force for the node's member are used.
 #[utoipa::path(
     post, path = "/v1/aeo/firms", operation_id = "link_firms", tag = "aeo", request_body = FirmsForm,
     responses((status = 200, description = "The linked identifiers", body = FirmsAnswer)),
@@ -113,21 +113,21 @@ pub(in crate::routes) async fn expand_identifiers(
     }
     let reader = RegisterReader::new(state, caller, Naming::Required).await?;
     let party = state.node.member();
-    let of_firm = |checker: &Checker<'_>, it: (Scheme, String)| checker.firm(it.0, &it.1, &party);
-    let mut firms = reader.check_all(state, operators.to_vec(), of_firm).await?.1;
+    let find_firm = |checker: &Checker<'_>, it: (Scheme, String)| checker.firm(it.0, &it.1, &party);
+    let mut firms = reader.check_all(state, operators.to_vec(), find_firm).await?.1;
     for firm in firms.iter_mut().filter(|it| it.has_unknown_identifier()) {
         state.feed.findings.read(INDEX_WAIT, |it| it.links.complete(firm, it.checker)).await?;
     }
-    let all: BTreeSet<_> = firms.iter().flat_map(|it| &it.identifiers).cloned().collect();
-    if all.len() > MAX_SEARCH_IDENTIFIERS {
+    let identifiers: BTreeSet<_> = firms.iter().flat_map(|it| &it.identifiers).cloned().collect();
+    if identifiers.len() > MAX_SEARCH_IDENTIFIERS {
         let detail = format!(
             "the operators have {} identifiers with their aliases, but a search takes at most {MAX_SEARCH_IDENTIFIERS}",
-            all.len()
+            identifiers.len()
         );
         return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
             .with_hint("Search for fewer operators, or retire wrong aliases."));
     }
-    Ok((all.into_iter().collect(), firms.iter().any(Firm::has_unknown_identifier)))
+    Ok((identifiers.into_iter().collect(), firms.iter().any(Firm::has_unknown_identifier)))
 }
 
 /// Returns the issuer and the number of each authorization that `identifiers` lead to. The flag is
@@ -138,12 +138,12 @@ pub(in crate::routes) async fn authorizations(
     identifiers: Vec<(Scheme, String)>,
 ) -> Result<(Vec<(MemberId, String)>, bool), ApiError> {
     let party = state.node.member();
-    let of_firm = |checker: &Checker<'_>, it: (Scheme, String)| {
+    let find_authorizations = |checker: &Checker<'_>, it: (Scheme, String)| {
         let found = checker.authorizations(&it, &party).into_iter();
         found.map(|it| (it.member.clone(), it.number.clone())).collect::<Vec<_>>()
     };
     let reader = RegisterReader::new(state, caller, Naming::Preferred).await?;
-    let (reader, found) = reader.check_all(state, identifiers, of_firm).await?;
+    let (reader, found) = reader.check_all(state, identifiers, find_authorizations).await?;
     Ok((found.concat(), reader.names.is_some()))
 }
 

@@ -73,8 +73,8 @@ pub(crate) struct RegisterParams {
     /// Only authorizations whose last day (UTC) of validity is the effective date, or at most this
     /// number of days later.
     ends_within_days: Option<u32>,
-    /// Only the authorizations of the operator with this lookup tag, and of the operators to which
-    /// aliases resolve it.
+    /// Only the authorizations of the operator with this lookup tag. If the tag is an alias, the
+    /// operators that it stands for are included.
     operator: Option<String>,
     /// `true`: only operators on the caller's watch list.
     #[serde(default)]
@@ -122,7 +122,7 @@ pub(crate) struct RegisterAnswer {
     as_of: AsKnown,
 }
 
-/// An authorization with its eligibility at this node's member.
+/// An authorization, with its eligibility for benefits at the border of this node's member.
 #[derive(Serialize, ToSchema)]
 struct RegisterRow {
     #[serde(flatten)]
@@ -142,7 +142,8 @@ struct PageCursor {
     member: String,
     #[n(2)]
     number: String,
-    /// Whether the first page had names, on which the order may depend.
+    /// Whether company names were available for the first page. Later pages must match, because
+    /// names can affect the sort order.
     #[n(3)]
     has_names: bool,
 }

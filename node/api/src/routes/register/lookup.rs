@@ -31,7 +31,7 @@ pub(in crate::routes) struct TagMatch {
 /// The result of looking up an identifier on behalf of one party.
 pub(in crate::routes) struct IdentifierLookup {
     pub(in crate::routes) matched: Match,
-    /// Empty if the identifier names no single operator.
+    /// The matching tags. Empty if the identifier is unknown or ambiguous.
     pub(in crate::routes) found: Vec<TagMatch>,
     /// The head office's identifier, if the requested identifier belongs to a branch that the head
     /// office's authorization covers.
@@ -52,8 +52,8 @@ impl IdentifierLookup {
         party: &str,
         requested: Option<aeo::AsOf>,
     ) -> Result<IdentifierLookup, ApiError> {
-        // Try without the name index first. Only a lookup that finds nothing on the ledger must
-        // wait for that index of the private records.
+        // Try without the name index first, because it may still be loading. That index covers the
+        // private records, so it is needed only if the ledger has no match.
         let mut naming = Naming::Unneeded;
         loop {
             let reader = RegisterReader::new(state, caller, naming).await?;
@@ -91,19 +91,20 @@ impl IdentifierLookup {
         self.matched == Match::OtherIdentifier
     }
 
-    /// Reports the reads of `names`, and returns the names if they are `wanted`.
+    /// Reports the reads of `names` to their owners. Returns the names if `include_names` is set,
+    /// and no names otherwise.
     pub(in crate::routes) async fn report(
         &self,
         state: &AppState,
         caller: &Caller,
         names: Names,
-        wanted: bool,
+        include_names: bool,
     ) -> Result<Names, ApiError> {
         let names = match self.is_private() {
             true => names.report(state, caller).await?,
             false => names.reported(state, caller).await,
         };
-        Ok(if wanted { names } else { Names::default() })
+        Ok(if include_names { names } else { Names::default() })
     }
 }
 
@@ -112,28 +113,29 @@ fn tag_matches(
     checked: &CheckedEntry,
     inquiry: &Inquiry,
 ) -> Vec<TagMatch> {
-    let numbered = checked.verdict.as_ref().filter(|_| checked.matched == Match::Number);
-    let mut all = Vec::new();
+    let match_by_number = checked.verdict.as_ref().filter(|_| checked.matched == Match::Number);
+    let mut matches = Vec::new();
     for (tag, identifier) in checked.subjects.iter().cloned() {
         let mut authorizations = reader.register.reach(tag, &inquiry.party, inquiry.as_of);
-        authorizations.retain(|it| numbered.is_none_or(|only| only.authorization == *it));
+        authorizations.retain(|it| match_by_number.is_none_or(|only| only.authorization == *it));
         authorizations.sort_by_cached_key(|it| {
             let it = &it.authorization;
             (it.operator, it.member.clone(), it.number.clone())
         });
-        let own = authorizations.iter().map(|it| &it.authorization).filter(|it| it.operator == tag);
-        let mut published = own.filter_map(|it| it.terms.identifier.as_ref());
+        let direct_authorizations =
+            authorizations.iter().map(|it| &it.authorization).filter(|it| it.operator == tag);
+        let mut published = direct_authorizations.filter_map(|it| it.terms.identifier.as_ref());
         let published = published.find_map(|it| Some((it.scheme.parse().ok()?, it.value.clone())));
         // A match by number gets no identifier, because a proof by identifier would also cover the
         // holder's other authorizations.
-        let identifier = identifier.or(published).filter(|_| numbered.is_none());
+        let identifier = identifier.or(published).filter(|_| match_by_number.is_none());
         let operator = identifier.map(|(scheme, identifier)| Operator { scheme, identifier, tag });
-        all.push(TagMatch { tag, operator, authorizations });
+        matches.push(TagMatch { tag, operator, authorizations });
     }
-    all
+    matches
 }
 
-/// Returns the error for a proof that is requested by an identifier which is not on the ledger.
+/// Returns the error for a proof request whose identifier is not on the ledger.
 pub(in crate::routes) fn not_on_ledger() -> ApiError {
     let rule = "the ledger has the operator under another identifier; prove the authorization by its number, or in a list check";
     ApiError::parameter("proof", rule)

@@ -57,8 +57,8 @@ pub(crate) struct MissingAnswer {
     authorizations: Vec<MissingRow>,
     /// Number of the member's authorizations that are valid or not yet valid.
     in_force: usize,
-    /// The reason why no row has a request in spite of `suspend_missing`: `truncated-list`,
-    /// `unread-rows` or `partial-list`.
+    /// Present if `suspend_missing` was set but the node returns no suspension requests. The code
+    /// is `truncated-list`, `unread-rows` or `partial-list`.
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<ImportProblemAnswer>,
 }
@@ -77,7 +77,7 @@ struct MissingRow {
 /// Lists the authorizations of the caller's member that are missing from an import file.
 ///
 /// The request changes nothing. A file is considered truncated if it lacks more than half of the
-/// authorizations in force, or if it lacks both more than three and more than a tenth of them.
+/// authorizations in force. If more than three are missing, the threshold is a tenth instead.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/missing", operation_id = "missing_authorizations", tag = "imports",
     request_body = MissingForm,
@@ -92,7 +92,7 @@ pub(crate) async fn missing(
     // The body may be as large as an import file, so the request needs an import slot.
     let slot = Slot::take(&state).await?;
     let ApiJson::<MissingForm>(form) = slot.upload(ApiJson::from_request(request, &state)).await?;
-    let list = Completeness {
+    let completeness = Completeness {
         suspend: optional("suspend_missing", form.suspend_missing.as_deref())?,
         expected: form.expect_missing,
         unread_rows: form.unread_rows,
@@ -102,18 +102,23 @@ pub(crate) async fn missing(
         .run(move || Ok(form.numbers.iter().map(|it| number(it)).collect::<Result<Vec<_>, _>>()?))
         .await?;
     // After one linearizable read, this node's state is at least as new as the request.
-    let any = NumberQuery { member: state.node.member(), number: "0".into(), as_of: None };
+    let barrier_query =
+        NumberQuery { member: state.node.member(), number: "0".into(), as_of: None };
     query_aeo::<_, Option<StandingAuthorization>>(
         &*state.node,
         "number",
-        &any,
+        &barrier_query,
         ConsistencyParam::Linearizable,
     )
     .await?;
     let reader = RegisterReader::new(&state, &caller, Naming::Preferred).await?;
     let compare = move || {
         Ok((
-            MissingAuthorizations::of(&numbers, reader.register.issued_by(&any.member), list),
+            MissingAuthorizations::of(
+                &numbers,
+                reader.register.issued_by(&barrier_query.member),
+                completeness,
+            ),
             reader,
         ))
     };

@@ -125,9 +125,9 @@ impl RegisterReader {
         check: impl Fn(&Checker<'_>, I) -> T,
     ) -> Result<(RegisterReader, Vec<T>), ApiError> {
         let mut results = Vec::new();
-        let mut began = Instant::now();
+        let mut slice_start = Instant::now();
         for item in items {
-            if began.elapsed() > CHECK_SLICE {
+            if slice_start.elapsed() > CHECK_SLICE {
                 let has_names = self.names.take().is_some();
                 drop(self.register);
                 tokio::task::yield_now().await;
@@ -135,15 +135,15 @@ impl RegisterReader {
                     self.names = Some(state.search.names(INDEX_WAIT).await?);
                 }
                 self.register = state.search.register().await?;
-                began = Instant::now();
+                slice_start = Instant::now();
             }
             results.push(self.with_checker(|checker| check(checker, item)));
         }
         Ok((self, results))
     }
 
-    /// Releases the indexes. Returns the holders' names for the `shown` authorizations, and the
-    /// removals.
+    /// Releases the indexes. Returns the holders' names for the `shown` authorizations, and a copy
+    /// of the reader's [`Removals`].
     fn finish<'a>(
         self,
         shown: impl Iterator<Item = &'a StandingAuthorization>,

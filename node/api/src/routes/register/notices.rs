@@ -31,32 +31,36 @@ pub(super) fn agreement_key(agreement: &str, partner: &str) -> String {
     format!("agreement:{agreement}/{partner}")
 }
 
-/// Returns the latest time up to which the account has dismissed this authorization's changes,
-/// either all of them or those with one of `causes`.
+/// Returns the time up to which the account has dismissed this authorization's changes. Considers
+/// both general dismissals and those limited to one of `causes`.
 fn dismissed_ms(watch: &Watch, change: &Change<'_>, causes: &[&Cause]) -> u64 {
-    let of = &change.authorization.authorization;
-    let all = key(&of.member, &of.number);
-    let keys = causes.iter().map(|it| cause_key(it.name(), &all)).chain([all.clone()]);
+    let authorization = &change.authorization.authorization;
+    let authorization_key = key(&authorization.member, &authorization.number);
+    let keys = causes
+        .iter()
+        .map(|it| cause_key(it.name(), &authorization_key))
+        .chain([authorization_key.clone()]);
     let times = keys.filter_map(|it| watch.dismissed.get(&it).copied());
     times.chain(watch.seen_ms).max().unwrap_or(0)
 }
 
-/// Returns the past losses of an authorization that the account has not dismissed. A later change
-/// replaces the earlier notice, so it must repeat the periods that the account still has to review.
+/// Returns the past periods in which an authorization lost its status or eligibility, except those
+/// that the account has dismissed. A newer notice replaces the older one, so it must repeat these
+/// periods.
 pub(super) fn open_losses(view: &View<'_>, watch: &Watch, change: &Change<'_>) -> Vec<PastLoss> {
     let after_ms = dismissed_ms(watch, change, &[&Cause::Status, &Cause::Backdated]);
     view.past_losses(change, after_ms)
 }
 
-/// Returns the changes of partners' authorizations and of watched ones: losses first, then those of
-/// watched operators, then the newest.
+/// Returns the open changes of partners' authorizations and of watched authorizations. Losses of
+/// status or eligibility sort first. Ties put watched operators first, and then newer changes.
 pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>> {
     let watched = watch::operators(watch);
     let after_ms = watch.seen_ms.unwrap_or_default();
     let is_watched = |it: &Change<'_>| watched.contains(&it.authorization.authorization.operator);
-    let is_open = |it: &Change<'_>| {
-        (it.authorization.authorization.member != view.party || is_watched(it))
-            && dismissed_ms(watch, it, &[&it.cause]) < it.changed_ms
+    let is_open = |change: &Change<'_>| {
+        (change.authorization.authorization.member != view.party || is_watched(change))
+            && dismissed_ms(watch, change, &[&change.cause]) < change.changed_ms
     };
     let mut open: Vec<_> = (view.register.changes(after_ms, view.removals))
         .chain(view.backdated(after_ms))
@@ -68,7 +72,8 @@ pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>
     open
 }
 
-/// Returns the changes of arrangements: ends first, then the newest.
+/// Returns the open changes of arrangements. Arrangements that ended come first, and each group is
+/// sorted newest first.
 pub(super) fn open_arrangements(view: &View<'_>, watch: &Watch) -> Vec<ArrangementChange> {
     let mut open = view.arrangement_changes(watch.seen_ms.unwrap_or_default());
     open.retain(|it| {
@@ -85,7 +90,7 @@ pub(super) fn open_withholdings<'a>(
     watch: &Watch,
 ) -> Vec<&'a [RecordedWithholding]> {
     let is_open = |last: &RecordedWithholding| {
-        let held = || view.register.of_operator(&last.decision.operator, view.now);
+        let authorizations = || view.register.of_operator(&last.decision.operator, view.now);
         last.decision.party != view.party
             && (last.decision.is_withheld
                 || last.recorded_ms + ANNOUNCED_MS >= view.now.recorded_ms)
@@ -93,7 +98,7 @@ pub(super) fn open_withholdings<'a>(
                 .withholdings
                 .get(&withholdings::key(last))
                 .is_none_or(|ms| *ms < last.recorded_ms)
-            && held().iter().any(|it| it.authorization.member == view.party)
+            && authorizations().iter().any(|it| it.authorization.member == view.party)
     };
     let logs = view.removals.withholdings().logs();
     let mut open = Vec::from_iter(logs.filter(|log| log.last().is_some_and(is_open)));
@@ -101,7 +106,8 @@ pub(super) fn open_withholdings<'a>(
     open
 }
 
-/// Whether a log ends with an extension that had already ended when it was recorded.
+/// Whether the last entries of a log record an extension that was already over: an automatic
+/// withholding and its lifting, both recorded at the same time.
 fn ends_with_past_extension(log: &[RecordedWithholding]) -> bool {
     let last_ms = log.last().map(|entry| entry.recorded_ms);
     let mut newest = without_repetitions(log).filter(|entry| Some(entry.recorded_ms) == last_ms);
@@ -111,7 +117,8 @@ fn ends_with_past_extension(log: &[RecordedWithholding]) -> bool {
     })
 }
 
-/// Returns the logs with a new extension of the member's withholdings, the newest first.
+/// Returns the logs that end with an open extension, newest first. An extension applies one of this
+/// member's withholdings to a linked operator.
 pub(super) fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<withholdings::Log<'a>> {
     let is_open = |last: &RecordedWithholding| {
         last.decision.party == view.party
@@ -131,37 +138,42 @@ pub(super) fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<withhol
     open
 }
 
-/// Returns the partners' recent suspensions of the member's agreements and departures from them,
-/// the newest first.
+/// Returns a notice for each partner that recently suspended or left one of this member's
+/// agreements, newest first.
 pub(super) fn open_agreements(
-    signed: &[Agreement],
+    signed_agreements: &[Agreement],
     view: &View<'_>,
     watch: &Watch,
 ) -> Vec<AgreementNotice> {
-    let notice = |of: &Agreement, partner: &Party| {
+    let notice = |shared_agreement: &Agreement, partner: &Party| {
         let left = partner.left_ms.map(|it| ("left", it));
         let (change, changed_ms) = left.or(partner.suspended_ms.map(|it| ("suspended", it)))?;
         let began_ms = |it: &Agreement| {
             Some(it.party(&partner.member)?.signed_ms?.max(it.terms.valid_from.start_ms()))
         };
-        let successors = signed.iter().filter(|it| it.terms.replaces.as_ref() == Some(&of.id));
-        let ends = [of.party(view.party)?.left_ms, of.terms.valid_until.map(|it| it.end_ms())];
+        let successors = signed_agreements
+            .iter()
+            .filter(|it| it.terms.replaces.as_ref() == Some(&shared_agreement.id));
+        let ends = [
+            shared_agreement.party(view.party)?.left_ms,
+            shared_agreement.terms.valid_until.map(|it| it.end_ms()),
+        ];
         let had_ended =
             ends.into_iter().chain(successors.map(began_ms)).flatten().any(|it| it <= changed_ms);
         let is_open = changed_ms + ANNOUNCED_MS >= view.now.recorded_ms
             && watch
                 .findings
-                .get(&agreement_key(&of.id, &partner.member))
+                .get(&agreement_key(&shared_agreement.id, &partner.member))
                 .is_none_or(|it| *it < changed_ms);
         (is_open && !had_ended && partner.signed_ms.is_some()).then(|| AgreementNotice {
-            agreement: of.id.clone(),
+            agreement: shared_agreement.id.clone(),
             partner: partner.member.clone(),
             change: change.into(),
             changed_ms,
         })
     };
     let mut open = Vec::new();
-    for agreement in signed {
+    for agreement in signed_agreements {
         let partners = agreement.parties.iter().filter(|it| it.member != view.party);
         open.extend(partners.filter_map(|it| notice(agreement, it)));
     }

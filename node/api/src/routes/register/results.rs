@@ -36,18 +36,21 @@ use crate::{
     watching::Watch,
 };
 
-/// Longest wait for the findings, before a response says that they are missing.
+/// Maximum time to wait for the index of findings. After that, the response reports the findings as
+/// unavailable.
 const FINDINGS_WAIT: Duration = Duration::from_secs(1);
 
 /// Maximum number of authorizations that [`UnlinkedMeasures`] lists.
 const MAX_LISTED_MEASURES: usize = 10;
 
-fn unlinked_measures(later: &[Measure]) -> Option<UnlinkedMeasures> {
-    let listed = later.iter().take(MAX_LISTED_MEASURES).cloned();
+fn unlinked_measures(measures: &[Measure]) -> Option<UnlinkedMeasures> {
+    let listed = measures.iter().take(MAX_LISTED_MEASURES).cloned();
     let authorizations =
         listed.map(|Measure { member, number, .. }| MeasuredAuthorization { member, number });
-    (!later.is_empty())
-        .then(|| UnlinkedMeasures { total: later.len(), authorizations: authorizations.collect() })
+    (!measures.is_empty()).then(|| UnlinkedMeasures {
+        total: measures.len(),
+        authorizations: authorizations.collect(),
+    })
 }
 
 pub(super) fn named_holder(
@@ -89,8 +92,8 @@ impl OpenResult {
 
     /// Returns the current finding and the one that it replaced.
     fn findings(&self) -> [Option<&Arc<Finding>>; 2] {
-        let holds = !matches!(self.change, ResultChange::Cleared | ResultChange::Withdrawn);
-        [holds.then_some(&self.newest), self.before.as_ref()]
+        let is_current = !matches!(self.change, ResultChange::Cleared | ResultChange::Withdrawn);
+        [is_current.then_some(&self.newest), self.before.as_ref()]
     }
 
     /// Returns the versions whose documents the notice shows.
@@ -140,8 +143,8 @@ pub(super) struct OpenResults {
     pub(super) first: Vec<OpenResult>,
     /// The newest version of every result, and whether its document has yet to arrive.
     pub(super) all: Vec<(Arc<Finding>, bool)>,
-    /// The findings that name one of this member's AEOs or a watched authorization: serious ones
-    /// first, then the newest.
+    /// The findings about one of this member's AEOs or a watched authorization. Serious findings
+    /// come first, and each group is sorted newest first.
     pub(super) on_authorizations: Vec<(Arc<Finding>, Vec<NamedAuthorization>)>,
     /// For a supervisor: the member's own findings on eligible partner operators.
     pub(super) own: Vec<(Arc<Finding>, Vec<NamedAuthorization>)>,
@@ -201,13 +204,13 @@ pub(super) async fn open_results(
         notified: watch.told.keys().filter_map(|it| parse_finding_key(it)).collect(),
         ..Audience::default()
     };
-    let read = state.feed.findings.read(FINDINGS_WAIT, |it| {
-        let view = it.view();
-        let notices = it.links.notices(&view, &audience);
+    let lookup = state.feed.findings.read(FINDINGS_WAIT, |index| {
+        let view = index.view();
+        let notices = index.links.notices(&view, &audience);
         let mut on_authorizations = Vec::new();
         for linked in notices.iter().filter_map(|it| it.standing).filter(|it| !it.named.is_empty())
         {
-            let mut named = it.concerned(linked, &audience.watched);
+            let mut named = index.concerned(linked, &audience.watched);
             named.retain(|it| audience.watched.contains(&it.operator) || view.monitors(it));
             named.sort_by_key(|it| !view.monitors(it));
             on_authorizations.extend((!named.is_empty()).then(|| (linked.finding.clone(), named)));
@@ -220,7 +223,7 @@ pub(super) async fn open_results(
         });
         on_authorizations.sort_by_key(|it| Reverse((it.0.is_serious, it.0.recorded_ms)));
         let is_supervisor = caller.roles().contains(&Role::Supervisor);
-        let mut own = if is_supervisor { it.links.undecided(&view) } else { Vec::new() };
+        let mut own = if is_supervisor { index.links.undecided(&view) } else { Vec::new() };
         own.retain(|(finding, _)| {
             audience.dismissed.get(&finding.key).is_none_or(|it| *it < finding.recorded_ms)
         });
@@ -235,7 +238,7 @@ pub(super) async fn open_results(
             on_authorizations,
         }
     });
-    read.await.ok()
+    lookup.await.ok()
 }
 
 /// Records that the caller is shown these findings. Their owners get an access report, and the
@@ -245,11 +248,11 @@ pub(super) async fn record_shown(
     caller: &Caller,
     findings: Vec<Arc<Finding>>,
 ) -> Result<(), ApiError> {
-    let own = state.node.member();
-    let of_partners = Vec::from_iter(findings.iter().filter(|it| it.key.0 != own));
-    if !of_partners.is_empty() {
+    let member = state.node.member();
+    let partner_findings = Vec::from_iter(findings.iter().filter(|it| it.key.0 != member));
+    if !partner_findings.is_empty() {
         state.watching.change(caller.name(), |watch| {
-            for finding in of_partners {
+            for finding in partner_findings {
                 watch.told.entry(finding_key(finding)).or_insert(finding.recorded_ms);
             }
             if watch.told.len() > MAX_WATCHED {

@@ -23,7 +23,7 @@ use crate::routes::aeo::{
 /// Maximum number of authorizations that one line of the audit trail lists.
 const MAX_AUDITED: usize = 100;
 
-/// Builds the rows of one response from the names, the removals and the times that they share.
+/// Builds the rows of one response. Its fields hold the data that all rows share.
 pub(crate) struct Rows {
     pub(crate) names: Names,
     pub(crate) removals: Removals,

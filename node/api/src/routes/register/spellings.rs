@@ -1,4 +1,5 @@
-//! Officers' decisions about similar and ambiguous names, which later checks apply.
+//! Confirmed spellings. When a company name matches only approximately or ambiguously, an officer
+//! can confirm which operator it means. Later checks reuse that decision.
 
 use axum::{Json, extract::State, http::request::Parts};
 use precinto_protocol::{
@@ -50,12 +51,12 @@ pub(crate) async fn list(
     Ok(Json(SpellingsAnswer { spellings }))
 }
 
-/// Confirms that a similar or ambiguous name means one of its candidates.
+/// Confirms which operator a similar or ambiguous name refers to.
 ///
-/// Later checks of all accounts at this node apply the decision to rows with this name and country,
-/// until the operator's legal name changes or is erased. The request fails with `not-newest` if the
-/// spelling is confirmed for another operator. A channel has up to 5,000 decisions. Requires the
-/// role `officer`. The audit trail records the change without the name.
+/// The decision applies to later checks of this name and country, by any account at this node. It
+/// ends when the operator's legal name changes or is erased. The request fails with `not-newest` if
+/// the spelling is confirmed for another operator. A channel has up to 5,000 decisions. Requires
+/// the role `officer`. The audit trail records the change without the name.
 #[utoipa::path(
     post, path = "/v1/aeo/spellings", operation_id = "confirm_spelling", tag = "aeo", request_body = ConfirmSpellingForm,
     responses((status = 200, description = "The decision, which may be an earlier one for the same operator", body = ConfirmedSpelling)),
@@ -73,13 +74,13 @@ pub(crate) async fn confirm(
         state.spellings.change(checker, |decisions| {
             let country = form.country.as_deref().unwrap_or_default();
             let entry = Entry { name: &form.name, country, ..Entry::default() };
-            let open = checker.check(entry, None, &inquiry);
-            let stored = read_decision(checker, &open, &form, &inquiry, &caller)?;
+            let unresolved = checker.check(entry, None, &inquiry);
+            let stored = read_decision(checker, &unresolved, &form, &inquiry, &caller)?;
             let decision = stored.decision.clone();
             // An earlier decision may be replaced if checks no longer apply it, for example after a
             // renewal under another name.
             let applies = |it: &&ConfirmedSpelling| {
-                checker.confirmed(&open, &it.member, &it.number, &inquiry).is_some()
+                checker.confirmed(&unresolved, &it.member, &it.number, &inquiry).is_some()
             };
             let earlier = decisions.get(&decision.spelling).map(|it| &it.decision);
             match earlier.filter(applies) {
@@ -136,21 +137,21 @@ pub(crate) async fn delete(
 /// now.
 fn read_decision(
     checker: &Checker<'_>,
-    open: &CheckedEntry,
+    unresolved: &CheckedEntry,
     ConfirmSpellingForm { number, member, .. }: &ConfirmSpellingForm,
     inquiry: &Inquiry,
     caller: &Caller,
 ) -> Result<Stored, ApiError> {
-    let Some(spelling) = open.open_name.map(|it| it.spelling) else {
+    let Some(spelling) = unresolved.open_name.map(|it| it.spelling) else {
         let rule = format!(
             "must be only a similar or ambiguous name, but its check gives the match `{}` and the reason `{}`",
-            open.matched.name(),
-            open.reason()
+            unresolved.matched.name(),
+            unresolved.reason()
         );
         return Err(ApiError::field("name", rule));
     };
     let number = normalize_number(number);
-    let candidates = open.others.iter().map(|it| &it.authorization).filter(|it| {
+    let candidates = unresolved.others.iter().map(|it| &it.authorization).filter(|it| {
         Some(&it.number) == number.as_ref() && member.as_ref().is_none_or(|id| *id == it.member)
     });
     let chosen = match Vec::from_iter(candidates)[..] {
@@ -164,7 +165,7 @@ fn read_decision(
         }
     };
     let name_hash = checker
-        .confirmed(open, &chosen.member, &chosen.number, inquiry)
+        .confirmed(unresolved, &chosen.member, &chosen.number, inquiry)
         .and_then(|_| checker.name_hash(spelling, &chosen.member, &chosen.number))
         .ok_or_else(|| {
             ApiError::field(
@@ -191,8 +192,8 @@ fn audit_change(
     caller: &Caller,
     ConfirmedSpelling { operator, member, number, .. }: &ConfirmedSpelling,
 ) -> Result<(), ApiError> {
-    let asked = json!({ "operator": operator, "member": member, "number": number });
-    Ok(state.trail.record(Act { asked, ..act(parts, caller, Kind::Account) })?)
+    let audit_params = json!({ "operator": operator, "member": member, "number": number });
+    Ok(state.trail.record(Act { asked: audit_params, ..act(parts, caller, Kind::Account) })?)
 }
 
 /// Replaces each result whose name an officer has confirmed, and returns the decision that applied
@@ -209,7 +210,8 @@ pub(super) async fn apply(
     let decisions = reader.with_checker(|it| state.spellings.read(it))?;
     let apply = |checker: &Checker<'_>, result: &mut CheckedEntry| {
         let stored = decisions.get(&result.open_name?.spelling.to_hex())?;
-        // The operator's legal name can change whenever `check_all` releases the indexes.
+        // Validate the decision again here, because the operator's legal name can change whenever
+        // `check_all` releases the indexes.
         let decision = stored.holds(checker).then_some(&stored.decision)?;
         *result = checker.confirmed(result, &decision.member, &decision.number, inquiry)?;
         Some(decision.clone())

@@ -65,8 +65,8 @@ pub(crate) async fn show(
 
 /// Adds operators to the caller's watch list, and removes others.
 ///
-/// The list has up to 20,000 operators, 1,000 of them by identifier, and covers their later
-/// authorizations too. Only this node stores the list.
+/// The list holds up to 20,000 operators, of which up to 1,000 can be added by identifier. Watching
+/// an operator also covers its future authorizations. Only this node stores the list.
 #[utoipa::path(
     post, path = "/v1/aeo/watch", operation_id = "change_watch_list", tag = "aeo", request_body = WatchForm,
     responses((status = 200, description = "The changed watch list", body = WatchAnswer)),
@@ -135,14 +135,14 @@ fn check_firms(count: usize) -> Result<(), ApiError> {
 /// Returns the lookup tag and the text of a firm's canonical identifier, which are the same for
 /// every spelling.
 fn read_firm(state: &AppState, firm: &IdentifierForm) -> Result<(Hash, String), ApiError> {
-    let typed = firm.read(&*state.node)?;
-    let (scheme, identifier) = canonical(typed.scheme, &typed.identifier);
+    let entered = firm.read(&*state.node)?;
+    let (scheme, identifier) = canonical(entered.scheme, &entered.identifier);
     Ok((state.node.lookup_tag(scheme, &identifier), format!("{scheme} {identifier}")))
 }
 
 /// Returns the id to which the encrypted identifier of a firm is bound.
 fn note_id(tag: &Hash) -> RecordId {
-    RecordId(std::array::from_fn(|at| tag.0[at]))
+    RecordId(std::array::from_fn(|index| tag.0[index]))
 }
 
 async fn answer(state: &AppState, watch: Watch) -> Result<Json<WatchAnswer>, ApiError> {

@@ -76,10 +76,11 @@ pub(crate) async fn withhold(
 
 /// Lifts a withholding of the caller's member.
 ///
-/// Lifting a supervisor's withholding lifts its extensions too. Lifting an extension releases that
-/// operator, and the operators that are linked only through it. By default, the release applies
-/// from the extension's start. An operator stays withheld if it is linked with another withheld
-/// operator. Requires the role `supervisor`.
+/// An extension is a withholding that the node applied automatically to a linked operator. Lifting
+/// the original withholding lifts its extensions too. Lifting an extension releases the linked
+/// operator, and any operators that are linked only through that one. By default, the release
+/// applies from the extension's start. An operator stays withheld if it is linked with another
+/// withheld operator. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/aeo/withholdings/lift", operation_id = "lift_withholding", tag = "aeo", params(WaitParams), request_body = WithholdingForm,
     responses(Submitted),
@@ -169,15 +170,16 @@ async fn complete(
 ) {
     let views = state.node.wait(vec![id], Wait { attested: false, within: OUTCOME_WAIT }).await;
     if views.iter().flatten().any(|it| ApiError::of_transaction(it).is_some()) {
-        // A failure here is already logged, and erasing the operator's grounds later removes these
-        // grounds too.
+        // Ignore a failure, which is already logged. Any leftover grounds are removed when the
+        // operator's grounds are erased.
         state.grounds.discard(&args.reference).ok();
         return;
     }
     if let Some((class, reference)) = lifting
         && let Err(error) = release_dependent(&state, supervisor, &args, (class, &reference)).await
     {
-        // Those operators stay on the list of withholdings, where a supervisor can release each.
+        // Only log the failure. The dependent operators stay on the list of withholdings, where a
+        // supervisor can release them one by one.
         let detail = error.problem().detail;
         tracing::warn!(detail, "failed to release the operators that depend on a released one");
     }
@@ -208,17 +210,17 @@ pub(crate) async fn erase_grounds(
     drop(register);
     let removals = state.extender.recorded().await?;
     let decisions = removals.withholdings().logs().flatten().map(|it| &it.decision);
-    let own = decisions.filter(|it| it.operator == operator && it.party == party);
-    let places = Vec::from_iter(own.map(|it| grounds::locate(it).0));
+    let own_decisions = decisions.filter(|it| it.operator == operator && it.party == party);
+    let places = Vec::from_iter(own_decisions.map(|it| grounds::locate(it).0));
     let count = |place| places.iter().filter(|it| **it == place).count();
-    let asked = json!({ "operator": operator.to_hex() });
-    state.trail.record(Act { asked, ..act(&parts, &caller, Kind::Account) })?;
+    let audit_params = json!({ "operator": operator.to_hex() });
+    state.trail.record(Act { asked: audit_params, ..act(&parts, &caller, Kind::Account) })?;
     state.grounds.erase(operator)?;
     Ok(Json(GroundsErased { erased: count(Place::Private), permanent: count(Place::Ledger) }))
 }
 
-/// Parses the id of a control result. Fails unless this node's member has filed the result, has not
-/// withdrawn it, and the result names the firm of `operator`.
+/// Parses the id of a control result. Fails unless the result belongs to this node's member, is not
+/// withdrawn, and mentions the firm of `operator`.
 async fn check_own_result(
     state: &AppState,
     caller: &Caller,
@@ -247,8 +249,8 @@ async fn check_own_result(
     }
 }
 
-/// Returns the holder of a partner's authorization, and an arrangement with its issuer that `party`
-/// has accepted.
+/// Finds a partner's authorization by `number`. Returns the holder's lookup tag. If `party` has
+/// accepted an arrangement with the issuer, also returns that arrangement's id.
 fn find_partner_operator(
     register: &Register,
     party: &str,
@@ -258,15 +260,15 @@ fn find_partner_operator(
     let time_ms = register.state().time_ms;
     let found = register.numbered(number, AsOf { effective_ms: time_ms, recorded_ms: time_ms });
     let found = found.into_iter().map(|it| it.authorization);
-    let (own, partners): (Vec<_>, Vec<_>) = found
+    let (own_authorizations, partner_authorizations): (Vec<_>, Vec<_>) = found
         .filter(|it| issuer.is_none_or(|issuer| issuer == it.member))
         .partition(|it| it.member == party);
-    match &partners[..] {
+    match &partner_authorizations[..] {
         [only] => {
             let mra = register.arrangement_with(party, &only.member);
             Ok((only.operator, mra.map(|it| it.id.clone())))
         }
-        [] if own.is_empty() => {
+        [] if own_authorizations.is_empty() => {
             let detail = match issuer {
                 Some(issuer) => format!("member {issuer:?} has no authorization {number:?}"),
                 None => format!("no member has an authorization {number:?}"),

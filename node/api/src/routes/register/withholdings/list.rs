@@ -36,8 +36,8 @@ pub(crate) struct WithholdingsParams {
     party: Option<String>,
     /// Only the decisions on the operator with this lookup tag.
     operator: Option<String>,
-    /// Only this member's decisions on other operators of the same firm, that is, operators which
-    /// share a withholding with the operator that has this lookup tag.
+    /// The lookup tag of an operator. Lists only this member's decisions on the other operators of
+    /// the same firm, meaning those that share a withholding with this operator.
     same_firm: Option<String>,
     /// `true`: also the withholdings that were lifted.
     #[serde(default)]
@@ -49,8 +49,11 @@ pub(crate) struct WithholdingsParams {
 }
 
 /// Returns `operator`, and every operator whose withholding has ever been extended to it.
-fn sources(all: &Withholdings, operator: Hash, party: &str) -> BTreeSet<Hash> {
-    let entries = all.implied_for(&operator).chain([all.log(&operator, party)]).flatten();
+fn sources(all_withholdings: &Withholdings, operator: Hash, party: &str) -> BTreeSet<Hash> {
+    let entries = all_withholdings
+        .implied_for(&operator)
+        .chain([all_withholdings.log(&operator, party)])
+        .flatten();
     entries.filter_map(|it| it.decision.source()).chain([operator]).collect()
 }
 
@@ -77,29 +80,32 @@ pub(crate) async fn list(
     let same_firm = same_firm.transpose().map_err(FieldError::parameter)?;
     check_member(&*state.node, "party", params.party.as_deref()).await?;
     let reader = RegisterReader::new(&state, &caller, Naming::Preferred).await?;
-    let own = state.node.member();
+    let member = state.node.member();
     let now = reader.as_of(None).times();
-    let all = reader.removals.withholdings();
-    let mut logs = logs(all);
+    let all_withholdings = reader.removals.withholdings();
+    let mut logs = logs(all_withholdings);
     logs.sort_by_key(|log| log[0].recorded_ms);
     let start = match &params.after {
         None => 0,
         Some(after) => {
-            let bad =
+            let bad_cursor =
                 || ApiError::parameter("after", "must be the `next` value of the previous page");
-            logs.iter().position(|log| key(&log[0]) == *after).ok_or_else(bad)? + 1
+            logs.iter().position(|log| key(&log[0]) == *after).ok_or_else(bad_cursor)? + 1
         }
     };
-    let of_firm = same_firm.map(|tag| sources(all, tag, &own));
-    let is_of_firm = |operator: Hash, firm: &BTreeSet<Hash>| {
-        Some(operator) != same_firm && !sources(all, operator, &own).is_disjoint(firm)
+    let firm_sources = same_firm.map(|tag| sources(all_withholdings, tag, &member));
+    let is_same_firm = |operator: Hash, firm: &BTreeSet<Hash>| {
+        Some(operator) != same_firm
+            && !sources(all_withholdings, operator, &member).is_disjoint(firm)
     };
     let matches = |log: &&Log<'_>| {
         let last = &log[log.len() - 1].decision;
         (last.is_withheld || params.lifted)
             && params.party.as_ref().is_none_or(|it| *it == last.party)
             && operator.is_none_or(|it| it == last.operator)
-            && of_firm.as_ref().is_none_or(|it| last.party == own && is_of_firm(last.operator, it))
+            && firm_sources
+                .as_ref()
+                .is_none_or(|it| last.party == member && is_same_firm(last.operator, it))
     };
     let total = logs.iter().filter(matches).count();
     let rest = Vec::from_iter(logs[start..].iter().filter(matches));

@@ -26,18 +26,24 @@ use crate::grounds::{self, Place};
 /// A party's decisions on an operator, oldest first.
 pub(super) type Log<'a> = Cow<'a, [RecordedWithholding]>;
 
-/// Returns the log of every party and operator. If an extension is in force but not yet on the
-/// ledger, it is appended to its log.
-pub(super) fn logs(all: &Withholdings) -> Vec<Log<'_>> {
+/// Returns one log for each pair of party and operator. If an extension is in force but not yet on
+/// the ledger, it is appended to its log.
+pub(super) fn logs(withholdings: &Withholdings) -> Vec<Log<'_>> {
     let latest = AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
     let mut logs = BTreeMap::new();
-    for log in all.logs() {
+    for log in withholdings.logs() {
         logs.insert((log[0].decision.operator, &log[0].decision.party), Cow::Borrowed(log));
     }
-    for first in all.implied().map(|it| &it[0].decision) {
-        let deciding = all.deciding(&first.operator, &first.party, latest);
-        if let Some(open) = deciding.filter(|it| it.is_implied && it.decision.is_withheld) {
-            let log = [all.log(&first.operator, &first.party), std::slice::from_ref(open)].concat();
+    for first in withholdings.implied().map(|it| &it[0].decision) {
+        let deciding = withholdings.deciding(&first.operator, &first.party, latest);
+        if let Some(implied_extension) =
+            deciding.filter(|it| it.is_implied && it.decision.is_withheld)
+        {
+            let log = [
+                withholdings.log(&first.operator, &first.party),
+                std::slice::from_ref(implied_extension),
+            ]
+            .concat();
             logs.insert((first.operator, &first.party), Cow::Owned(log));
         }
     }
@@ -52,21 +58,25 @@ pub(super) struct WithholdingHistory {
 }
 
 impl WithholdingHistory {
-    /// Looks up the authorizations of a log.
+    /// Builds the history from `log`, and looks up the authorizations that its decisions affect.
     pub(super) fn of(
         log: &[RecordedWithholding],
         register: &Register,
         now: AsOf,
     ) -> WithholdingHistory {
         let last = &log[log.len() - 1].decision;
-        let of_partners = |operator: Hash| {
+        let partner_authorizations = |operator: Hash| {
             let mut authorizations = register.of_operator(&operator, now);
             authorizations.retain(|it| it.authorization.member != last.party);
             authorizations.sort_by_key(|it| it.standing != Standing::Valid);
             authorizations
         };
-        let source = last.source().and_then(|it| of_partners(it).into_iter().next());
-        WithholdingHistory { log: log.to_vec(), authorizations: of_partners(last.operator), source }
+        let source = last.source().and_then(|it| partner_authorizations(it).into_iter().next());
+        WithholdingHistory {
+            log: log.to_vec(),
+            authorizations: partner_authorizations(last.operator),
+            source,
+        }
     }
 
     pub(super) fn shown(&self) -> impl Iterator<Item = &StandingAuthorization> {
@@ -78,8 +88,8 @@ impl WithholdingHistory {
         let mut earlier = Vec::from_iter(without_repetitions(&self.log));
         // The row shows the last decision separately. If the last entry repeats an earlier one,
         // remove that original from `earlier`.
-        if let Some(at) = earlier.iter().rposition(|it| it.decision == last.decision) {
-            earlier.remove(at);
+        if let Some(index) = earlier.iter().rposition(|it| it.decision == last.decision) {
+            earlier.remove(index);
         }
         WithholdingRow {
             last: answer(last),
@@ -120,31 +130,36 @@ pub fn answer(entry: &RecordedWithholding) -> WithholdingAnswer {
 /// through those tags.
 pub(in crate::routes) fn in_force(
     removals: &Removals,
-    of: &StandingAuthorization,
+    standing: &StandingAuthorization,
     queried: &[Hash],
     reached: impl IntoIterator<Item = Hash>,
     party: &str,
     as_of: AsOf,
 ) -> Option<WithholdingAnswer> {
     let governing = removals.withholdings().governing(
-        of.authorization.operator,
+        standing.authorization.operator,
         queried,
         reached,
         party,
         as_of,
     );
-    governing.filter(|it| it.decision.is_withheld && of.authorization.member != party).map(answer)
+    governing
+        .filter(|it| it.decision.is_withheld && standing.authorization.member != party)
+        .map(answer)
 }
 
 /// Returns the withholdings in force for the holder of an authorization, by all parties except its
 /// issuer.
 pub(in crate::routes) fn by_partners(
     removals: &Removals,
-    of: &StandingAuthorization,
+    standing: &StandingAuthorization,
     as_of: AsOf,
 ) -> Vec<WithholdingAnswer> {
-    let all = removals.withholdings().in_force(of.authorization.operator, as_of);
-    all.filter(|it| it.decision.party != of.authorization.member).map(answer).collect()
+    let withholdings = removals.withholdings().in_force(standing.authorization.operator, as_of);
+    withholdings
+        .filter(|it| it.decision.party != standing.authorization.member)
+        .map(answer)
+        .collect()
 }
 
 /// Returns the key of a decision's log: `party/operator`.

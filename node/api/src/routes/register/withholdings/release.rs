@@ -31,8 +31,8 @@ use crate::{
 /// leaves time for the call to reach the ledger.
 const MAX_BACKDATING_MS: u64 = 365 * DAY_MS;
 
-/// Number of decisions on one operator at which a contract older than [`EXTENDING_REVISION`]
-/// refuses a lifting.
+/// A contract older than [`EXTENDING_REVISION`] refuses to lift a withholding once the operator has
+/// this many decisions.
 const OLD_MAX_DECISIONS: usize = 64;
 
 /// Maximum time to wait for the commit of a call that this module submits.
@@ -67,17 +67,17 @@ pub(super) async fn prepare_lifting(
     let party = node.member();
     let snapshot = state.extender.snapshot(Naming::Unneeded).await?;
     let now_ms = snapshot.register.state().time_ms;
-    let all = snapshot.removals.withholdings().clone();
+    let withholdings = snapshot.removals.withholdings().clone();
     drop(snapshot);
-    let log = all.log(&operator, &party);
+    let log = withholdings.log(&operator, &party);
     let implied_at = |effective_ms| {
         let deciding =
-            all.deciding(&operator, &party, AsOf { effective_ms, recorded_ms: u64::MAX });
+            withholdings.deciding(&operator, &party, AsOf { effective_ms, recorded_ms: u64::MAX });
         deciding.filter(|it| it.is_implied && it.decision.is_withheld)
     };
-    let is_open = log.last().is_some_and(|it| it.decision.is_withheld);
+    let is_withheld_on_ledger = log.last().is_some_and(|it| it.decision.is_withheld);
     let implied = implied_at(u64::MAX).or_else(|| implied_at(stated_ms?));
-    let Some(implied) = implied.filter(|_| !is_open).map(|it| &it.decision) else {
+    let Some(implied) = implied.filter(|_| !is_withheld_on_ledger).map(|it| &it.decision) else {
         return Ok(stated_ms);
     };
     if log.len() + 1 >= OLD_MAX_DECISIONS && revision(node).await? < EXTENDING_REVISION {
@@ -112,8 +112,9 @@ pub(super) async fn prepare_lifting(
     }
 }
 
-/// After `lifting` is committed, releases the operators whose only link to a withheld operator ran
-/// through the released one. These releases have the same grounds as `lifting`.
+/// Releases the operators that were withheld only because of their link to the operator in
+/// `lifting`. Call this after `lifting` is committed. The releases use the same grounds as
+/// `lifting`.
 pub(super) async fn release_dependent(
     state: &AppState,
     supervisor: OnBehalf,
@@ -123,11 +124,11 @@ pub(super) async fn release_dependent(
     let extended = state.extender.snapshot(Naming::Unneeded).await?.extended;
     let mut calls = Vec::new();
     for operator in extended.dependent.get(&lifting.operator).into_iter().flatten().copied() {
-        let seen = extended.withholdings.log(&operator, &state.node.member()).len();
+        let decision_count = extended.withholdings.log(&operator, &state.node.member()).len();
         let args = ChangeWithholding {
             operator,
             reference: state.grounds.keep(operator, class, reference.into(), None)?,
-            follows: seen.try_into().ok(),
+            follows: decision_count.try_into().ok(),
             ..lifting.clone()
         };
         let args = cbor::encode(&args);
