@@ -1,4 +1,5 @@
-//! Small JSON files in a node's directory that only the node's user may read, replaced as a whole.
+//! Small JSON files in a node's directory. Only the node's system user may read them, and each
+//! write replaces the whole file.
 
 use std::{
     fs::{self, File, OpenOptions},

@@ -1,4 +1,4 @@
-//! Mutual exclusion by key, with which identical requests run one after the other.
+//! Mutual exclusion by key. It makes identical requests run one after the other.
 
 use std::{collections::HashSet, sync::Arc};
 
@@ -35,7 +35,7 @@ impl KeyedLock {
     /// deadlock.
     pub async fn lock(&self, keys: Vec<Hash>) -> KeyGuard {
         loop {
-            // Created before the attempt, so that no release is missed.
+            // Subscribe before trying the lock, so that no release is missed.
             let released = self.0.released.notified();
             if self.0.try_take(&keys) {
                 return KeyGuard(self.0.clone(), keys);

@@ -33,8 +33,8 @@ pub(crate) struct TransactionAnswer {
     /// Status of the transaction: `unknown`, `pending`, `committed`, `rejected` or `expired`.
     #[schema(example = "committed")]
     status: String,
-    /// Whether the number of members that the channel requires have signed a history that includes
-    /// the transaction. Present after execution.
+    /// Whether enough members have signed a history that includes the transaction. The channel sets
+    /// the required number. Present after execution.
     attested: Option<bool>,
     /// Error code, if the transaction was rejected. With the status `unknown`, `history-not-held`
     /// says that the transaction may be in an earlier block that this node lacks.
@@ -222,8 +222,8 @@ impl From<ConsistencyParam> for Consistency {
     }
 }
 
-/// The methods of [`AsOf`] that need the node or the protocol, on which `precinto-wire` does not
-/// depend.
+/// Methods of [`AsOf`] that need the node or the protocol crate. They are defined here because
+/// `precinto-wire` depends on neither.
 pub(crate) trait AsOfExt: Sized {
     /// Describes the state at a height with its ledger time.
     fn new(node: &dyn NodePort, height: u64, time_ms: u64) -> Self;
@@ -231,7 +231,7 @@ pub(crate) trait AsOfExt: Sized {
     /// Describes the state at this node's newest block. Any later read is at least that recent.
     async fn newest(node: &dyn NodePort) -> Result<Self, ApiError>;
 
-    /// Returns the effective and the recorded time of a query for the present.
+    /// Returns the effective time and the recorded time to use when a query asks about the present.
     fn present(self) -> aeo::AsOf;
 }
 

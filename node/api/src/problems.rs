@@ -53,12 +53,12 @@ impl Code {
         Code::ALL.iter().copied().find(|it| it.kind().name == name)
     }
 
-    /// Whether the node is not ready while it has this problem.
+    /// Whether this problem makes the node report that it is not ready.
     pub fn stops_service(self) -> bool {
         self.kind().severity == Severity::Service
     }
 
-    /// Returns the severity as the API and the metrics name it.
+    /// Returns the severity label used in the API and the metrics.
     pub fn severity(self) -> &'static str {
         if self.kind().severity == Severity::Warning { "warning" } else { "critical" }
     }

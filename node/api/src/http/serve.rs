@@ -1,5 +1,5 @@
-//! The HTTP server on hyper. Unlike `axum::serve`, it has TLS and limits connections, header time
-//! and unread responses.
+//! The HTTP server, built on hyper. Unlike `axum::serve`, it supports TLS, limits the number of
+//! connections, and disconnects clients that are too slow to send headers or to read a response.
 
 use std::{io, net::SocketAddr, sync::Arc};
 
@@ -136,9 +136,9 @@ enum Connection {
 }
 
 async fn handshake(stream: TcpStream, tls: TlsAcceptor) -> io::Result<Connection> {
-    let mut first = [0];
-    stream.peek(&mut first).await?;
-    if first != [TLS_HANDSHAKE] {
+    let mut first_byte = [0];
+    stream.peek(&mut first_byte).await?;
+    if first_byte != [TLS_HANDSHAKE] {
         return Ok(Connection::Plain(stream));
     }
     Ok(Connection::Tls(Box::new(tls.accept(TokioIo::new(socket(stream))).await?)))

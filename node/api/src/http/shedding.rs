@@ -1,10 +1,9 @@
-//! Load shedding: decides whether the node takes another write request.
+//! Load shedding: decides whether the node admits another write request.
 //!
 //! The limit on the backlog is the number of transactions that finished in the last [`WINDOW`], so
-//! it follows the speed of the machine and of the network. A follower measures its own
-//! transactions, and therefore the wait of its own clients. The leader's backlog also holds the
-//! transactions that followers forwarded; [`OWN_SHARE`] keeps those from locking out the leader's
-//! own clients.
+//! it adapts to the speed of the machine and of the network. A follower's backlog holds only its
+//! own clients' transactions. The leader's backlog also holds the transactions that followers
+//! forwarded; [`OWN_SHARE`] keeps those from locking out the leader's own clients.
 
 use std::{
     cell::Cell,
@@ -34,13 +33,13 @@ const OWN_SHARE: u64 = 4;
 /// Shortest interval between two privileged requests that pass in spite of overload.
 const EXEMPT_EVERY: Duration = Duration::from_secs(1);
 
-/// Pause of a thread that has refused a write because [`MAX_WRITES`] were in progress. The admitted
+/// A thread sleeps this long after it has refused a write at the [`MAX_WRITES`] limit. The admitted
 /// writes take seconds under such load, so the pause hardly delays them.
 const PAUSE: Duration = Duration::from_millis(25);
 
 thread_local! {
-    /// Whether this thread has refused a write since its last pause, because [`MAX_WRITES`] were in
-    /// progress.
+    /// Set when this thread refuses a write at the [`MAX_WRITES`] limit. Cleared when the thread
+    /// pauses.
     static IS_FLOODED: Cell<bool> = const { Cell::new(false) };
 }
 
@@ -54,7 +53,8 @@ pub fn pause_before_idle() -> Option<Duration> {
     IS_FLOODED.take().then_some(PAUSE)
 }
 
-/// The recent past, from which admission is decided. Reads no clock.
+/// The recent measurements on which admission decisions are based. Callers pass in the current
+/// time.
 #[derive(Default)]
 struct History {
     /// Samples of the backlog from the last [`WINDOW`], oldest first.
@@ -67,10 +67,18 @@ impl History {
     /// Records `backlog`, and returns whether a write request is admitted while `writes` others are
     /// in progress.
     fn admits(&mut self, now: Instant, backlog: Backlog, writes: usize) -> bool {
-        while self.samples.front().is_some_and(|(at, _)| now.duration_since(*at) > WINDOW) {
+        while self
+            .samples
+            .front()
+            .is_some_and(|(sampled_at, _)| now.duration_since(*sampled_at) > WINDOW)
+        {
             self.samples.pop_front();
         }
-        if self.samples.back().is_none_or(|(at, _)| now.duration_since(*at) >= SAMPLE_EVERY) {
+        if self
+            .samples
+            .back()
+            .is_none_or(|(sampled_at, _)| now.duration_since(*sampled_at) >= SAMPLE_EVERY)
+        {
             self.samples.push_back((now, backlog));
         }
         let oldest = self.samples.front().map_or(backlog, |(_, oldest)| *oldest);
@@ -103,23 +111,23 @@ pub(crate) struct Shedder {
 pub(crate) struct WritePermit<'a>(&'a AtomicUsize);
 
 impl Shedder {
-    /// Admits a write request, or returns `None` if the node is overloaded. A privileged request
-    /// may be a governance call.
+    /// Admits a write request, or returns `None` if the node is overloaded. One privileged request
+    /// per [`EXEMPT_EVERY`] is admitted even then, because it might be a governance call.
     pub(crate) fn admit(
         &self,
         node: &dyn NodePort,
         is_privileged: bool,
     ) -> Option<WritePermit<'_>> {
         let writes = self.writes.fetch_add(1, Ordering::Relaxed);
-        let admitted = WritePermit(&self.writes);
+        let permit = WritePermit(&self.writes);
         let backlog = node.backlog();
         let mut history = self.history.lock();
         let now = Instant::now();
-        let admits =
+        let is_admitted =
             history.admits(now, backlog, writes) || (is_privileged && history.exempts(now));
         drop(history);
-        if admits || is_stopped(&node.health()) {
-            return Some(admitted);
+        if is_admitted || is_stopped(&node.health()) {
+            return Some(permit);
         }
         if writes >= MAX_WRITES {
             IS_FLOODED.set(true);
@@ -134,8 +142,8 @@ impl Drop for WritePermit<'_> {
     }
 }
 
-/// Whether the backlog has another cause than load. The node then queues the write, or refuses it
-/// with that cause.
+/// Whether something other than load prevents progress. Writes are not shed in that case: the node
+/// queues them, or refuses them with an error that states the real cause.
 fn is_stopped(health: &Health) -> bool {
     !health.leader_known || health.halted.is_some() || health.disputed || health.disk_full
 }

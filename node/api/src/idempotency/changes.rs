@@ -1,5 +1,5 @@
-//! Calls of the `aeo` contract that are safe to repeat. Each names the version that it follows, so
-//! the contract commits at most one attempt.
+//! Calls of the `aeo` contract that are safe to repeat. Each call states the version that it
+//! expects to be the newest, so the contract commits at most one attempt.
 
 use std::ops::RangeInclusive;
 
@@ -22,7 +22,8 @@ use crate::{
 
 /// A change of one record log of the `aeo` contract.
 pub(super) enum Change {
-    /// A grant, which needs no version: a member uses a number once.
+    /// A grant. It needs no expected version, because a member can use each authorization number
+    /// only once.
     Grant(Certify),
     Status(Guarded<ChangeStatus>),
     Amendment(Guarded<Amend>),
@@ -65,30 +66,31 @@ impl Change {
     }
 
     fn key(&self, node: &dyn NodePort) -> Vec<Vec<u8>> {
-        let (operator, last) = self.log();
+        let (operator, last_component) = self.log();
         let member = node.member();
-        [HISTORY, operator.as_bytes(), member.as_bytes(), last].map(<[u8]>::to_vec).into()
+        [HISTORY, operator.as_bytes(), member.as_bytes(), last_component].map(<[u8]>::to_vec).into()
     }
 
-    /// Returns the arguments with the version that the node has now.
+    /// Returns the encoded arguments, with `follows` set to the newest version at this node.
     pub(super) async fn with_version(&self, node: &dyn NodePort) -> Result<Vec<u8>, ApiError> {
         let (length, _) = node.record_log(CONTRACT, self.key(node), u64::MAX).await?;
         let follows = Some(u32::try_from(length).unwrap_or(u32::MAX));
-        let following = |guard: &Guard| {
+        let versioned_guard = |guard: &Guard| {
             let mut guard = guard.clone();
             guard.follows = follows;
             guard
         };
         Ok(match self {
             Change::Grant(it) => cbor::encode(it),
-            Change::Status((it, guard)) => cbor::encode(&(it, following(guard))),
-            Change::Amendment((it, guard)) => cbor::encode(&(it, following(guard))),
+            Change::Status((it, guard)) => cbor::encode(&(it, versioned_guard(guard))),
+            Change::Amendment((it, guard)) => cbor::encode(&(it, versioned_guard(guard))),
             Change::Withholding(it) => cbor::encode(&ChangeWithholding { follows, ..it.clone() }),
         })
     }
 
-    /// Refuses the call if it may repeat a change in the blocks that the node lacks (`unseen`). Any
-    /// change by the same officer with the same method counts.
+    /// Refuses the call if it might repeat a change from a block that this node does not have.
+    /// `unseen` is the range of ledger times of those blocks. Any change by the same officer with
+    /// the same method is treated as a possible first attempt.
     pub(super) async fn check_unseen(
         &self,
         node: &dyn NodePort,
@@ -96,15 +98,16 @@ impl Change {
         unseen: &RangeInclusive<u64>,
     ) -> Result<(), ApiError> {
         let (_, entries) = node.record_log(CONTRACT, self.key(node), *unseen.start()).await?;
-        let act = |payload: &[u8]| match cbor::decode::<Withholding>(payload) {
+        let decode_action = |payload: &[u8]| match cbor::decode::<Withholding>(payload) {
             Ok(it) => Some((it.by, if it.is_withheld { "withhold" } else { "lift" })),
             Err(_) => cbor::decode::<Transition>(payload).ok().map(|it| (it.by, it.action.name())),
         };
-        let mut acts = entries
+        let mut actions = entries
             .iter()
             .filter(|it| unseen.contains(&it.time_ms))
-            .filter_map(|it| act(&it.payload));
-        if !acts.any(|(by, action)| by.pseudonym == Some(officer.pseudonym) && action == method) {
+            .filter_map(|it| decode_action(&it.payload));
+        if !actions.any(|(by, action)| by.pseudonym == Some(officer.pseudonym) && action == method)
+        {
             return Ok(());
         }
         let detail = "this account made such a change in the last 24 hours, and the node has not fetched those blocks \

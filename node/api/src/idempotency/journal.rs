@@ -24,8 +24,8 @@ use crate::{
     ports::records::AcceptedChange,
 };
 
-/// The submissions of a request with a key. An entry holds only hashes and ids, because erasing a
-/// record does not change the journal.
+/// Everything that was submitted under one idempotency key. An entry holds only hashes and ids,
+/// because the journal is not rewritten when a record is erased.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub(super) struct Entry {
     /// Hash of the account and the key.
@@ -101,8 +101,8 @@ impl Segment {
         let mut line = Vec::new();
         while reader.read_until(b'\n', &mut line)? > 0 && line.ends_with(b"\n") {
             if segment.end == 0 {
-                let stated = String::from_utf8_lossy(&line).trim_end().parse();
-                segment.since_ms = stated.unwrap_or(since_ms);
+                let stored_since_ms = String::from_utf8_lossy(&line).trim_end().parse();
+                segment.since_ms = stored_since_ms.unwrap_or(since_ms);
             } else if let Some(entry) = Entry::parse(&line) {
                 // Damaged lines are skipped. A power failure can damage only the lines after the
                 // last sync, and no submission has relied on those.
@@ -154,7 +154,7 @@ impl Journal {
         })
     }
 
-    /// Returns the time from which the journal has every key.
+    /// Returns the start of the period that the journal covers. It holds every key used since then.
     pub(super) fn since_ms(&self) -> u64 {
         self.previous.as_ref().unwrap_or(&self.current).since_ms
     }
@@ -169,8 +169,8 @@ impl Journal {
         Entry::parse(&line).map(Some).ok_or_else(|| io::Error::other("an entry is damaged"))
     }
 
-    /// Appends an entry, and returns its file, which the caller can sync without holding the
-    /// journal.
+    /// Appends an entry. Returns the file, so that the caller can sync it after releasing the
+    /// journal's lock.
     pub(super) fn append(&mut self, entry: &Entry, now_ms: u64) -> io::Result<Arc<File>> {
         let age_ms = now_ms.saturating_sub(self.current.since_ms);
         if u128::from(age_ms) >= KEY_RETENTION.as_millis() || self.current.end >= KEY_JOURNAL_BYTES

@@ -1,5 +1,5 @@
-//! The header `Idempotency-Key`: a repeated write gets the transactions of its first attempt, at
-//! any node of the member.
+//! The header `Idempotency-Key`: a repeated write returns the transactions of its first attempt,
+//! whichever of the member's nodes receives it.
 //!
 //! The key cannot determine a transaction's id, because a statement also holds its signer, its
 //! expiry and arguments that depend on the state. [`serve`] looks the key up, and runs the handler
@@ -12,8 +12,8 @@
 //! * **Pending at another node, or in blocks that this node has not executed:** by the version that
 //!   the node adds to [`changes`] of authorizations and withholdings ([`rounds`]). Other calls can
 //!   apply twice in this case.
-//! * **In blocks before this node's snapshot:** by its author in the changed record log. The node
-//!   refuses the request until it has the blocks.
+//! * **In blocks before this node's snapshot:** the record log shows a change of the same kind by
+//!   the same officer. The node refuses the request until it has the blocks.
 //! * **Pending or expired at this node, or has changed records here:** by the [`journal`], which no
 //!   backup includes.
 //! * **Has changed records at another node:** by the documents' content (see the server's
@@ -84,7 +84,7 @@ use crate::{
 /// Name of the request header.
 pub(crate) const HEADER: &str = "Idempotency-Key";
 
-/// The wait that only reads the present status of transactions.
+/// A zero timeout, for reading the current status of transactions without waiting.
 pub(crate) const NO_WAIT: Wait = Wait { attested: false, within: Duration::ZERO };
 
 tokio::task_local! {
@@ -94,7 +94,8 @@ tokio::task_local! {
 /// The idempotency keys of one channel.
 pub(crate) struct Keys {
     directory: PathBuf,
-    /// Start of this process, which has recorded every key since then.
+    /// The time at which this process started. A newly created journal covers the requests from
+    /// then on.
     started_ms: u64,
     /// Opened on first use, and again after a failure.
     journal: Mutex<Option<Journal>>,
@@ -108,7 +109,7 @@ impl Keys {
         Arc::new(Keys { directory, started_ms: now_ms(), journal, in_use })
     }
 
-    /// Returns the time from which the node has every key.
+    /// Returns the start of the period that the journal covers.
     pub(crate) async fn since_ms(self: &Arc<Keys>) -> Result<u64, NodeError> {
         self.blocking(|keys| keys.with_journal(|it| Ok(it.since_ms()))).await
     }
@@ -152,13 +153,13 @@ impl Keys {
     }
 }
 
-/// A request with a key.
+/// One attempt at a request that has an idempotency key.
 struct Attempt {
     state: AppState,
     /// The submissions of earlier attempts.
     entry: Entry,
     nonces: Nonces,
-    /// The time for which the client waits for outcomes, if it does.
+    /// The client's timeout for outcomes; `None` if the client does not wait.
     wait: Option<Duration>,
     /// The part of `wait` that the submission has already used.
     spent: OnceLock<Duration>,
@@ -166,7 +167,8 @@ struct Attempt {
     key_guard: Mutex<Option<KeyGuard>>,
 }
 
-/// Runs the handler of an authenticated request, under its key if it has one.
+/// Runs the handler of an authenticated request. A write with an idempotency key is first matched
+/// against earlier attempts.
 pub(crate) async fn serve(state: &AppState, request: Request, next: Next) -> Response {
     if request.method().is_safe() || !request.headers().contains_key(HEADER) {
         return next.run(request).await;
@@ -206,7 +208,7 @@ async fn serve_with_key(
         let limit = wait.limit()?.or(Some(NO_WAIT));
         return Ok(command_outcome(&*state.node, id, limit).await.into_response());
     }
-    let wait = wait_of(&parts);
+    let wait = requested_timeout(&parts);
     let spent = OnceLock::new();
     let key_guard = Mutex::new(Some(key_guard));
     let attempt = Arc::new(Attempt { state: state.clone(), entry, nonces, wait, spent, key_guard });
@@ -218,8 +220,9 @@ fn reused() -> ApiError {
     ApiError::new(codes::IDEMPOTENCY_KEY_REUSED, detail)
 }
 
-/// Returns the time for which a request waits. The handler refuses invalid parameters.
-fn wait_of(parts: &Parts) -> Option<Duration> {
+/// Returns the request's timeout for outcomes, or `None` if it has no `wait` parameter. Validating
+/// the parameters is left to the handler.
+fn requested_timeout(parts: &Parts) -> Option<Duration> {
     let query = parts.uri.query().unwrap_or_default();
     let value = |name| query.split('&').find_map(|it| it.strip_prefix(name));
     value("wait=")?;
@@ -281,13 +284,13 @@ fn read_key(headers: &HeaderMap) -> Result<&str, ApiError> {
     )
 }
 
-/// Whether the present request has a key.
+/// Whether the current request has an idempotency key.
 pub(crate) fn is_keyed() -> bool {
     ATTEMPT.try_with(|_| ()).is_ok()
 }
 
-/// Shortens a wait for outcomes by the time that the submission of the present request has already
-/// waited.
+/// Subtracts the time that the current request has already spent on submission from the timeout of
+/// `wait`.
 pub(crate) fn remaining(wait: Wait) -> Wait {
     let spent = ATTEMPT.try_with(|it| it.spent.get().copied()).ok().flatten();
     Wait { within: wait.within.saturating_sub(spent.unwrap_or_default()), ..wait }
@@ -314,7 +317,7 @@ pub(crate) enum Reply {
     Custom,
 }
 
-/// Has the node sign and submit the valid calls, except those that an earlier attempt has
+/// Signs and submits the valid calls through `node`, skipping those that an earlier attempt has
 /// submitted. Returns one result for each call. A request may submit only once.
 pub(crate) async fn submit(
     node: &dyn NodePort,
@@ -326,9 +329,9 @@ pub(crate) async fn submit(
         return submit_valid_calls(node, officer, calls).await;
     };
     let count = calls.len();
-    let own = attempt.clone();
+    let task_attempt = attempt.clone();
     let submission = attempt.run_exclusively(move |_, entry| async move {
-        own.send(entry, officer, calls, reply).await
+        task_attempt.send(entry, officer, calls, reply).await
     });
     submission.await.unwrap_or_else(|error| vec![Err(error.into()); count])
 }
@@ -344,8 +347,8 @@ pub(crate) async fn submit_one(
     result.unwrap_or_else(|| Err(missing_result().into()))
 }
 
-/// Makes the changes of records that no earlier attempt has made, and returns one result for each
-/// of `items`. A request may submit only once.
+/// Calls `change` with those `items` that no earlier attempt has applied. Returns one result for
+/// each item. A request may submit only once.
 pub(crate) async fn change_records<T: Send + 'static, F>(
     items: Vec<T>,
     change: impl FnOnce(Vec<T>) -> F + Send + 'static,
@@ -365,7 +368,8 @@ where
         let has_changed = filed.iter().any(Result::is_ok);
         let results = merge(&mut entry.records, filed);
         if has_changed {
-            // The failure is logged, and the content still identifies a repetition.
+            // Ignore a failure, which `store` has logged: a repeated request can still be
+            // recognized by the documents' content.
             let _ = state.keys.store(entry).await;
         }
         Ok(results)
@@ -413,21 +417,24 @@ impl Attempt {
         }
         let store = |sent: &Results| {
             let mut entry = entry.clone();
-            sent.iter().for_each(|(at, id)| *entry.slot(*at) = id.as_ref().ok().copied());
-            // The failure is logged, and the transactions are on their way regardless.
+            sent.iter()
+                .for_each(|(position, id)| *entry.slot(*position) = id.as_ref().ok().copied());
+            // Ignore a failure, which `Keys::store` has logged: the transactions are already
+            // submitted.
             async move { drop(self.state.keys.store(entry).await) }
         };
         let node = &*self.state.node;
         let nonces = self.nonces;
-        let began = Instant::now();
-        let until = began + self.wait.unwrap_or(DEFAULT_WAIT);
+        let started_at = Instant::now();
+        let until = started_at + self.wait.unwrap_or(DEFAULT_WAIT);
         let rounds = Rounds { node, officer, nonces, until, is_awaited: self.wait.is_some() };
         results.extend(rounds.run(unsent, store).await);
-        self.spent.get_or_init(|| began.elapsed());
+        self.spent.get_or_init(|| started_at.elapsed());
         Ok(results.into_values().collect())
     }
 
-    /// Runs a submission in its own task, which holds the key and outlives a disconnected client.
+    /// Runs a submission in its own task. The task holds the lock on the idempotency key, and
+    /// continues if the client disconnects.
     async fn run_exclusively<T: Send + 'static, F>(
         self: Arc<Attempt>,
         submission: impl FnOnce(AppState, Entry) -> F,
@@ -469,13 +476,13 @@ async fn forget_lost(
     node: &dyn NodePort,
     records: &mut [Option<AcceptedChange>],
 ) -> Result<(), NodeError> {
-    let sent = |it: &Option<AcceptedChange>| it.as_ref()?.transaction;
-    let ids: Vec<_> = records.iter().filter_map(sent).collect();
+    let transaction_id = |it: &Option<AcceptedChange>| it.as_ref()?.transaction;
+    let ids: Vec<_> = records.iter().filter_map(transaction_id).collect();
     if ids.is_empty() {
         return Ok(());
     }
     let views = node.wait(ids, NO_WAIT).await?;
-    for (record, view) in records.iter_mut().filter(|it| sent(it).is_some()).zip(views) {
+    for (record, view) in records.iter_mut().filter(|it| transaction_id(it).is_some()).zip(views) {
         record.take_if(|_| view.status == Status::Unknown);
     }
     Ok(())
@@ -486,7 +493,8 @@ fn missing<T, S>(items: Vec<T>, slots: &[Option<S>]) -> Vec<T> {
     items.into_iter().zip(slots).filter(|(_, slot)| slot.is_none()).map(|(item, _)| item).collect()
 }
 
-/// Fills the empty slots with the successful ones of `new`, and returns one result for each slot.
+/// Assigns the results in `new` to the empty slots, in order; an error leaves its slot empty.
+/// Returns one result for each slot.
 fn merge<T: Clone, E: From<NodeError>>(
     slots: &mut [Option<T>],
     new: Vec<Result<T, E>>,

@@ -1,10 +1,11 @@
-//! The nonces of keyed calls, with which the ledger remembers a key for all nodes of the member.
+//! The nonces of calls that have an idempotency key. Each nonce contains a digest of the key, so
+//! any node of the member can find an earlier attempt in the ledger.
 //!
 //! ```text
 //! nonce = key (7 bytes) | request (3) | position (2) | MARKER (4)
 //! ```
-//! The first two parts are digests under the account's secret seed, so that other members cannot
-//! test a guess of either.
+//! The first two parts are digests keyed with the account's secret seed, so other members cannot
+//! confirm a guess of the key or the request.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,7 @@ use crate::{
     },
 };
 
-/// Bytes of the two digests.
+/// Combined length of the key digest and the request digest, in bytes.
 const DIGEST_BYTES: usize = 10;
 
 /// The special position that marks a command: a request with one call, whose response is that
@@ -42,7 +43,9 @@ impl Nonces {
     /// Derives the nonces from the hashes of a request's key and content.
     pub(super) fn new(account: &Account, channel: &Hash, key: &Hash, request: &Hash) -> Nonces {
         let [key, request] = [key, request].map(|it| account.keyed_digest(channel, it).0);
-        Nonces(std::array::from_fn(|at| if at < KEY_BYTES { key[at] } else { request[at] }))
+        Nonces(std::array::from_fn(
+            |index| if index < KEY_BYTES { key[index] } else { request[index] },
+        ))
     }
 
     /// Returns the nonce of the call at a position.
@@ -56,7 +59,7 @@ impl Nonces {
     /// # Errors
     /// `idempotency-key-reused` if the key's transactions belong to another request.
     pub(super) async fn executed(&self, node: &dyn NodePort) -> Result<ExecutedCalls, ApiError> {
-        let found = node.keyed_calls(std::array::from_fn(|at| self.0[at])).await?;
+        let found = node.keyed_calls(std::array::from_fn(|index| self.0[index])).await?;
         let mut calls = BTreeMap::new();
         for (nonce, id) in found.calls {
             if nonce[..DIGEST_BYTES] != self.0 {

@@ -1,8 +1,9 @@
-//! Sends the calls of a keyed request, in as many rounds as their versions need.
+//! Sends the calls of a request that has an idempotency key. The calls go out in rounds, because a
+//! call's expected version can depend on the outcome of an earlier call.
 //!
-//! A round reads the versions first, and looks the key up afterwards. Another attempt has then
-//! either been executed and is found, or it competes for the same version, and the contract rejects
-//! the second of the two.
+//! Each round first reads the current versions, and then looks up the key. If another attempt has
+//! been executed by then, the lookup finds it. Otherwise both attempts expect the same version, and
+//! the contract rejects the later one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,7 +50,7 @@ pub(super) struct Rounds<'a> {
     pub(super) nonces: Nonces,
     /// The deadline for all waits for outcomes.
     pub(super) until: Instant,
-    /// Whether the client waits for the outcomes in any case.
+    /// Whether the client asked to wait for the outcomes.
     pub(super) is_awaited: bool,
 }
 
@@ -89,30 +90,30 @@ impl Rounds<'_> {
         results
     }
 
-    /// Submits the calls that the ledger does not have.
+    /// Submits the calls of `round`, except those that are already in the ledger.
     async fn send(&self, round: &[UnsentCall], results: &mut Results) -> Result<(), ApiError> {
         let mut calls = Vec::with_capacity(round.len());
-        for it in round {
-            let mut call = it.call.clone();
-            if let Some(change) = it.versioned() {
+        for unsent in round {
+            let mut call = unsent.call.clone();
+            if let Some(change) = unsent.versioned() {
                 call.args = change.with_version(self.node).await?;
             }
-            calls.push((it, call));
+            calls.push((unsent, call));
         }
         let executed = self.nonces.executed(self.node).await?;
         let mut positions = Vec::new();
         let mut missing = Vec::new();
-        for (it, call) in calls {
-            if let Some(id) = executed.calls.get(&it.position) {
-                results.insert(it.position, Ok(*id));
-            } else if let Some((change, unseen)) = it.versioned().zip(executed.unseen.as_ref())
+        for (unsent, call) in calls {
+            if let Some(id) = executed.calls.get(&unsent.position) {
+                results.insert(unsent.position, Ok(*id));
+            } else if let Some((change, unseen)) = unsent.versioned().zip(executed.unseen.as_ref())
                 && let Err(error) =
                     change.check_unseen(self.node, (self.officer, &call.method), unseen).await
             {
-                results.insert(it.position, Err(error));
+                results.insert(unsent.position, Err(error));
             } else {
-                positions.push(it.position);
-                missing.push((self.nonces.at(it.position), call));
+                positions.push(unsent.position);
+                missing.push((self.nonces.at(unsent.position), call));
             }
         }
         if !missing.is_empty() {
@@ -129,28 +130,29 @@ impl Rounds<'_> {
         round: Vec<UnsentCall>,
         results: &mut Results,
     ) -> (Vec<UnsentCall>, bool) {
-        let ids = round.iter().filter_map(|it| results[&it.position].as_ref().ok().copied());
+        let ids = round.iter().filter_map(|call| results[&call.position].as_ref().ok().copied());
         let within = self.until.saturating_duration_since(Instant::now());
         let Ok(views) = self.node.wait(ids.collect(), Wait { attested: false, within }).await
         else {
             return (Vec::new(), false);
         };
         let views: BTreeMap<_, _> = views.into_iter().map(|it| (it.id, it)).collect();
-        // The transaction that came first may be another attempt of this request.
+        // After a rejection, look up the key again: the conflicting transaction might be another
+        // attempt of this request.
         let mut executed = BTreeMap::new();
         if views.values().any(|it| it.status == Status::Rejected) {
             executed = self.nonces.executed(self.node).await.map(|it| it.calls).unwrap_or_default();
         }
         let mut to_retry = Vec::new();
-        for it in round {
-            let is_stale = match &results[&it.position] {
+        for call in round {
+            let is_stale = match &results[&call.position] {
                 Ok(id) => views.get(id).is_some_and(is_overtaken),
                 Err(error) => error.problem().code == codes::NOT_NEWEST,
             };
-            if let Some(id) = executed.get(&it.position) {
-                results.insert(it.position, Ok(*id));
-            } else if is_stale && it.versioned().is_some() {
-                to_retry.push(it);
+            if let Some(id) = executed.get(&call.position) {
+                results.insert(call.position, Ok(*id));
+            } else if is_stale && call.versioned().is_some() {
+                to_retry.push(call);
             }
         }
         (to_retry, views.values().all(|it| !matches!(it.status, Status::Pending | Status::Unknown)))
@@ -165,14 +167,14 @@ pub(super) fn is_overtaken(view: &TransactionView) -> bool {
 /// Returns the calls of the next round, and those that must wait for an earlier call of the request
 /// on the same log.
 fn split(unsent: Vec<UnsentCall>) -> (Vec<UnsentCall>, Vec<UnsentCall>) {
-    let mut changing = BTreeSet::new();
-    let mut waiting = BTreeSet::new();
-    unsent.into_iter().partition(|it| {
-        let Some((operator, name)) = it.change.as_ref().map(Change::log) else { return true };
+    let mut changed_logs = BTreeSet::new();
+    let mut blocked_logs = BTreeSet::new();
+    unsent.into_iter().partition(|call| {
+        let Some((operator, name)) = call.change.as_ref().map(Change::log) else { return true };
         let log = (operator, name.to_vec());
-        if !changing.insert(log.clone()) && it.versioned().is_some() {
-            waiting.insert(log.clone());
+        if !changed_logs.insert(log.clone()) && call.versioned().is_some() {
+            blocked_logs.insert(log.clone());
         }
-        !waiting.contains(&log)
+        !blocked_logs.contains(&log)
     })
 }

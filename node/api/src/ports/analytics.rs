@@ -15,7 +15,7 @@ pub trait AnalyticsPort: Send + Sync + 'static {
     /// Returns a page of the control results that the node's member may use for training.
     fn results(&self, query: ResultsQuery) -> PortFuture<'_, ResultsPage>;
 
-    /// Scores declarations with live rates.
+    /// Scores declarations, using hit rates computed from the current control results.
     fn score(&self, request: ScoreRequest) -> PortFuture<'_, Scores>;
 
     /// Compares a risk model's training data with the results that may be used now.
@@ -68,7 +68,7 @@ pub struct ResultsPage {
 pub struct TrainingResult {
     /// The newest version.
     pub version: Version<Facts>,
-    /// The agreement that allows training; `None` for an own result.
+    /// The agreement that allows training; `None` if the node's member owns the result.
     pub agreement: Option<String>,
     /// Whether the agreement shares findings only.
     pub findings_only: bool,
@@ -81,7 +81,7 @@ pub struct TrainingResult {
 pub struct EvaluationQuery {
     /// Name of the model; the active model if `None`.
     pub model: Option<String>,
-    /// Name of a second model.
+    /// Name of a second model to compare with.
     pub against: Option<String>,
     /// First day of the controls.
     pub from: Option<Date>,
@@ -89,7 +89,8 @@ pub struct EvaluationQuery {
     pub until: Option<Date>,
 }
 
-/// The node's own test of a model on the controls since its training.
+/// The result of this node's test of a model, using the controls carried out since the model was
+/// trained.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct ModelStanding {
     /// `works`, `too-few-cases`, `not-better-than-random` or `worse-than-card`. It is `pending`
@@ -145,22 +146,22 @@ pub struct DeclarationScore {
     pub random: bool,
     /// The reasons, the strongest first.
     pub reasons: Vec<ScoreReason>,
-    /// The scores by threat, and the limits of the scores.
+    /// The score for each threat, and caveats about the scores.
     pub details: ScoreDetails,
 }
 
-/// The scores by threat, and the limits of a declaration's scores.
+/// A declaration's score for each threat, and caveats about its scores.
 #[derive(Clone, PartialEq, Debug)]
 pub struct ScoreDetails {
-    /// The score of each threat for which the model has a head.
+    /// One score for each threat that the model predicts.
     pub threats: Vec<ThreatAnswer>,
     /// The money at stake.
     pub at_stake: Option<MoneyAtStake>,
-    /// Fields on which the model relies, and which some line lacks.
+    /// Fields that the model relies on, but that are missing from at least one line.
     pub absent: Vec<&'static str>,
     /// Fields that are stated, but cannot be compared.
     pub unchecked: Vec<&'static str>,
-    /// Whether the rates include controls of a later day than the declaration.
+    /// Whether the hit rates include controls dated after the declaration.
     pub later_results: bool,
 }
 
@@ -173,10 +174,11 @@ pub struct ThreatAnswer {
     pub score: f64,
     /// Number of that line.
     pub line: u16,
-    /// The features that moved this score most, the strongest first. Their findings are those of
-    /// this threat.
+    /// The features that affected this score most, the strongest first. Only findings of this
+    /// threat are counted in them.
     pub reasons: Vec<ScoreReason>,
-    /// For revenue, the HS codes that controls found under the line's declared code, at most three.
+    /// For `revenue`: up to three HS codes that past controls found in goods declared with this
+    /// line's code.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub found_codes: Vec<String>,
 }
@@ -201,7 +203,8 @@ pub struct ModelHealth {
     pub records: u64,
     /// Number of those that are withdrawn, erased, or no longer covered by an agreement.
     pub uncovered: u64,
-    /// Members whose results are in the rates, but were not in the training data.
+    /// Members whose control results now contribute to the hit rates, but were not in the training
+    /// data.
     pub new_members: Vec<String>,
     /// Warnings: `not-better-than-random`, `worse-than-card`, `not-evaluated`, `uncovered-data`,
     /// `new-members`.
@@ -233,8 +236,8 @@ pub struct ScoreReason {
     pub contribution: f64,
     /// Value of the feature; absent if the declaration lacks the fields for it.
     pub value: Option<f64>,
-    /// Currency of a value that is the logarithm of an amount of money. Without a `value`, the
-    /// amount has no exchange rate to this currency.
+    /// The currency, if the feature is the logarithm of an amount of money. If `value` is absent,
+    /// there was no exchange rate to this currency.
     pub currency: Option<String>,
     /// Number of controls on which a rate is based; 0 for features that are not rates.
     pub controls: u64,

@@ -11,8 +11,8 @@ pub use precinto_wire::holders::ReplacedErasure;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// Counts of the records exchanged between this node's member and a partner. Each time is the
-/// ledger time at which the oldest of the counted records was recorded, Unix time in milliseconds.
+/// Counts of the records exchanged between this node's member and a partner. Each `_since_ms` field
+/// is the ledger time of the oldest record in the matching count, as Unix time in milliseconds.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct Deliveries {
@@ -45,14 +45,15 @@ pub struct ExchangeStatus {
     pub erasures: Vec<OutstandingErasures>,
     /// One entry for each owner that has lost a record.
     pub lost: Vec<LostRecords>,
-    /// The own records with a file that is lost, or was never attached.
+    /// This member's records that have a file that is lost or was never attached.
     pub lost_files: Option<LostRecords>,
     /// The progress of an unfinished recovery.
     pub recovery: Option<Recovery>,
 }
 
-/// The records of one owner whose newest version, or a file of it, no node can deliver. A loss ends
-/// when the owner supplies the content again, or withdraws the record.
+/// The lost records of one owner. A record is lost if no node can deliver its newest version, or
+/// one of that version's files. It stays lost until the owner supplies the content again or
+/// withdraws the record.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct LostRecords {
     /// Id of the member that owns the records.
@@ -73,21 +74,23 @@ pub struct LostRecord {
     pub id: String,
 }
 
-/// The progress of a node that queries other nodes for copies of its member's records, as it does
-/// after each start. Until that has ended, the holders and outstanding erasures may be incomplete.
+/// The progress of record recovery. After each start, a node queries other nodes for copies of its
+/// member's records. Until it has finished, the lists of holders and of outstanding erasures may be
+/// incomplete.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 #[schema(as = RecordRecovery)]
 pub struct Recovery {
-    /// Number of own records that were still missing after the last pass; 0 during the first pass.
+    /// Number of this member's records that were still missing after the last pass; 0 during the
+    /// first pass.
     pub missing: u64,
     /// The nodes that may hold copies, and did not reply in the last pass.
     pub awaited: Vec<u64>,
 }
 
-/// The records that a partner must erase, but whose erasure one of the partner's nodes has not
-/// declared. This node delivered each record, and then one of three things happened: the record was
-/// withdrawn for the reason `rights`, it lost a required consent, or its owner ordered the erasure
-/// of its replaced versions.
+/// The records that a partner must erase, and that at least one of its nodes has not yet declared
+/// as erased. This node delivered each record, and then one of three things happened: the record
+/// was withdrawn for the reason `rights`, it lost a required consent, or its owner ordered the
+/// erasure of its replaced versions.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct OutstandingErasures {
     /// Id of the partner member.
@@ -106,8 +109,8 @@ pub struct UnerasedRecord {
     pub record_type: &'static str,
     /// Id of the record.
     pub id: String,
-    /// Time of the withdrawal of the record or the consent, or of the order, Unix time in
-    /// milliseconds.
+    /// Time at which the record or the consent was withdrawn, or the erasure was ordered. Unix time
+    /// in milliseconds.
     pub since_ms: u64,
 }
 

@@ -14,8 +14,8 @@ use crate::ports::records::StoredRecord;
 /// A query for a page of record changes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ChangesQuery {
-    /// The number of the last change that the consumer has. Numbers start at 1 with each start of
-    /// the node.
+    /// Sequence number of the last change that the consumer has received. Numbering restarts at 1
+    /// whenever the node starts.
     pub after: u64,
     /// Only records of these types.
     pub types: Vec<RecordType>,
@@ -23,7 +23,7 @@ pub struct ChangesQuery {
     pub purpose: Option<Purpose>,
     /// Maximum number of changes.
     pub limit: usize,
-    /// Longest wait until the node has reconsidered all records.
+    /// Maximum time to wait for the node to finish checking its records for changes.
     pub within: Duration,
 }
 
@@ -38,13 +38,13 @@ pub struct RecordChanges {
     pub is_current: bool,
 }
 
-/// The newest version of a record, of which the node holds a readable document.
+/// The newest version of a record whose document is readable at this node.
 pub struct ShownRecord {
     /// The version and its visible fields.
     pub kept: StoredRecord,
     /// A digest that changes whenever the visible fields do.
     pub digest: Hash,
-    /// If the record may be used for the purpose: the digest of the fields for that purpose, and
-    /// the end of that use.
+    /// The digest of the fields that are shared for the query's purpose, and the time at which that
+    /// use must end. `None` if the record may not be used for the purpose.
     pub usable: Option<(Hash, Option<u64>)>,
 }

@@ -28,7 +28,8 @@ pub trait GovernancePort: Send + Sync + 'static {
     /// Admits, compiles and stores a module, and returns its code hash.
     fn store_module(&self, module: Vec<u8>) -> PortFuture<'_, Hash>;
 
-    /// Returns the change of the signer set that awaits its seal, as of the last second.
+    /// Returns the change of the signer set that awaits its seal. The result can be up to a second
+    /// old.
     fn pending_seal(&self) -> Option<PendingSeal>;
 
     /// Returns the pending seal with the cosignatures that nodes have made.
@@ -94,9 +95,9 @@ pub struct AppliedStatement {
 pub struct PendingSeal {
     /// Version of the next signer set.
     pub version: u64,
-    /// Number of the members of the set in force that must sign.
+    /// Number of members that must sign, out of the current signer set.
     pub needed: usize,
-    /// Members with a connected node in the set in force.
+    /// Members that have a connected node in the current signer set.
     pub signing: Vec<String>,
     /// Members whose nodes in that set are not connected.
     pub offline: Vec<String>,
@@ -123,8 +124,8 @@ impl PendingSeal {
         }
     }
 
-    /// Returns the time after which the seal is overdue. Enough connected signers may still have to
-    /// catch up.
+    /// Returns how long to wait before the seal counts as overdue. The wait is longer if enough
+    /// signers are connected, because they might only need to catch up.
     pub fn patience(&self) -> Duration {
         Duration::from_secs(if self.signing.len() < self.needed { 5 } else { 60 })
     }

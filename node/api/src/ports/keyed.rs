@@ -1,5 +1,5 @@
-//! The calls with an idempotency key that the member's nodes have signed, as a node finds them in
-//! its blocks.
+//! Types for looking up calls by idempotency key in a node's blocks. The lookup covers calls signed
+//! by any node of the member.
 
 use std::ops::RangeInclusive;
 
@@ -14,7 +14,7 @@ pub const KEY_BYTES: usize = 7;
 /// The last bytes of every keyed call's nonce.
 pub const MARKER: [u8; 4] = *b"\xF7key";
 
-/// The executed calls with one key.
+/// The executed calls that share one idempotency key.
 #[derive(Debug, Default)]
 pub struct KeyedCalls {
     /// For each nonce, the committed transaction, or else the last rejected one. A rejection with
@@ -22,7 +22,7 @@ pub struct KeyedCalls {
     pub calls: Vec<(Nonce, TransactionId)>,
     /// The ledger time from which the node knows every keyed call.
     pub since_ms: u64,
-    /// The range of ledger times, within the retention period, for which the node lacks the blocks
-    /// because it started from a snapshot.
+    /// The part of the retention period that could not be searched, in ledger time. The node lacks
+    /// those blocks because it started from a snapshot.
     pub unseen: Option<RangeInclusive<u64>>,
 }

@@ -9,8 +9,8 @@ use crate::ports::port::PortFuture;
 
 /// The scans that the node's member may use now.
 pub trait LibraryPort: Send + Sync + 'static {
-    /// Returns up to `limit` matching scans that follow `after`. `tables` name the classes of the
-    /// labels.
+    /// Returns up to `limit` matching scans, starting after the key `after`. `tables` maps the
+    /// labels to their classes.
     fn scans(
         &self,
         tables: Arc<LabelTables>,

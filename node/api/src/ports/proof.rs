@@ -66,8 +66,8 @@ pub struct StateValue {
     pub height: u64,
 }
 
-/// Looks up a normalized number in the contract's index. Returns the operator's tag and the height
-/// read.
+/// Looks up a normalized authorization number in the contract's index. Returns the operator's tag,
+/// and the height of the state that was read.
 pub(crate) fn operator_of(node: &dyn NodePort, member: &str, number: &str) -> Option<(Hash, u64)> {
     let key = [aeo::NUMBER, member.as_bytes(), number.as_bytes()];
     let found = node.state_value(aeo::CONTRACT, &key)?;
@@ -82,7 +82,8 @@ pub(crate) enum ProofParam {
     Bundle,
     /// Like `Bundle` without the seals, for verifiers that have a current trust file.
     Short,
-    /// The whole file without a question or names, for verifiers before release 0.4.
+    /// The proof with its seals, but without the query or operators' names. For verifiers older
+    /// than release 0.4.
     Bare,
 }
 
@@ -101,9 +102,9 @@ pub(crate) async fn bundle(
     Ok(download(name, file))
 }
 
-/// The client that requests a proof. The SDKs before release 0.4 decode what they fetch, and know
-/// only bare bundles. They do not name themselves, so their HTTP library's `User-Agent` identifies
-/// them.
+/// The kind of client that requests a proof. SDKs older than release 0.4 decode the proofs that
+/// they fetch, and understand only bare bundles. They set no `User-Agent` themselves, so they are
+/// recognized by the default of their HTTP library.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Recipient {
     /// Sends no `User-Agent`.
@@ -142,18 +143,18 @@ impl<S: Sync> FromRequestParts<S> for Recipient {
     }
 }
 
-/// A question whose proof is requested.
+/// A query whose result is to be proven.
 pub(crate) struct ProofRequest {
     pub(crate) subject: Subject,
     /// The requested times; `None` for the present.
     pub(crate) as_of: Option<aeo::AsOf>,
-    /// The listings on which the answer depends.
+    /// The parts of the ledger's state on which the result depends.
     pub(crate) claims: Vec<ProofOf>,
-    /// The issuers' details, each with the listing of its record.
+    /// The operator details to disclose, each with the claim that proves its record.
     pub(crate) details: Vec<(ProofOf, Disclosure)>,
 }
 
-/// Responds with a proof that stores its question. The file is named `name`.
+/// Responds with a proof file that includes the query. The file is named `name`.
 pub(crate) async fn answer(
     node: &dyn NodePort,
     (format, recipient): (ProofParam, Recipient),
@@ -198,9 +199,9 @@ pub(crate) async fn with_details(
 
 /// Checks the final size of a proof file. The node has checked only the part that comes from the
 /// ledger.
-fn check_size(file: &[u8], added: &str) -> Result<(), ApiError> {
+fn check_size(file: &[u8], added_content: &str) -> Result<(), ApiError> {
     if file.len() > MAX_BUNDLE_BYTES {
-        let message = format!("with {added}, the proof exceeds {MAX_BUNDLE_BYTES} bytes");
+        let message = format!("with {added_content}, the proof exceeds {MAX_BUNDLE_BYTES} bytes");
         return Err(ApiError::new(codes::PROOF_TOO_LARGE, message));
     }
     Ok(())

@@ -4,12 +4,13 @@ use precinto_protocol::{agreements::Purpose, identity::Role};
 
 use crate::access::auth::Caller;
 
-/// The roles and the stated intent of a read. The node decides what it reports.
+/// The reader's roles and stated purpose. The node decides which of these facts go into the access
+/// report.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReadContext {
     /// The caller's roles, sorted.
     pub roles: Vec<Role>,
-    /// The purpose that the request names.
+    /// The purpose stated in the request.
     pub purpose: Option<Purpose>,
     /// Whether the request is for training data.
     pub trains: bool,

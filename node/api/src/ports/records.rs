@@ -1,8 +1,7 @@
-//! `RecordsPort`: files, finds and reads private records. The server implements it in
+//! `RecordsPort`: stores, finds and reads private records. The server implements it in
 //! `services::records`.
 //!
-//! A search is a `RecordSearch`: search terms (`precinto_records::Terms`), and other filters as
-//! separate fields.
+//! A `RecordSearch` combines search terms (`precinto_records::Terms`) with other filters.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -85,15 +84,15 @@ pub trait RecordsPort: Send + Sync + 'static {
         follows: Option<u32>,
     ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>>;
 
-    /// Checks an order to erase the member's copies of another member's records, and returns its
-    /// call.
+    /// Validates an order to erase this member's copies of another member's records. Returns the
+    /// contract call to submit.
     fn copies_erasure(&self, order: EraseCopies) -> PortFuture<'_, OfficerCall>;
 
-    /// Counts the records of one owner of which this node holds a version.
+    /// Counts the records of `owner` that this node holds in at least one version.
     fn count_copies(&self, owner: MemberId) -> PortFuture<'_, u64>;
 
-    /// Returns a page of the stored documents that mention a person or a firm, from a commitment
-    /// on.
+    /// Returns a page of the stored documents that mention a person or a firm. The page starts at
+    /// the commitment `from`.
     fn mentions(&self, query: Mention, from: Hash) -> PortFuture<'_, Mentions>;
 
     /// Returns a page of the proposals that await four-eyes approval, starting after the record
@@ -130,7 +129,8 @@ pub trait RecordsPort: Send + Sync + 'static {
         fields: Vec<String>,
     ) -> PortFuture<'_, Disclosure>;
 
-    /// Returns the document and the secret of a version of an own record, the newest if absent.
+    /// Returns the document and the commitment's secret for one of this member's records. `version`
+    /// defaults to the newest.
     fn opening(
         &self,
         record_type: RecordType,
@@ -168,8 +168,8 @@ pub trait RecordsPort: Send + Sync + 'static {
     fn chunk(&self, record: RecordRef, file: Hash, index: u32) -> PortFuture<'_, Vec<u8>>;
 
     /// Returns a chunk of a file that was published as a reference table at ledger time
-    /// `published_ms`; empty after the last. A missing chunk is fetched from the owner of a held
-    /// record that describes the file.
+    /// `published_ms`. The result is empty if `index` is past the end. To fetch a missing chunk,
+    /// the node must hold a record that describes the file; it then asks that record's owner.
     fn published_chunk(
         &self,
         reader: ReadContext,
@@ -186,8 +186,8 @@ pub trait RecordsPort: Send + Sync + 'static {
         version: TableVersion,
     ) -> PortFuture<'_, Arc<Contents>>;
 
-    /// Returns a version of a correlation table, read from the first of the `editions` to the
-    /// second, under the same conditions.
+    /// Returns a version of a correlation table, as a mapping from `editions[0]` to `editions[1]`.
+    /// The conditions of [`RecordsPort::published_chunk`] apply.
     fn correlation(
         &self,
         reader: ReadContext,
@@ -199,15 +199,16 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// node's member.
     fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers>;
 
-    /// Files the `reference-table` record of a version whose file the node has.
+    /// Stores and notarizes the `reference-table` record that describes a table version. The node
+    /// must hold the table's file.
     fn describe_table(
         &self,
         officer: OnBehalf,
         version: Publish,
     ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>>;
 
-    /// Records one read of each record for the access reports to the owners. Own records are
-    /// skipped.
+    /// Counts one read of each record, for the access report to its owner. Skips this member's own
+    /// records.
     fn report_reads(
         &self,
         reader: ReadContext,
@@ -215,10 +216,11 @@ pub trait RecordsPort: Send + Sync + 'static {
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()>;
 
-    /// Returns up to `limit` unfiled uploads after a digest.
+    /// Returns up to `limit` uploads that belong to no record yet, starting after the digest
+    /// `after`.
     fn uploads(&self, after: Option<Hash>, limit: usize) -> PortFuture<'_, Vec<Upload>>;
 
-    /// Erases an unfiled upload.
+    /// Erases an upload that belongs to no record.
     fn remove_upload(&self, file: Hash) -> PortFuture<'_, ()>;
 
     /// Counts the records of a type that the node's member may use, for any purpose or for one.
@@ -231,7 +233,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Returns the status of the record exchange with each other member.
     fn partners(&self) -> PortFuture<'_, ExchangeStatus>;
 
-    /// Returns the other members' nodes to which an own record was delivered.
+    /// Returns the partners' nodes that have received one of this member's records.
     fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Vec<Holder>>;
 
     /// Returns the access report that another member's node notarized in this transaction.
@@ -330,8 +332,8 @@ pub struct PendingChange {
     pub proposed: ProposalRef,
     /// The reason for the proposed withdrawal; `None` if the document is to be filed.
     pub withdrawal: Option<WithdrawalReason>,
-    /// Whether the replaced versions are to be erased instead. The document is then the last of
-    /// them.
+    /// Whether the proposal is to erase the record's replaced versions. `document` is then the
+    /// newest replaced version.
     pub erases_replaced: bool,
     /// Number of the record's newest version; `None` if the ledger does not have the record.
     pub newest: Option<u32>,
@@ -346,7 +348,7 @@ pub struct PendingChange {
 /// A page of the changes that await approval.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PendingPage {
-    /// The changes, by record id. A page may be short although more follow.
+    /// The changes, sorted by record id. A short page is not necessarily the last.
     pub pending: Vec<PendingChange>,
     /// The `after` of the next page; `None` after the last.
     pub next: Option<RecordId>,
@@ -382,7 +384,8 @@ pub struct RecordSearch {
     pub after: Option<String>,
     /// Maximum number of records.
     pub limit: usize,
-    /// Only own records, and those that an agreement in force shares for this purpose.
+    /// Selects only this member's records, and those that an agreement in force shares for this
+    /// purpose.
     pub purpose: Option<Purpose>,
     /// Only records that changed or arrived since this point.
     pub changed_since: Option<ChangedSince>,
@@ -398,8 +401,8 @@ pub struct RecordSearch {
 pub struct ChangedSince {
     /// Earliest ledger time of a version, Unix time in milliseconds.
     pub time_ms: u64,
-    /// Number of the first arrival of a partner's record to list. If `None`, `time_ms` also selects
-    /// the arrivals.
+    /// Sequence number of the first arrival to list, where an arrival is the receipt of a partner's
+    /// record. If `None`, arrivals are selected by `time_ms` too.
     pub arrival: Option<u64>,
 }
 
@@ -408,11 +411,11 @@ pub struct ChangedSince {
 pub struct Coverage {
     /// Usable records by owner and agreement. Withdrawn records are not counted.
     pub sources: Vec<CoveredRecords>,
-    /// Number of partners' records at this node that no agreement in force covers, or none covers
-    /// for the specified purpose.
+    /// Number of partners' records at this node that are not covered by an agreement in force. If a
+    /// purpose is specified, only agreements for that purpose count.
     pub not_covered: u64,
-    /// Number of records that their owner has lost, by owner; absent if there is none. They are not
-    /// in `sources`, and waiting does not bring them.
+    /// Number of lost records for each owner; absent if there are none. Lost records are not
+    /// counted in `sources`, and are not expected to arrive.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub lost: BTreeMap<String, u64>,
 }
@@ -434,7 +437,7 @@ pub struct CoveredRecords {
 /// A page of records.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RecordPage {
-    /// The records, newest first by default. A page may be short, or empty, although more follow.
+    /// The records, newest first by default. A short or empty page is not necessarily the last.
     pub records: Vec<StoredRecord>,
     /// Cursor of the next page; `None` after the last.
     pub next: Option<String>,
@@ -449,8 +452,8 @@ pub struct RecordPage {
 pub struct StoredRecord {
     /// The version as the ledger records it.
     pub version: Version<Facts>,
-    /// The time at which the document was filed. A partner's agreement or a withdrawal is a later
-    /// version of the same document.
+    /// The time at which the document was filed. It can be earlier than the time of `version`,
+    /// because a partner's agreement or a withdrawal adds a version without changing the document.
     pub filed_ms: u64,
     /// The state of this member's copy.
     pub state: CopyState,
@@ -468,7 +471,8 @@ pub struct StoredRecord {
     pub earlier: Option<EarlierCopy>,
     /// Whether the owner has lost the document.
     pub lost: bool,
-    /// The terms of use of a partner's document; `None` for own records and without a document.
+    /// The terms of use of a partner's document; `None` if this member owns the record, or
+    /// `document` is `None`.
     pub sharing: Option<Sharing>,
 }
 
@@ -512,15 +516,15 @@ pub struct MentioningDocument {
     pub record: RecordRef,
     /// The record's newest version, if the ledger has one.
     pub newest: Option<Version<Facts>>,
-    /// The version that filed the document, with the copy's state and terms; `None` for an own
-    /// draft.
+    /// The version that notarized the document, with the copy's state and terms of use; `None` for
+    /// one of this member's drafts.
     pub notarized: Option<(Version<Facts>, CopyState, Option<Sharing>)>,
     /// The part of the document that may be read.
     pub document: String,
     /// JSON pointers of the fields that match.
     pub places: Vec<String>,
-    /// For an own document: the nodes that may have received a field in `places`. The flag says
-    /// whether the node certainly received one.
+    /// If this member owns the document: the nodes that may have received a field in `places`. The
+    /// flag is `true` if the node certainly received one.
     pub holders: Vec<(Holder, bool)>,
     /// For a partner's record: the rule for onward transfer of each agreement that covers it.
     pub onward: Vec<Option<precinto_protocol::agreements::Onward>>,

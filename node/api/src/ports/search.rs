@@ -41,8 +41,8 @@ pub trait SearchPort: Send + Sync + 'static {
     /// Returns the progress of every index of the channel that is loading now. Does not wait.
     fn loading(&self) -> Vec<LoadProgress>;
 
-    /// Returns the register with everything that the node has executed; `index-incomplete` if that
-    /// takes too long.
+    /// Waits until the register includes every executed block, and returns it. Fails with
+    /// `index-incomplete` if the wait is too long.
     fn register(&self) -> PortFuture<'_, IndexGuard<Register>>;
 
     /// Returns the names that the member may use now; `index-incomplete` if that takes longer than
@@ -53,26 +53,27 @@ pub trait SearchPort: Send + Sync + 'static {
     /// than `within`.
     fn findings(&self, within: Duration) -> PortFuture<'_, IndexGuard<Findings>>;
 
-    /// Returns the fields of each finding's version that may appear in an alert now; null if there
+    /// For each finding, returns the document fields that an alert may show now, or null if there
     /// are none.
     fn alert_documents(&self, requested: Vec<Arc<Finding>>) -> PortFuture<'_, Vec<Value>>;
 
     /// Returns the agreements that the member has signed.
     fn agreements(&self) -> PortFuture<'_, Vec<Agreement>>;
 
-    /// Returns the partners that share control results, but for no purpose that permits alerts.
+    /// Returns the partners that share control results only for purposes that do not permit alerts.
     fn without_alerts(&self) -> PortFuture<'_, Vec<MemberId>>;
 
     /// Finds up to `limit` operators whose name matches `text`, and up to `limit` whose name is
     /// similar.
     fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches>;
 
-    /// Returns the details of those authorizations, given by member and number, that have a usable
-    /// record.
+    /// Returns the operator details for each requested authorization (member and number). Skips
+    /// authorizations without a usable record.
     fn details(&self, requested: Vec<(MemberId, String)>) -> PortFuture<'_, Vec<OperatorDetails>>;
 
-    /// Discloses fields of usable `aeo` records: the legal name, and the identifiers that match one
-    /// of the record's texts. The argument maps each record's owner and id to those texts.
+    /// Discloses fields of usable `aeo` records. `requested` maps each record's owner and id to the
+    /// texts that the client searched for. Each disclosure has the legal name, and the identifiers
+    /// that match one of those texts.
     fn disclose(
         &self,
         requested: BTreeMap<(MemberId, RecordId), Vec<String>>,
@@ -108,7 +109,7 @@ pub struct SummaryScope {
 }
 
 impl SummaryScope {
-    /// Whether the scope has a member's results of a month.
+    /// Whether the scope includes `member`'s results for `month`.
     pub fn has(&self, member: &str, month: Month) -> bool {
         self.member.as_ref().is_none_or(|it| it == member) && self.months.contains(&month)
     }
@@ -128,13 +129,13 @@ pub struct ControlSummary {
     pub chapters: Vec<ChapterCount>,
     /// Counts by country of origin. A result counts once for each origin among its lines.
     pub origins: Vec<OriginCount>,
-    /// Counts by the time from control to entry, shortest first.
+    /// Counts by the delay between a control and the entry of its result, shortest first.
     pub delays: Vec<DelayCount>,
-    /// Outcomes of the cases that a model or chance selected, by member, month and model. They
-    /// count the results that may be used for training.
+    /// Outcomes of the controls that were selected by a model or at random, by member, month and
+    /// model. Only results that may be used for training are counted.
     pub hit_rates: Vec<HitRateRow>,
-    /// The partners whose results are excluded from all rates, because the finding decides whether
-    /// an agreement shares a result or its fields.
+    /// The partners whose results are excluded from all rates. Their agreements share a result, or
+    /// its fields, only for some findings, which would bias the rates.
     #[schema(required = false)]
     pub left_out: Vec<LeftOut>,
     /// The seized quantities by goods and by the countries of dispatch and destination.
@@ -143,8 +144,8 @@ pub struct ControlSummary {
     /// The seized quantities by goods and by method of concealment.
     #[schema(required = false)]
     pub seized_by_concealment: Vec<SeizedQuantity>,
-    /// Number of results with a quantity that is not counted as seized, because their measures are
-    /// absent or withheld.
+    /// Number of results that state a quantity, but whose measures are absent or withheld. These
+    /// quantities are not counted as seized.
     #[schema(required = false)]
     pub seized_unknown: u64,
 }
@@ -183,7 +184,7 @@ pub struct SeizedQuantity {
     pub concealment: Option<String>,
 }
 
-/// The controls that one method selected at one member in one month.
+/// Counts of one member's controls in one month that were selected by the same model, or at random.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct HitRateRow {
     /// Id of the member that owns the results.
@@ -259,7 +260,7 @@ pub struct DelayCount {
     pub count: u64,
 }
 
-/// The conditions of a list of transactions.
+/// Filters for a list of transactions.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TransactionFilter {
     /// Only transactions of this member.
@@ -281,7 +282,7 @@ pub struct TransactionFilter {
 /// A page of transactions.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TransactionPage {
-    /// The transactions, newest first. The page may be empty although more follow.
+    /// The transactions, newest first. An empty page is not necessarily the last.
     pub transactions: Vec<TransactionOutline>,
     /// Start of the next page; `None` after the last page.
     pub next: Option<Cursor>,

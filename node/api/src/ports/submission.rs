@@ -17,8 +17,8 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// Prepares a document. `completion` is the time and the pseudonym that a control result may
-    /// omit.
+    /// Prepares a document. `completion` holds the entry time and the author's pseudonym, which are
+    /// filled in if a control result omits them.
     pub fn new(
         record_type: RecordType,
         text: &str,
@@ -46,10 +46,12 @@ impl Submission {
     /// Returns the differences from a stored document. Spacing, the order of fields, and the time
     /// and pseudonym that the node has filled in do not count.
     pub fn changes_from(&self, stored: &Value) -> Vec<Change> {
-        let text = |pointer| stored.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
+        let stored_text =
+            |pointer| stored.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
         let written = self.written.as_ref();
-        let alike = written.map(|it| complete(it, text("/entered"), text("/author/pseudonym")));
-        let document = serde_json::from_str(alike.as_ref().unwrap_or(&self.document));
+        let completed = written
+            .map(|it| complete(it, stored_text("/entered"), stored_text("/author/pseudonym")));
+        let document = serde_json::from_str(completed.as_ref().unwrap_or(&self.document));
         changes(stored, &document.unwrap_or_default())
     }
 }

@@ -28,17 +28,16 @@ pub trait TlogPort: Send + Sync + 'static {
     /// node's own.
     fn checkpoint(&self) -> PortFuture<'_, String>;
 
-    /// Returns the policy that names the signatures that a verifier must require (C2SP
-    /// tlog-policy).
+    /// Returns the policy that lists which signatures a verifier must require (C2SP tlog-policy).
     fn policy(&self) -> PortFuture<'_, String>;
 
     /// The bytes of a tile.
     fn tile(&self, tile: Tile) -> PortFuture<'_, Vec<u8>>;
 }
 
-/// A tile of the log (C2SP tlog-tiles). Its text is its path: `<level>/<index>` or
-/// `entries/<index>`, and `.p/<width>` if it is not full; an index is written in groups of three
-/// digits, `x001/234`.
+/// A tile of the log (C2SP tlog-tiles). It is displayed and parsed as its path: `<level>/<index>`
+/// or `entries/<index>`, with the suffix `.p/<width>` if the tile is not full. The index is written
+/// in groups of three digits, such as `x001/234`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Tile {
     /// Type of the content.
@@ -57,7 +56,7 @@ pub enum TileKind {
         /// 0 for the leaves' hashes.
         level: u8,
     },
-    /// The leaves themselves, each after its length in two bytes.
+    /// The leaves themselves, each with a two-byte length prefix.
     Entries,
 }
 
@@ -74,9 +73,9 @@ impl fmt::Display for Tile {
         }
         let digits = self.index.to_string();
         let digits = format!("{digits:0>0$}", digits.len().next_multiple_of(3));
-        for (at, group) in digits.as_bytes().chunks(3).enumerate() {
-            let last = (at + 1) * 3 == digits.len();
-            let (x, slash) = if last { ("", "") } else { ("x", "/") };
+        for (group_index, group) in digits.as_bytes().chunks(3).enumerate() {
+            let is_last = (group_index + 1) * 3 == digits.len();
+            let (x, slash) = if is_last { ("", "") } else { ("x", "/") };
             write!(f, "{x}{}{slash}", String::from_utf8_lossy(group))?;
         }
         if self.width == Tile::FULL { Ok(()) } else { write!(f, ".p/{}", self.width) }

@@ -12,13 +12,13 @@ pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<T
     let old_parties = Vec::from_iter(old.parties.iter().map(|it| it.member.clone()));
     let old = &old.terms;
     let mut party_changes = list_changes("parties", &old_parties, parties);
-    // A successor replaces an agreement only between its own parties, so a missing party is
-    // omitted, not removed.
+    // Report a missing party as omitted, not removed: the successor replaces the old agreement only
+    // among the successor's parties.
     party_changes
         .iter_mut()
         .filter(|it| it.effect == "removes")
         .for_each(|it| it.effect = "omits".into());
-    let mut all = [
+    let mut all_changes = [
         party_changes,
         list_changes("purposes", &old.purposes, &new.purposes),
         list_changes("records", &types(old), &types(new)),
@@ -28,16 +28,16 @@ pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<T
         let before = old.shares.iter().find(|it| it.record_type == share.record_type);
         let record_type = Some(share.record_type.to_string());
         let changes = before.map(|it| share_changes(it, share)).unwrap_or_default();
-        all.extend(
+        all_changes.extend(
             changes.into_iter().map(|it| TermChange { record_type: record_type.clone(), ..it }),
         );
     }
     for ((term, before), (_, after)) in values(old).into_iter().zip(values(new)) {
         if before != after {
-            all.push(TermChange { before, after, ..change("changes", term, Vec::new()) });
+            all_changes.push(TermChange { before, after, ..change("changes", term, Vec::new()) });
         }
     }
-    all
+    all_changes
 }
 
 /// Returns the terms that are single values. `valid_from` is left out, because every successor has
@@ -57,8 +57,8 @@ fn change(effect: &str, term: &str, values: Vec<String>) -> TermChange {
 }
 
 fn added_and_removed(term: &str, added: Vec<String>, removed: Vec<String>) -> Vec<TermChange> {
-    let all = [change("adds", term, added), change("removes", term, removed)];
-    all.into_iter().filter(|it| !it.values.is_empty()).collect()
+    let all_changes = [change("adds", term, added), change("removes", term, removed)];
+    all_changes.into_iter().filter(|it| !it.values.is_empty()).collect()
 }
 
 fn only_in<T: PartialEq + ToString>(list: &[T], other: &[T]) -> Vec<String> {
@@ -69,7 +69,8 @@ fn list_changes<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Ve
     added_and_removed(term, only_in(new, old), only_in(old, new))
 }
 
-/// Compares two lists that restrict a share. An empty list means no restriction.
+/// Compares two filter lists of a [`Share`], such as its HS chapters. An empty list means no
+/// restriction.
 fn limit_changes<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<TermChange> {
     let (effect, limit) = match (old, new) {
         ([], [_, ..]) => ("removes", new),
@@ -81,10 +82,11 @@ fn limit_changes<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> V
 
 fn share_changes(old: &Share, new: &Share) -> Vec<TermChange> {
     let [old, new] = [old, new].map(with_photos_as_field);
-    let shared_by = |other: &Share, of: &Share| {
-        Vec::from_iter(of.withheld.iter().filter(|it| !other.withholds(it)).cloned())
+    let newly_shared = |after: &Share, before: &Share| {
+        Vec::from_iter(before.withheld.iter().filter(|it| !after.withholds(it)).cloned())
     };
-    let mut fields = added_and_removed("fields", shared_by(&new, &old), shared_by(&old, &new));
+    let mut fields =
+        added_and_removed("fields", newly_shared(&new, &old), newly_shared(&old, &new));
     // If a newly shared field has nested fields that stay withheld, list those too.
     if let Some(added) = fields.iter_mut().find(|it| it.effect == "adds") {
         let wider = Share { withheld: added.values.clone(), ..new.clone() };
@@ -100,7 +102,8 @@ fn share_changes(old: &Share, new: &Share) -> Vec<TermChange> {
     .concat()
 }
 
-/// Returns a share that lists the photos as withheld unless the parties chose them.
+/// Returns a copy of `share` in which photos are an ordinary field. They are listed as withheld
+/// unless the parties chose to share them.
 fn with_photos_as_field(share: &Share) -> Share {
     let mut share = share.clone();
     if !share.take_photos()

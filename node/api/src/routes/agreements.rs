@@ -93,8 +93,7 @@ pub(crate) struct ShareForm {
     #[serde(default)]
     #[schema(example = json!(["/author", "/lines/*/value"]))]
     withheld: Vec<String>,
-    /// Whether the photos of control results are shared. No agreement shares them without this
-    /// choice.
+    /// Whether the photos of control results are shared. Photos are withheld unless this is `true`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     photos: bool,
     /// Only control results for goods in these HS chapters. If empty, all chapters.
@@ -183,15 +182,16 @@ impl ShareForm {
             record_type,
             withheld: withheld.into_iter().collect(),
             chapters: BTreeSet::from_iter(self.chapters).into_iter().collect(),
-            categories: limits("categories", &self.categories)?,
-            aeo_types: limits("aeo_types", &self.aeo_types)?,
-            aeo_roles: limits("aeo_roles", &self.aeo_roles)?,
+            categories: parse_filter("categories", &self.categories)?,
+            aeo_types: parse_filter("aeo_types", &self.aeo_types)?,
+            aeo_roles: parse_filter("aeo_roles", &self.aeo_roles)?,
         })
     }
 }
 
-/// Parses the values to which a share is limited. An empty list means no limit.
-fn limits<T: FromStr<Err = UnknownName> + Ord>(
+/// Parses one filter list of a sharing rule, such as its categories. An empty list means no
+/// restriction.
+fn parse_filter<T: FromStr<Err = UnknownName> + Ord>(
     field: &'static str,
     names: &[String],
 ) -> Result<Vec<T>, FieldError> {
@@ -317,16 +317,17 @@ struct PartyAnswer {
 }
 
 impl AgreementAnswer {
-    fn new(agreement: Agreement, all: &[Agreement]) -> AgreementAnswer {
+    fn new(agreement: Agreement, all_agreements: &[Agreement]) -> AgreementAnswer {
         let party = |it: Party| {
             let Party { member, initialled_ms, signed_ms, suspended_ms, left_ms } = it;
             PartyAnswer { member, initialled_ms, signed_ms, suspended_ms, left_ms }
         };
-        let replaced = all.iter().find(|it| Some(&it.id) == agreement.terms.replaces.as_ref());
+        let replaced =
+            all_agreements.iter().find(|it| Some(&it.id) == agreement.terms.replaces.as_ref());
         let parties = Vec::from_iter(agreement.parties.iter().map(|it| it.member.clone()));
         AgreementAnswer {
             changes: replaced.map(|old| changes(old, &parties, &agreement.terms)),
-            among_all: binds_all(all, &agreement, now_ms())
+            among_all: binds_all(all_agreements, &agreement, now_ms())
                 .map_or_else(|it| it.name(), |()| "in-force"),
             id: agreement.id,
             terms: agreement.terms.into(),
@@ -424,7 +425,8 @@ pub(crate) struct TermChanges {
 
 /// Compares an agreement with a successor that is not yet proposed.
 ///
-/// Proposing also signs, so the proposer sees the differences here. The request changes nothing.
+/// Use this to review the differences first, because proposing an agreement also signs it. The
+/// request changes nothing.
 #[utoipa::path(
     post, path = "/v1/agreements/{id}/compare", operation_id = "compare_agreement", tag = "agreements",
     params(("id" = String, Path, description = "Id of the agreement that would be replaced")),
@@ -492,15 +494,15 @@ pub(crate) async fn grants(
     super::filters::check_member(&*node, "owner", Some(&params.owner)).await?;
     super::filters::check_member(&*node, "receiver", Some(&receiver)).await?;
     let grant = |record_type: RecordType| {
-        let asked = Asked { owner: &params.owner, receiver: &receiver, record_type, facts: None };
-        let found = granted(&agreements, &asked, now_ms());
-        let (agreement, share) = match found {
+        let request = Asked { owner: &params.owner, receiver: &receiver, record_type, facts: None };
+        let decision = granted(&agreements, &request, now_ms());
+        let (agreement, share) = match decision {
             Ok(Grant { agreement, share }) => {
                 (Some(agreement.id.clone()), Some(share.clone().into()))
             }
             Err(_) => (None, None),
         };
-        let reason = found.map_or_else(|obstacle| obstacle.name(), |_| "granted");
+        let reason = decision.map_or_else(|obstacle| obstacle.name(), |_| "granted");
         GrantAnswer { record_type: record_type.name(), reason, agreement, share }
     };
     Ok(Json(GrantsAnswer { grants: FILED.map(grant).into() }))

@@ -34,11 +34,11 @@ pub(crate) struct AuditParams {
     from_ms: Option<u64>,
     /// Only entries before this time, Unix time in milliseconds.
     to_ms: Option<u64>,
-    /// Only entries that name one of these subjects, separated by commas: the id of a record, the
-    /// lookup tag of an operator, or an authorization as `member/number`. The entry of a list
-    /// without a search names no subject.
+    /// Only entries about one of these subjects, separated by commas. A subject is a record id, an
+    /// operator's lookup tag, or an authorization as `member/number`. If a client read a list
+    /// without searching, its entry has no subject.
     subject: Option<String>,
-    /// `true`: list the newest entry first. Repeat this parameter with `after`.
+    /// If `true`, lists the newest entry first. Send the same value for every page.
     #[serde(default)]
     newest_first: bool,
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
@@ -59,7 +59,8 @@ pub(crate) struct AuditAnswer {
     /// Sequence number of the oldest entry that the node still has. Earlier files were moved away,
     /// and were not searched.
     first_seq: u64,
-    /// The periods between `from_ms` and `to_ms` whose entries a restore has lost.
+    /// The periods between `from_ms` and `to_ms` whose entries were lost when the node was restored
+    /// from a backup.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     gaps: Vec<Gap>,
@@ -114,9 +115,9 @@ async fn search(
     let after = params.after.as_deref().map(str::parse).transpose();
     let after = after.map_err(|rule| ApiError::parameter("after", rule))?;
     let subjects = read_subjects(&state, params.subject.as_deref()).await?;
-    let known = params.account.as_ref().filter(|it| state.accounts.exists(it));
+    let known_account = params.account.as_ref().filter(|it| state.accounts.exists(it));
     let audit_params = json!({
-        "account": known, "from_ms": params.from_ms, "to_ms": params.to_ms,
+        "account": known_account, "from_ms": params.from_ms, "to_ms": params.to_ms,
         "after": params.after,
         // Record only the number of subjects. The trail must not hold searched text, and this entry
         // would otherwise match every later search for the same subjects.
@@ -136,7 +137,7 @@ async fn search(
     }
     let mut gaps = state.trail.gaps().to_vec();
     gaps.retain(|it| it.from_ms < search.to_ms && search.from_ms <= it.to_ms);
-    let unknown = search.account.clone().filter(|it| !state.accounts.exists(it));
+    let unknown_account = search.account.clone().filter(|it| !state.accounts.exists(it));
     let directory = state.trail.directory().to_owned();
     let newest_first = params.newest_first;
     let run = move || match newest_first {
@@ -152,12 +153,12 @@ async fn search(
         )
     })?;
     audit.record(audit_params, None, found.entries.len())?;
-    // A refused login can name a person who has no account. In the account entries, an unknown name
-    // is therefore an error only after the whole trail was searched.
-    let is_absent = found.entries.is_empty()
+    // An entry for a refused login can contain a name that has no account. A search of the account
+    // entries therefore rejects an unknown name only if the whole trail has no match.
+    let has_no_match = found.entries.is_empty()
         && params.after.is_none()
         && (kind == Kind::Read || found.next.is_none());
-    if let Some(account) = unknown.filter(|_| is_absent) {
+    if let Some(account) = unknown_account.filter(|_| has_no_match) {
         let cause = format!("{account:?} is not an account of this node");
         return Err(ApiError::parameter("account", cause));
     }

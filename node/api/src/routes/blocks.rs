@@ -98,8 +98,8 @@ pub(crate) async fn list(
 ) -> Result<Json<BlocksAnswer>, ApiError> {
     let limit = read_limit(params.limit)?;
     let as_of = AsOf::newest(&*node).await?;
-    let newest = || as_of.height.saturating_sub(u64::from(limit) - 1);
-    let from = params.from.unwrap_or_else(newest).max(1);
+    let last_page_start = || as_of.height.saturating_sub(u64::from(limit) - 1);
+    let from = params.from.unwrap_or_else(last_page_start).max(1);
     let blocks = node.blocks(from, limit).await?.into_iter().map(BlockAnswer::from).collect();
     Ok(Json(BlocksAnswer { blocks, as_of }))
 }

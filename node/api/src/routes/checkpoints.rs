@@ -70,9 +70,11 @@ pub(crate) async fn list(
     responses((status = 200, description = "The signed note", body = String, content_type = "text/plain")),
 )]
 pub(crate) async fn own(State(node): State<Arc<dyn NodePort>>) -> Result<Response, ApiError> {
-    let this = node.status().await?.node;
-    let own = node.checkpoints().await?.into_iter().find(|checkpoint| checkpoint.node == this);
-    let none = || ApiError::new(codes::NO_CHECKPOINT, "this node has not signed a checkpoint yet");
-    let note = own.ok_or_else(|| none().retryable())?.note;
+    let node_id = node.status().await?.node;
+    let own_checkpoint =
+        node.checkpoints().await?.into_iter().find(|checkpoint| checkpoint.node == node_id);
+    let no_checkpoint =
+        || ApiError::new(codes::NO_CHECKPOINT, "this node has not signed a checkpoint yet");
+    let note = own_checkpoint.ok_or_else(|| no_checkpoint().retryable())?.note;
     Ok(([(header::CONTENT_TYPE, "text/plain; charset=utf-8")], note).into_response())
 }

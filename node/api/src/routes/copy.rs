@@ -48,7 +48,7 @@ pub(crate) async fn genesis(
     caller: Caller,
 ) -> Result<Response, ApiError> {
     caller.require(Role::Auditor)?;
-    Ok(bytes(CBOR, node.genesis()))
+    Ok(binary_response(CBOR, node.genesis()))
 }
 
 /// Returns a contract module by its SHA-256 hash.
@@ -68,7 +68,7 @@ pub(crate) async fn module(
     let hash: Hash = hash.parse().map_err(|error| ApiError::parameter("hash", error))?;
     let unknown =
         || ApiError::new(codes::UNKNOWN_MODULE, format!("this node has no module {hash}"));
-    Ok(bytes(WASM, node.module(hash).await?.ok_or_else(unknown)?))
+    Ok(binary_response(WASM, node.module(hash).await?.ok_or_else(unknown)?))
 }
 
 /// Returns complete blocks as their leaders signed them, starting at a height.
@@ -95,9 +95,9 @@ pub(crate) async fn blocks(
     }
     let range = node.whole_blocks(from, MAX_BLOCKS_BYTES).await?;
     audit.record(json!({ "from": from }), range.newest, range.blocks.len())?;
-    Ok(bytes(CBOR, cbor::encode(&range)))
+    Ok(binary_response(CBOR, cbor::encode(&range)))
 }
 
-fn bytes(kind: &'static str, body: Vec<u8>) -> Response {
-    ([(header::CONTENT_TYPE, kind)], body).into_response()
+fn binary_response(content_type: &'static str, body: Vec<u8>) -> Response {
+    ([(header::CONTENT_TYPE, content_type)], body).into_response()
 }

@@ -12,7 +12,8 @@ use utoipa::openapi::{
 
 use crate::{http::limits::MAX_KEY_BYTES, idempotency};
 
-/// The writes that the node signs, and that always wait. All others have the parameter `wait`.
+/// Operation ids of the node-signed writes that always wait for their commit. Every other
+/// node-signed write is recognized by its `wait` parameter.
 const GOVERNANCE_WRITES: [&str; 6] = [
     "create_proposal",
     "cast_ballot",
@@ -47,15 +48,15 @@ pub(super) fn complete(document: &mut OpenApi) {
         .description("Error, as a problem document (RFC 9457)")
         .content("application/problem+json", Content::new(Some(Ref::from_schema_name("Problem"))))
         .build();
-    let named = &mut document.components.get_or_insert_with(Default::default).schemas;
-    let original = named.clone();
+    let named_schemas = &mut document.components.get_or_insert_with(Default::default).schemas;
+    let original = named_schemas.clone();
     let resolve = |it: &Ref| match original.get(it.ref_location.rsplit('/').next()?)? {
         RefOr::T(Schema::Object(object)) => Some(object.clone()),
         _ => None,
     };
-    named.values_mut().for_each(|it| rewrite(it, &resolve));
+    named_schemas.values_mut().for_each(|it| rewrite(it, &resolve));
     for path in document.paths.paths.values_mut() {
-        [&mut path.post, &mut path.put].into_iter().flatten().for_each(offer_key);
+        [&mut path.post, &mut path.put].into_iter().flatten().for_each(add_idempotency_header);
         for operation in operations(path) {
             mark_deprecated(operation);
             let request = operation.request_body.iter_mut().filter_map(inline);
@@ -63,7 +64,8 @@ pub(super) fn complete(document: &mut OpenApi) {
             let bodies = request.flat_map(|it| &mut it.content);
             for (media_type, content) in bodies.chain(responses.flat_map(|it| &mut it.content)) {
                 match inline(content).and_then(|it| it.schema.as_mut()) {
-                    // utoipa describes `Vec<u8>` as a JSON array of numbers.
+                    // Describe a binary body as a binary string. utoipa would describe `Vec<u8>` as
+                    // a JSON array of numbers.
                     Some(schema @ RefOr::T(Schema::Array(_))) if !media_type.ends_with("json") => {
                         let binary = SchemaFormat::KnownFormat(KnownFormat::Binary);
                         *schema = string().format(Some(binary)).into();
@@ -78,8 +80,8 @@ pub(super) fn complete(document: &mut OpenApi) {
 }
 
 /// Returns the value, unless it is a reference.
-pub(super) fn inline<T>(it: &mut RefOr<T>) -> Option<&mut T> {
-    if let RefOr::T(value) = it { Some(value) } else { None }
+pub(super) fn inline<T>(ref_or_value: &mut RefOr<T>) -> Option<&mut T> {
+    if let RefOr::T(value) = ref_or_value { Some(value) } else { None }
 }
 
 fn string() -> ObjectBuilder {
@@ -100,7 +102,7 @@ fn mark_deprecated(operation: &mut Operation) {
 }
 
 /// Adds the header `Idempotency-Key` to a write that the node signs.
-fn offer_key(operation: &mut Operation) {
+fn add_idempotency_header(operation: &mut Operation) {
     let id = operation.operation_id.as_deref().unwrap_or_default();
     let waits =
         operation.parameters.iter_mut().flatten().filter_map(inline).any(|it| it.name == "wait");
@@ -127,8 +129,9 @@ fn rewrite(schema: &mut RefOr<Schema>, resolve: &dyn Fn(&Ref) -> Option<Object>)
     }
     let parts: Vec<_> = match schema {
         Schema::Object(object) => {
-            // openapi-typescript would treat an object without listed properties as always empty.
-            if is_free(object) {
+            // Allow additional properties explicitly. Otherwise openapi-typescript treats an object
+            // without listed properties as always empty.
+            if is_free_form(object) {
                 object.additional_properties = Some(Box::new(AdditionalProperties::FreeForm(true)));
             }
             let values = object.additional_properties.iter_mut().filter_map(|it| match &mut **it {
@@ -149,7 +152,7 @@ fn rewrite(schema: &mut RefOr<Schema>, resolve: &dyn Fn(&Ref) -> Option<Object>)
 }
 
 /// Whether a schema admits objects, and says nothing about their properties.
-fn is_free(object: &Object) -> bool {
+fn is_free_form(object: &Object) -> bool {
     let admits_objects = match &object.schema_type {
         SchemaType::Type(only) => *only == Type::Object,
         SchemaType::Array(all) => all.contains(&Type::Object),
@@ -158,8 +161,9 @@ fn is_free(object: &Object) -> bool {
     admits_objects && object.properties.is_empty() && object.additional_properties.is_none()
 }
 
-/// Merges a variant of a tagged enum into one object, if the variant refuses unknown fields. utoipa
-/// writes the tag as a second part of `allOf`, and no value satisfies both parts.
+/// Merges an enum variant and its tag into one object schema, if the variant refuses unknown
+/// fields. utoipa writes the two as separate parts of `allOf`. No value can satisfy both, because
+/// the variant refuses the tag field.
 fn with_tag(parts: &AllOf, resolve: &dyn Fn(&Ref) -> Option<Object>) -> Option<Object> {
     let [RefOr::Ref(variant), RefOr::T(Schema::Object(tag))] = &parts.items[..] else {
         return None;

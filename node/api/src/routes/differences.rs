@@ -1,4 +1,5 @@
-//! Changes of a member's keys that channel `main` has and an additional channel lacks.
+//! Finds changes to a member's keys that were made in channel `main`, but not in an additional
+//! channel.
 
 use axum::{Json, extract::State};
 use precinto_protocol::{
@@ -20,7 +21,7 @@ use crate::{
     state::{AppState, Shared},
 };
 
-/// The code of a channel that cannot be read.
+/// The difference code that is reported when a channel cannot be read.
 pub(super) const NOT_COMPARED: &str = "not-compared";
 
 #[derive(Deserialize, IntoParams)]
@@ -31,14 +32,14 @@ pub(crate) struct DifferencesParams {
     member: Option<String>,
 }
 
-/// The changes of `main` that this node's additional channels lack.
+/// The key changes that were made in `main`, but are missing from this node's additional channels.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct DifferencesAnswer {
     /// Sorted by channel, and then in the order in which to resolve them.
     differences: Vec<ChannelDifference>,
 }
 
-/// A change of `main` that an additional channel lacks.
+/// A change that was made in `main`, but is missing from an additional channel.
 #[derive(Serialize, ToSchema)]
 pub(super) struct ChannelDifference {
     /// Name of the channel.
@@ -128,14 +129,16 @@ impl Keys {
     }
 }
 
-fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDifference> {
+fn compare(main: &Keys, channel_keys: &Keys, name: &str, member: &str) -> Vec<ChannelDifference> {
     let root_key = |keys: &Keys| keys.configuration.member(member).map(|it| it.root_key);
-    let Some((main_root, root)) = root_key(main).zip(root_key(here)) else { return Vec::new() };
-    let mut found = Vec::new();
+    let Some((main_root, root)) = root_key(main).zip(root_key(channel_keys)) else {
+        return Vec::new();
+    };
+    let mut differences = Vec::new();
     let mut add = |code, key: Option<KeyId>, message: String, commands: Vec<String>| {
         let channel = name.to_owned();
         let key_id = key.map(|it| it.to_string());
-        found.push(ChannelDifference { channel, code, key_id, message, commands });
+        differences.push(ChannelDifference { channel, code, key_id, message, commands });
     };
     let precinto = format!("precinto --channel {name}");
     let root_call = |command: &str, keys: &str, file: &str| {
@@ -149,7 +152,7 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
     };
 
     let is_governed = |keys: &Keys| keys.configuration.protocol >= GOVERNED_VERSION;
-    if is_governed(main) && !is_governed(here) {
+    if is_governed(main) && !is_governed(channel_keys) {
         let message = "governance is not enabled, so the channel cannot be recovered. Enable it before you replace a key \
                        or a node";
         let commands = vec![
@@ -160,7 +163,7 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
         add(codes::GOVERNANCE_NOT_ENABLED, None, message.into(), commands);
     }
 
-    let mut signers = here.configuration.signers.signers.iter();
+    let mut signers = channel_keys.configuration.signers.signers.iter();
     if root != main_root {
         let message = format!(
             "{member} has another root key than in main. Keep key {}: a recovery of the channel needs it. If it is lost, \
@@ -176,23 +179,25 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
         add("root-key-unsealed", None, message, vec![format!("{precinto} status")]);
     }
 
-    let now_ms = main.time_ms.max(here.time_ms);
+    let now_ms = main.time_ms.max(channel_keys.time_ms);
     let is_valid =
         |it: &Identity| it.status == IdentityStatus::Active && now_ms < it.valid_until_ms;
     let is_admin = |it: &&Identity| it.roles.contains(&Role::Admin);
-    let valid = || here.identities.iter().filter(|it| is_valid(it));
-    let ended: Vec<_> =
-        valid().filter(|it| main.find(it).is_some_and(|it| !is_valid(it))).collect();
+    let valid_keys = || channel_keys.identities.iter().filter(|it| is_valid(it));
+    let ended_keys: Vec<_> =
+        valid_keys().filter(|it| main.find(it).is_some_and(|it| !is_valid(it))).collect();
     // A revoked or expired admin key may have enrolled other keys. All admin keys must then be
     // replaced, unless one of them is also valid in `main`.
-    let mut replace_admins = ended.iter().any(is_admin)
-        && !valid().filter(is_admin).any(|it| main.find(it).is_some_and(is_valid));
+    let mut replace_admins = ended_keys.iter().any(is_admin)
+        && !valid_keys().filter(is_admin).any(|it| main.find(it).is_some_and(is_valid));
     let mut admins_replaced = false;
     let admins = main.identities.iter().filter(is_admin);
     for admin in admins.filter(|it| is_valid(it) && it.valid_until_ms == NO_END_MS) {
-        // A key that is older than the channel is not missing: the member chose among those keys
-        // when it joined.
-        if here.find(admin).is_none() && (replace_admins || admin.valid_from_ms > here.founded_ms) {
+        // Unless all admin keys must be replaced, skip keys that are older than the channel. The
+        // member chose which of those to enrol when it joined.
+        if channel_keys.find(admin).is_none()
+            && (replace_admins || admin.valid_from_ms > channel_keys.founded_ms)
+        {
             let id = KeyId::of(&admin.public_key);
             let option = if replace_admins { " --revoke-others" } else { "" };
             let keys = format!("--root-key ROOT_KEY --key ADMIN_KEY{option}");
@@ -201,7 +206,7 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
             admins_replaced |= std::mem::take(&mut replace_admins);
         }
     }
-    for key in ended {
+    for key in ended_keys {
         let id = KeyId::of(&key.public_key);
         let message =
             format!("key {id} of {member} is still valid, but revoked or expired in main");
@@ -210,5 +215,5 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
         let commands = if admins_replaced && is_admin(&key) { Vec::new() } else { vec![revoke] };
         add("ended-key", Some(id), message, commands);
     }
-    found
+    differences
 }

@@ -38,8 +38,8 @@ pub(crate) struct DownloadParams {
     member: Option<String>,
     /// Return a PNG preview of at most this width: 16 to 8192 pixels.
     width: Option<u32>,
-    /// With `width`: 16 keeps the values of a 16-bit grey image; 8, the default, scales them to 8
-    /// bits by the record's `bit_depth`.
+    /// Bit depth of the preview; requires `width`. With 16, a 16-bit grey image keeps its values.
+    /// With 8, the default, values are scaled from the record's `bit_depth` to 8 bits.
     depth: Option<u8>,
 }
 
@@ -106,41 +106,42 @@ pub(crate) async fn download(
     };
     audit.record(audit_params, None, 1)?;
     state.records.report_reads(ReadContext::of(&caller), Content::Attachment, vec![record]).await?;
-    // A partner chose the content, so a browser must never run it.
+    // Sandbox the response: the file can come from a partner, so a browser must never execute it.
     Ok(([(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'")], response).into_response())
 }
 
-/// Streams a file. The first chunk is read before the response begins, so that a refusal has a
-/// status.
+/// Streams a file. The first chunk is read before the response begins, so that a failure can still
+/// be reported with an HTTP error status.
 async fn stream_file(
     state: &AppState,
     record: RecordRef,
     file: Hash,
 ) -> Result<Response, ApiError> {
     let records = state.records.clone();
-    let first = records.chunk(record.clone(), file, 0).await?;
+    let first_chunk = records.chunk(record.clone(), file, 0).await?;
     let stored = records.file_state(file).await?;
     let erased = || ApiError::new(codes::UNKNOWN_FILE, format!("the file {file} was erased"));
-    let bytes = stored.ok_or_else(erased)?.bytes;
-    let chunks = stream::try_unfold((Some(first), 0, 0), move |(first, index, sent)| {
-        let records = records.clone();
-        let record = record.clone();
-        async move {
-            let content = match first {
-                _ if sent >= bytes => return Ok(None),
-                Some(content) => content,
-                None => records.chunk(record, file, index).await.map_err(|error| {
-                    tracing::warn!(%file, %error, "failed to complete the download of a file");
-                    error.to_string()
-                })?,
-            };
-            let next = (None, index + 1, sent + content.len() as u64);
-            Ok::<_, String>(Some((content, next)))
-        }
-    });
+    let total_bytes = stored.ok_or_else(erased)?.bytes;
+    let chunks =
+        stream::try_unfold((Some(first_chunk), 0, 0), move |(first_chunk, index, sent_bytes)| {
+            let records = records.clone();
+            let record = record.clone();
+            async move {
+                let content = match first_chunk {
+                    _ if sent_bytes >= total_bytes => return Ok(None),
+                    Some(content) => content,
+                    None => records.chunk(record, file, index).await.map_err(|error| {
+                        tracing::warn!(%file, %error, "failed to complete the download of a file");
+                        error.to_string()
+                    })?,
+                };
+                let next = (None, index + 1, sent_bytes + content.len() as u64);
+                Ok::<_, String>(Some((content, next)))
+            }
+        });
     let headers = [
         (CONTENT_TYPE, "application/octet-stream".into()),
-        (CONTENT_LENGTH, bytes.to_string()),
+        (CONTENT_LENGTH, total_bytes.to_string()),
         (CONTENT_DISPOSITION, "attachment".into()),
     ];
     Ok((headers, Body::from_stream(chunks)).into_response())

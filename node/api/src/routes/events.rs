@@ -1,9 +1,9 @@
 //! Resumable streams of server-sent events (HTML Living Standard, section 9.2).
 //!
 //! Each stream has a task that reads pages of events into a bounded buffer, which the response
-//! drains. A stream ends with a message `closed`, which says where to resume, if its buffer stays
-//! full for too long, if the node stops or is cut off, or if the session or token that opened the
-//! stream ends.
+//! drains. The node ends a stream if its buffer stays full for too long, if the node stops or is
+//! cut off, or if the client's session or token ends. The last message, `closed`, says where to
+//! resume.
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
@@ -200,23 +200,24 @@ pub(crate) async fn follow(
     audit.record(audit_params, height, None)?;
     // The first message has only an id, so that a client that is disconnected before its first
     // event still resumes here.
-    let opening = cursor.previous().map(|before| sse::Event::default().id(before.to_string()));
+    let first_message =
+        cursor.previous().map(|before| sse::Event::default().id(before.to_string()));
     let (events, buffer) = mpsc::channel(EVENT_BUFFER);
     let sender = EventSender { filter: params, events, send_timeout: SLOW_CLIENT };
     let accounts = state.accounts.clone();
-    let by = caller.login().by.clone();
+    let credential = caller.login().by.clone();
     let grace = if state.node.cut_off().is_some() { KEEP_ALIVE } else { Duration::ZERO };
     let node = state.node.clone();
     let outage_from = Instant::now() + grace;
-    let task = StreamTask { accounts, by, node, outage_from, source, cursor, sender };
-    let open = state.metrics.stream();
-    let running = tokio::spawn(async move {
+    let task = StreamTask { accounts, credential, node, outage_from, source, cursor, sender };
+    let metrics_guard = state.metrics.stream();
+    let task_handle = tokio::spawn(async move {
         let closing = task.run().await;
-        drop((permit, open));
+        drop((permit, metrics_guard));
         closing
     });
-    let closing = stream::once(running).filter_map(|closing| async { closing.ok().flatten() });
-    let messages = stream::iter(opening)
+    let closing = stream::once(task_handle).filter_map(|closing| async { closing.ok().flatten() });
+    let messages = stream::iter(first_message)
         .chain(ReceiverStream::new(buffer).map(message))
         .chain(closing.map(|data| closed(&data)));
     let keep_alive = KeepAlive::new().interval(KEEP_ALIVE);
@@ -254,7 +255,7 @@ fn closed(data: &ClosedData) -> sse::Event {
 struct StreamTask {
     accounts: Accounts,
     /// The session or token that opened the stream.
-    by: Credential,
+    credential: Credential,
     node: Arc<dyn NodePort>,
     /// The earliest time at which an outage ends the stream. A stream that opens during an outage
     /// stays open for a while, so that its client does not reconnect in a tight loop.
@@ -301,10 +302,11 @@ impl StreamTask {
     async fn forward_events(&mut self) -> StreamEnd {
         let mut heights = self.source.heights();
         loop {
-            if !self.accounts.is_in_force(&self.by) {
+            if !self.accounts.is_in_force(&self.credential) {
                 return StreamEnd::LoggedOut;
             }
-            // Marked as seen before reading: a block that is applied meanwhile wakes us again.
+            // Mark the height as seen before reading, so that a block applied during the read wakes
+            // this task again.
             heights.mark_unchanged();
             let page = match self.source.events(self.cursor, EVENT_PAGE).await {
                 Ok(page) => page,
@@ -312,11 +314,11 @@ impl StreamTask {
             };
             let caught_up = page.len() < EVENT_PAGE;
             for view in page {
-                let after = view.cursor.next();
+                let next_cursor = view.cursor.next();
                 if let Err(end) = self.sender.offer(view).await {
                     return end;
                 }
-                self.cursor = after;
+                self.cursor = next_cursor;
             }
             if caught_up && Instant::now() >= self.outage_from && self.node.cut_off().is_some() {
                 return StreamEnd::CutOff;

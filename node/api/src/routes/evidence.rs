@@ -39,7 +39,8 @@ pub(crate) struct EvidenceItem {
     /// Id of the accused node's member.
     member: String,
     /// The misconduct that the evidence proves: `two-histories` (equivocation), `outvoted`,
-    /// `two-blocks` or `bad-item`. Absent if only this node's ledger contradicts the accused node.
+    /// `two-blocks` or `bad-item`. Absent if the evidence shows only that the accused node
+    /// disagrees with this node's ledger.
     misconduct: Option<&'static str>,
     /// Ledger time at which this node detected the misconduct, Unix time in milliseconds.
     noticed_ms: u64,

@@ -143,8 +143,8 @@ pub(crate) async fn holders(
 }
 
 impl From<AccessReport> for ToldAnswer {
-    fn from(told: AccessReport) -> ToldAnswer {
-        let AccessReport { member, reading, list, reads } = told;
+    fn from(report: AccessReport) -> ToldAnswer {
+        let AccessReport { member, reading, list, reads } = report;
         let answer = |it: Reads| ToldReadsAnswer {
             record_type: it.record_type.to_string(),
             id: it.id.to_string(),
@@ -176,10 +176,10 @@ pub(crate) async fn told(
     ApiPath(id): ApiPath<String>,
 ) -> Result<Json<ToldAnswer>, ApiError> {
     let id: TransactionId = id.parse().map_err(|error| ApiError::parameter("id", error))?;
-    let told = records.access_report(id).await?.ok_or_else(|| {
+    let report = records.access_report(id).await?.ok_or_else(|| {
         let detail = format!("this node has no access report for transaction {id}");
         ApiError::new(codes::UNKNOWN_READING, detail)
     })?;
-    audit.record(json!({ "transaction": id.to_string() }), None, told.reads.len())?;
-    Ok(Json(told.into()))
+    audit.record(json!({ "transaction": id.to_string() }), None, report.reads.len())?;
+    Ok(Json(report.into()))
 }

@@ -36,7 +36,8 @@ pub(crate) struct FeedParams {
     types: Option<String>,
     /// Add `use` to each record that may be used for this purpose, such as `risk-model-training`.
     purpose: Option<String>,
-    /// Maximum number of items with a key: up to 1000, which is the default.
+    /// Maximum number of items: up to 1000, which is the default. Only items that have a `key` are
+    /// counted.
     limit: Option<u32>,
     /// If there is no item, wait this long for one: up to 30000 milliseconds, default 0.
     wait_ms: Option<u64>,
@@ -44,10 +45,10 @@ pub(crate) struct FeedParams {
 
 /// Returns the present state of everything that changed after a cursor.
 ///
-/// Store each item by its `key`, or delete the key if the item's kind is `gone`. After `reset`, the
-/// feed lists everything, and at `synced` you delete the keys that it did not list. Changes count
-/// from the time at which they take effect. A finding is reported to its owner as a read, and a
-/// record's outline is not.
+/// Store each item by its `key`, or delete the key if the item's kind is `gone`. After a `reset`
+/// item, the feed lists everything again. When the `synced` item arrives, delete the keys that were
+/// not listed. A change appears when it takes effect. Receiving a finding is reported to its owner
+/// as a read; receiving a record's outline is not.
 #[utoipa::path(
     get, path = "/v1/feed", operation_id = "read_feed", tag = "events", params(FeedParams),
     responses((status = 200, description = "One page of items", body = FeedPage)),
@@ -70,19 +71,19 @@ pub(crate) async fn page(
     }
     let types: Vec<_> = params.types.iter().flat_map(|it| it.split(',')).map(str::trim).collect();
     let purpose = params.purpose.as_deref().map(|text| read("purpose", text)).transpose()?;
-    let wanted = Selection::new(&types, purpose, caller.roles().iter().copied().collect());
-    let mut wanted = wanted.map_err(|rule| ApiError::parameter("types", rule))?;
+    let selection = Selection::new(&types, purpose, caller.roles().iter().copied().collect());
+    let mut selection = selection.map_err(|rule| ApiError::parameter("types", rule))?;
     if types.is_empty() {
-        wanted.records.retain(|it| check_reader(&caller, *it).is_ok());
-        wanted.findings = wanted.records.contains(&RecordType::ControlResult);
+        selection.records.retain(|it| check_reader(&caller, *it).is_ok());
+        selection.findings = selection.records.contains(&RecordType::ControlResult);
     }
-    let private = wanted.findings.then_some(&RecordType::ControlResult);
-    wanted.records.iter().chain(private).try_for_each(|it| check_reader(&caller, *it))?;
-    if wanted.findings {
-        wanted.watched = watch::operators(&state.watching.read(caller.name())?);
+    let findings_type = selection.findings.then_some(&RecordType::ControlResult);
+    selection.records.iter().chain(findings_type).try_for_each(|it| check_reader(&caller, *it))?;
+    if selection.findings {
+        selection.watched = watch::operators(&state.watching.read(caller.name())?);
     }
-    let page = state.feed.page(&wanted, params.after.as_deref(), limit, wait).await?;
-    // The outage may have begun during the wait.
+    let page = state.feed.page(&selection, params.after.as_deref(), limit, wait).await?;
+    // Check the age of the state again, because an outage may have begun during the wait.
     check_age(&headers, page.as_of.cut_off)?;
     let audit_params = json!({ "types": params.types, "purpose": params.purpose });
     audit.record(audit_params, page.as_of.height, page.items.len())?;

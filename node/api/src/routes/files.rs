@@ -180,7 +180,8 @@ pub(crate) async fn read(
     let content = state.records.chunk(record.clone(), digest, chunk).await?;
     audit.record(audit_params, None, 1)?;
     let read = FileRead { account: caller.name().to_owned(), record: record.clone(), file: digest };
-    // A client may start at any chunk, so the read is also reported if none is in progress.
+    // Report one read for each download. A client may start at any chunk, so a later chunk also
+    // counts if this account has no download of the file in progress.
     if chunk == 0 || !state.files_read.is_in_progress(&read) {
         let reader =
             if params.training { ReadContext::training(&caller) } else { ReadContext::of(&caller) };

@@ -18,7 +18,7 @@ pub(super) async fn members(node: &dyn NodePort) -> Result<Vec<MemberId>, ApiErr
     Ok(node.members().await?.into_iter().chain(former).map(|it| it.id).collect())
 }
 
-/// Refuses a parameter that names neither a member nor a former member.
+/// Refuses a parameter whose value is not the id of a current or former member.
 pub(super) async fn check_member(
     node: &dyn NodePort,
     name: &str,
@@ -39,7 +39,7 @@ pub(super) async fn check_parties(
         .because(Cause::UnknownValue))
 }
 
-/// Refuses a `contract` parameter that names no installed contract.
+/// Refuses a `contract` parameter that is not the name of an installed contract.
 pub(super) async fn check_contract(
     node: &dyn NodePort,
     contract: Option<&str>,
@@ -71,15 +71,15 @@ pub(super) fn check_known(
 pub(super) fn unknown(value: &str, expected: &str, known: &[impl AsRef<str>]) -> String {
     let value: String = value.chars().take(100).collect();
     let known: Vec<&str> = known.iter().map(AsRef::as_ref).collect();
-    let offered = if known.len() <= MAX_LISTED { known } else { nearest(&value, &known) };
-    match offered.is_empty() {
+    let suggestions = if known.len() <= MAX_LISTED { known } else { nearest(&value, &known) };
+    match suggestions.is_empty() {
         true => format!("{value:?} is not {expected}"),
-        false => format!("{value:?} is not {expected}; try {}", offered.join(", ")),
+        false => format!("{value:?} is not {expected}; try {}", suggestions.join(", ")),
     }
 }
 
-/// Refuses an inclusive range of times that ends before it starts. Each bound has the name of its
-/// parameter.
+/// Refuses an inclusive range of times that ends before it starts. Each bound is a pair of the
+/// parameter's name and its value.
 pub(super) fn check_range(from: (&str, u64), until: (&str, u64)) -> Result<(), ApiError> {
     if until.1 < from.1 {
         return Err(ApiError::parameter(until.0, format!("must not be before `{}`", from.0))

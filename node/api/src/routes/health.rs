@@ -34,8 +34,8 @@ pub(crate) struct Readiness {
     problems: Vec<&'static str>,
     /// Whether a leader is known.
     leader_known: bool,
-    /// Whether the leader has committed an entry in its term. Until then, briefly after an
-    /// election, linearizable reads wait.
+    /// Whether the leader has committed an entry in its term. This is briefly false after an
+    /// election, and linearizable reads wait until it is true.
     leader_settled: bool,
     /// Number of committed Raft entries that are not executed yet.
     lag: u64,

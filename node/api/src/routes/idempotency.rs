@@ -9,8 +9,8 @@ use crate::{clock::now_ms, error::ApiError, state::AppState};
 /// The period for which the node remembers idempotency keys.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct IdempotencyAnswer {
-    /// The node knows the key of every write that the member's nodes have made in this many
-    /// milliseconds before now.
+    /// Length of the period in milliseconds, counted back from now. The node knows the key of every
+    /// write that any of the member's nodes made in that period.
     remembered_ms: u64,
 }
 
@@ -25,7 +25,7 @@ pub(crate) struct IdempotencyAnswer {
 pub(crate) async fn show(
     State(state): State<AppState>,
 ) -> Result<Json<IdempotencyAnswer>, ApiError> {
-    let in_blocks_ms = state.node.keyed_calls(Default::default()).await?.since_ms;
-    let since_ms = state.keys.since_ms().await?.max(in_blocks_ms);
+    let ledger_since_ms = state.node.keyed_calls(Default::default()).await?.since_ms;
+    let since_ms = state.keys.since_ms().await?.max(ledger_since_ms);
     Ok(Json(IdempotencyAnswer { remembered_ms: now_ms().saturating_sub(since_ms) }))
 }

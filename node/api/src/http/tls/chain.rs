@@ -34,7 +34,7 @@ pub(super) struct Fields<'a> {
     algorithm: &'a [u8],
     issuer: &'a [u8],
     subject: &'a [u8],
-    /// `None` before 1970.
+    /// The start of the validity period, or `None` if it is before 1970.
     not_before: Option<DateTime>,
     pub(super) not_after: DateTime,
 }
@@ -77,9 +77,9 @@ pub(super) fn defects(
     now: Duration,
 ) -> BTreeMap<Defect, String> {
     let algorithms = ring::default_provider().signature_verification_algorithms.all;
-    let mut found = BTreeMap::new();
+    let mut defects = BTreeMap::new();
     let mut report = |defect, index: usize, cause: &str| {
-        found.entry(defect).or_insert_with(|| match index {
+        defects.entry(defect).or_insert_with(|| match index {
             0 => format!("the certificate {cause}"),
             _ => format!("certificate {} of the chain {cause}", index + 1),
         });
@@ -90,7 +90,8 @@ pub(super) fn defects(
         if index > 0 && issuers.add(certificate.clone()).is_err() {
             report(Defect::Chain, index, "is damaged");
         }
-        // Clients use their own copy of a root, which may also be of version 1.
+        // Skip the root CA's certificate, which may be in the X.509 version 1 format: clients use
+        // their own copy of it.
         let fields = Fields::parse(certificate).ok().filter(|it| index == 0 || !it.is_root());
         let Some(fields) = fields else { continue };
         needs_issuer |= index == 0 && chain.len() > 1 && !fields.is_root();
@@ -106,7 +107,7 @@ pub(super) fn defects(
     }
     let Some(Ok(leaf)) = chain.first().map(ParsedCertificate::try_from) else {
         report(Defect::Chain, 0, "is damaged");
-        return found;
+        return defects;
     };
     if let Some(host) = host
         && !ServerName::try_from(host).is_ok_and(|name| verify_server_name(&leaf, &name).is_ok())
@@ -142,7 +143,7 @@ pub(super) fn defects(
             other => report(Defect::Chain, 0, &format!("is invalid: {other}")),
         }
     }
-    found
+    defects
 }
 
 /// Returns whether `new` is a single certificate whose issuer is an intermediate certificate of

@@ -57,8 +57,8 @@ pub struct TlsFiles {
 }
 
 impl TlsFiles {
-    /// Returns every problem of the files: their format, dates, chain, the host of `public_url`,
-    /// and the key's mode.
+    /// Returns all problems with the files. Checks their format, the validity dates, the chain, the
+    /// key file's permissions, and that the certificate covers the host of `public_url`.
     pub fn problems(&self, public_url: Option<&str>, file_key: Option<&FileKey>) -> Vec<TlsError> {
         match Contents::read(self, file_key).and_then(|it| it.parse(self, public_url)) {
             Ok(identity) => identity.defects.into_values().collect(),
@@ -154,7 +154,7 @@ impl Tls {
 
     /// Reloads the files periodically, until the future is dropped. Each failure is logged once.
     pub(crate) async fn keep_current(self) {
-        let mut reported = None;
+        let mut logged_failure = None;
         loop {
             sleep(RELOAD_EVERY).await;
             let tls = self.clone();
@@ -162,10 +162,10 @@ impl Tls {
             let Ok(result) = spawn_blocking(move || tls.reload()).await else { return };
             let failure = result.err();
             self.reload_failed.set(i64::from(failure.is_some()));
-            if let Some(error) = failure.as_ref().filter(|_| failure != reported) {
+            if let Some(error) = failure.as_ref().filter(|_| failure != logged_failure) {
                 tracing::warn!(%error, "failed to reload the TLS certificate; the previous one stays in use");
             }
-            reported = failure;
+            logged_failure = failure;
         }
     }
 
@@ -202,8 +202,8 @@ impl Identity {
     /// Checks that `new` may replace this identity. The new certificate must be valid now. Unless
     /// the current certificate has expired, the new one must not add a defect.
     ///
-    /// A defect that both have is tolerated: behind a proxy, for example, the certificates may
-    /// never have the public name.
+    /// A defect that both certificates share is tolerated. Behind a proxy, for example, it is
+    /// normal that neither covers the public host name.
     fn check_renewal(&self, new: &Identity, files: &TlsFiles) -> Result<(), TlsError> {
         let is_valid = self.expiry_s.unsigned_abs() >= now_ms() / 1000;
         for (defect, error) in &new.defects {
@@ -258,7 +258,8 @@ impl Contents {
         let parse = |pem: &[u8]| CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>();
         let mut defects = BTreeMap::new();
         let chain = parse(&separate_sections(&self.certificate)).or_else(|_| {
-            // The damage may be confined to a section that does not start on its own line.
+            // Retry with the unmodified file. The parser then skips any section that does not start
+            // on its own line, which might be the only damaged one.
             defects.insert(Defect::Chain, bad_certificate(damaged));
             parse(&self.certificate).map_err(|_| bad_certificate(damaged))
         })?;
@@ -298,9 +299,12 @@ impl Contents {
 
         let url = public_url.and_then(|it| Url::parse(it).ok());
         let host = url.as_ref().and_then(Url::host_str).map(|it| it.trim_matches(['[', ']']));
-        let found = chain::defects(&chain, host, Duration::from_secs(now_ms() / 1000));
-        defects.extend(found.into_iter().map(|(defect, cause)| (defect, bad_certificate(&cause))));
-        // A group may have access, as Debian's `ssl-cert` does.
+        let chain_defects = chain::defects(&chain, host, Duration::from_secs(now_ms() / 1000));
+        defects.extend(
+            chain_defects.into_iter().map(|(defect, cause)| (defect, bad_certificate(&cause))),
+        );
+        // Check only the permissions for other users. Group access is allowed, because Debian uses
+        // it for the `ssl-cert` group.
         let metadata = files.key.metadata().map_err(|error| TlsError::new(&files.key, error))?;
         if metadata.permissions().mode() & 0o006 != 0 {
             defects.insert(
@@ -329,8 +333,8 @@ fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, TlsError> {
     Ok(bytes)
 }
 
-/// Starts a new line for each PEM section that follows a byte order mark or another section. The
-/// parser would skip it.
+/// Inserts a line break before each PEM section that comes directly after a byte order mark or
+/// another section. The parser skips sections that do not start on their own line.
 fn separate_sections(pem: &[u8]) -> Zeroizing<Vec<u8>> {
     // The capacity prevents a reallocation, which would leave a copy of a key in memory.
     let mut lines = Zeroizing::new(Vec::with_capacity(2 * pem.len()));

@@ -7,7 +7,7 @@ use precinto_protocol::{
 /// A block without its items.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BlockSummary {
-    /// The block's log leaf, which execution derived.
+    /// The block's leaf in the log, computed when the block was executed.
     pub leaf: BlockLeaf,
     /// Index of its Raft entry.
     pub raft_index: u64,

@@ -48,7 +48,7 @@ impl FromStr for Cursor {
     /// Parses a cursor. A height alone means the first event of that block.
     fn from_str(text: &str) -> Result<Cursor, ParseCursorError> {
         let (height, index) = text.split_once('-').unwrap_or((text, "0"));
-        // Integer parsing would accept a plus sign.
+        // Reject a plus sign explicitly, because integer parsing would accept it.
         if text.contains('+') {
             return Err(ParseCursorError);
         }

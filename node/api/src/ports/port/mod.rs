@@ -90,8 +90,8 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// know it.
     fn transaction(&self, id: TransactionId) -> PortFuture<'_, TransactionView>;
 
-    /// Returns each [`NodePort::transaction`] in order, once all meet the condition of `wait` or
-    /// the wait times out.
+    /// Waits until all the transactions meet the condition of `wait`, or until it times out.
+    /// Returns their views in the order of `ids`.
     fn wait(&self, ids: Vec<TransactionId>, wait: Wait) -> PortFuture<'_, Vec<TransactionView>>;
 
     /// Returns an encoded [`ProofBundle`](precinto_protocol::proof::ProofBundle) for `claims`, from
@@ -126,19 +126,19 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// Returns the channel's removed members, by id.
     fn former_members(&self) -> PortFuture<'_, Vec<precinto_protocol::governance::FormerMember>>;
 
-    /// Like [`NodePort::call_as`], with the nonce of each call.
+    /// Like [`NodePort::call_as`], but the caller supplies each call's nonce.
     fn call_keyed(
         &self,
         officer: OnBehalf,
         calls: Vec<(Nonce, OfficerCall)>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
-    /// Returns the member's calls of the retention period whose nonces start with `key`, from all
-    /// executed blocks.
+    /// Returns the member's calls whose nonces start with `key`. Searches all executed blocks
+    /// within the retention period.
     fn keyed_calls(&self, key: [u8; KEY_BYTES]) -> PortFuture<'_, KeyedCalls>;
 
-    /// Returns the length of a contract's record log, and its entries from a ledger time on, newest
-    /// first.
+    /// Returns the length of a contract's record log, and the entries recorded since `since_ms`,
+    /// newest first.
     fn record_log(
         &self,
         contract: &'static str,
@@ -164,7 +164,7 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// The newest checkpoint of each node, by node id.
     fn checkpoints(&self) -> PortFuture<'_, Vec<CheckpointView>>;
 
-    /// Returns the evidence against nodes that this node stores, in order of arrival.
+    /// Returns the evidence of misconduct that is stored at this node, in order of arrival.
     fn evidence(&self) -> PortFuture<'_, Vec<EvidenceView>>;
 
     /// The file of the evidence with this number; `None` if there is none.
@@ -203,7 +203,7 @@ pub struct Backlog {
     /// Number of transactions that wait at the node; at the leader, including those that followers
     /// forwarded.
     pub unfinished: u64,
-    /// Number of transactions that stopped waiting since the node started.
+    /// Number of transactions that have left the backlog since the node started.
     pub finished: u64,
     /// Number of transactions that the node's own clients submitted since the node started.
     pub submitted: u64,

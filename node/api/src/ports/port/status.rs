@@ -18,16 +18,16 @@ pub struct NodeView {
     pub this: bool,
     /// Whether a connection to the node is open; true for the local node.
     pub connected: bool,
-    /// Whether the local node regards this node as the leader.
+    /// Whether the local node regards the described node as the leader.
     pub leader: bool,
-    /// Whether it is a Raft voter, according to the entries that this node has executed.
+    /// Whether the node is a Raft voter, according to the entries that the local node has executed.
     pub votes: bool,
     /// Number of Raft entries that it is behind. Only the leader knows the lag of other nodes.
     pub lag: Option<u64>,
     /// Human-readable reason why its last connection was refused.
     pub refused: Option<String>,
-    /// 0 if it holds the whole history, otherwise the height of its first block; `None` if this
-    /// node does not know.
+    /// 0 if the node holds the whole history, otherwise the height of its first block; `None` if
+    /// unknown.
     pub history_from: Option<u64>,
 }
 
@@ -81,7 +81,7 @@ pub struct NodeStatus {
     pub protocol_version: u32,
     /// Human-readable reason why the node has stopped executing; `None` if it has not.
     pub halted: Option<String>,
-    /// Whether half of the members, or the leader, have another history than this node.
+    /// Whether this node's history differs from the leader's, or from that of half of the members.
     pub disputed: bool,
     /// Active nodes whose misconduct is proven, ascending.
     pub convicted: Vec<NodeId>,
@@ -117,7 +117,7 @@ pub struct EvidenceView {
     pub misconduct: Option<&'static str>,
     /// Ledger time at which this node detected the evidence, Unix time in milliseconds.
     pub noticed_ms: u64,
-    /// Height of the block in which such misconduct of the node was put on the ledger.
+    /// Height of the block that recorded this kind of misconduct by the accused node.
     pub notarized: Option<u64>,
     /// Length of the file.
     pub bytes: usize,
@@ -135,13 +135,13 @@ pub struct Health {
     pub lag: u64,
     /// The reason why the node has stopped executing; `None` if it has not.
     pub halted: Option<String>,
-    /// Whether half of the members, or the leader, have another history than this node.
+    /// Whether this node's history differs from the leader's, or from that of half of the members.
     pub disputed: bool,
     /// Whether its own misconduct is proven.
     pub convicted: bool,
     /// Whether it takes no writes because its disk is full.
     pub disk_full: bool,
-    /// Whether its clock is wrong, by the clocks of a majority of the voters.
+    /// Whether the node's clock disagrees with the clocks of a majority of the voters.
     pub clock_off: bool,
     /// The reason why no quorum is in reach.
     pub obstacle: Option<String>,

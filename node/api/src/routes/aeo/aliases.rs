@@ -1,4 +1,4 @@
-//! Identifier equivalence: declarations that an identifier means an operator.
+//! Aliases: declarations that another identifier refers to an operator.
 
 use std::sync::Arc;
 

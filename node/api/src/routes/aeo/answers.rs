@@ -125,8 +125,8 @@ pub(crate) struct StandingAnswer {
     issuer_left_ms: Option<u64>,
     #[serde(flatten)]
     own: OwnStanding,
-    /// The withholdings of the holder's benefits that were in force, by any party. They do not
-    /// change the status.
+    /// The decisions by any party to withhold the holder's benefits, if in force at the effective
+    /// time. They do not change the status.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     withheld_by: Vec<WithholdingAnswer>,
@@ -183,7 +183,8 @@ pub(crate) struct TransitionAnswer {
     action: String,
     /// Effective time as stated by the member, Unix time in milliseconds.
     effective_ms: u64,
-    /// Reason class; absent for `certify`, and for `amend` unless it corrects the first day.
+    /// Reason class. Absent for `certify`. For `amend`, present only if the amendment corrects the
+    /// first day of validity.
     class: Option<String>,
     /// The member's reference for its decision; may be empty.
     reference: String,

@@ -91,28 +91,29 @@ pub(crate) async fn run(
     }
     // A repeated request continues despite invalid rows, because a row that its first attempt
     // applied may no longer pass the checks.
-    let any_bad = rows.iter().any(Result::is_err) && !is_repetition();
-    let results = if form.mode == BatchMode::Check || (form.mode == BatchMode::Strict && any_bad) {
-        rows.into_iter().map(|row| not_submitted(row, form.mode)).collect()
-    } else {
-        let accepted = submit(&*node, officer, rows, Reply::Custom).await;
-        let settled = settle_each(&*node, accepted, limit).await.into_iter().map(|view| {
-            let view = view?;
-            ApiError::of_transaction(&view)
-                .map(ApiError::explain_older_contract)
-                .map_or(Ok(view), Err)
-        });
-        settled.map(|row| Some(row.map(TransactionAnswer::from).into())).collect()
-    };
+    let has_invalid_rows = rows.iter().any(Result::is_err) && !is_repetition();
+    let results =
+        if form.mode == BatchMode::Check || (form.mode == BatchMode::Strict && has_invalid_rows) {
+            rows.into_iter().map(|row| not_submitted(row, form.mode)).collect()
+        } else {
+            let accepted = submit(&*node, officer, rows, Reply::Custom).await;
+            let settled = settle_each(&*node, accepted, limit).await.into_iter().map(|view| {
+                let view = view?;
+                ApiError::of_transaction(&view)
+                    .map(ApiError::explain_older_contract)
+                    .map_or(Ok(view), Err)
+            });
+            settled.map(|row| Some(row.map(TransactionAnswer::from).into())).collect()
+        };
     let answer = BatchAnswer::new(results);
-    let is_late = limit.is_some() && answer.pending > 0;
-    Ok((if is_late { StatusCode::ACCEPTED } else { StatusCode::OK }, Json(answer)))
+    let has_timed_out = limit.is_some() && answer.pending > 0;
+    Ok((if has_timed_out { StatusCode::ACCEPTED } else { StatusCode::OK }, Json(answer)))
 }
 
 impl BatchAnswer {
     fn new(results: Vec<Option<ItemAnswer>>) -> BatchAnswer {
-        let count = |wanted: fn(&ItemAnswer) -> bool| {
-            results.iter().flatten().filter(|row| wanted(row)).count()
+        let count = |predicate: fn(&ItemAnswer) -> bool| {
+            results.iter().flatten().filter(|row| predicate(row)).count()
         };
         BatchAnswer {
             accepted: count(|row| matches!(row, ItemAnswer::Transaction(_))),

@@ -78,11 +78,11 @@ pub(crate) struct BenefitParams {
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
-    /// The file stores the question, and contains the complete history.
+    /// The proof file includes the query and the complete history.
     #[param(inline)]
     proof: Option<ProofParam>,
-    /// With `proof`, `true`: disclose the legal name and the identifier from the issuer's private
-    /// `aeo` record. The read is reported to the issuer.
+    /// If `true`, the proof discloses the legal name and the identifier from the issuer's private
+    /// `aeo` record. Applies only with `proof`. The read is reported to the issuer.
     #[serde(default)]
     names: bool,
 }
@@ -110,8 +110,9 @@ pub(crate) struct BenefitAnswer {
     /// Time at which the granting party was removed from the network, if it was, Unix time in
     /// milliseconds.
     party_left_ms: Option<u64>,
-    /// The identifier of the head office, if the request names a branch that its company's
-    /// authorizations cover. The decision and a proof then refer to the head office.
+    /// The identifier of the head office. Present if the requested identifier belongs to a branch
+    /// that is covered by its company's authorizations. The decision and any proof then refer to
+    /// the head office.
     head_office: Option<String>,
     #[serde(flatten)]
     as_of: AsKnown,
@@ -160,10 +161,11 @@ pub(crate) async fn benefit(
     let _: (Option<Mra>, _) = query_aeo(&*node, "mra", &id, params.consistency).await?;
     // The node computes the decision itself, so that it agrees with the verifiers whichever
     // contract module the network runs.
-    let written = (&*params.identifier, &operator);
-    let identified =
-        IdentifierLookup::read(&state, &caller, written, &query.member, query.as_of).await?;
-    let IdentifierLookup { found, removals, as_of, .. } = &identified;
+    let requested_identifier = (&*params.identifier, &operator);
+    let lookup =
+        IdentifierLookup::read(&state, &caller, requested_identifier, &query.member, query.as_of)
+            .await?;
+    let IdentifierLookup { found, removals, as_of, .. } = &lookup;
     let as_of = *as_of;
     let is_withheld = |tag: &_| {
         let deciding = removals.withholdings().deciding(tag, &query.member, as_of.times());
@@ -171,26 +173,27 @@ pub(crate) async fn benefit(
     };
     let tags = || found.iter().map(|it| it.tag);
     query.tag = tags().find(is_withheld).or(tags().next()).unwrap_or(query.tag);
-    let mra = identified.mras.iter().find(|it| it.id == query.mra);
-    let reached = Vec::from_iter(identified.authorizations().cloned());
-    let answer = decide(&query, as_of, mra, &reached, removals);
+    let mra = lookup.mras.iter().find(|it| it.id == query.mra);
+    let authorizations = Vec::from_iter(lookup.authorizations().cloned());
+    let answer = decide(&query, as_of, mra, &authorizations, removals);
     let audit_params = json!({
         "operator": query.tag.to_hex(), "partner": query.partner,
         "mra": mra.is_some().then_some(&query.mra),
     });
     // Use all of the issuer's authorizations, not only the deciding one. The arrangement alone can
     // rule out the benefit, and the proof must still name the operator.
-    let of_issuer = reached.iter().filter(|it| it.authorization.member == query.partner);
-    let keys: Vec<_> = of_issuer.clone().map(|it| key(&it.authorization)).collect();
+    let issuer_authorizations =
+        authorizations.iter().filter(|it| it.authorization.member == query.partner);
+    let keys: Vec<_> = issuer_authorizations.clone().map(|it| key(&it.authorization)).collect();
     let has_names = params.names && params.proof.is_some_and(|it| it != ProofParam::Bare);
-    let is_read = has_names || identified.is_private();
-    let names = Names::read(&state, &caller, is_read, keys.clone()).await;
-    let results = usize::from(answer.authorization.is_some());
-    audit.record(names.audited(audit_params), identified.height, results)?;
-    let names = identified.report(&state, &caller, names, has_names).await?;
+    let needs_names = has_names || lookup.is_private();
+    let names = Names::read(&state, &caller, needs_names, keys.clone()).await;
+    let result_count = usize::from(answer.authorization.is_some());
+    audit.record(names.audited(audit_params), lookup.height, result_count)?;
+    let names = lookup.report(&state, &caller, names, has_names).await?;
     if let Some(format) = params.proof {
         let company =
-            if found.is_empty() { &operator } else { subject(&identified, &query, mra, &answer)? };
+            if found.is_empty() { &operator } else { subject(&lookup, &query, mra, &answer)? };
         let parties = mra.map_or(&[][..], |it| &it.terms.parties);
         let claims = proof::of_benefit(&*node, company.tag, &query.mra, parties)?;
         let details =
@@ -208,7 +211,7 @@ pub(crate) async fn benefit(
         .await;
     }
     let left_ms = |member| removals.removed_ms(member, as_of.times().recorded_ms);
-    let tags = of_issuer.map(|it| it.authorization.operator);
+    let tags = issuer_authorizations.map(|it| it.authorization.operator);
     let withheld =
         |it| withholdings::in_force(removals, it, &[query.tag], tags, &query.member, answer.as_of);
     let answer = BenefitAnswer {
@@ -219,7 +222,7 @@ pub(crate) async fn benefit(
         since_ms: answer.since_ms,
         issuer_left_ms: left_ms(&query.partner),
         party_left_ms: left_ms(&query.member),
-        head_office: identified.head_office.clone(),
+        head_office: lookup.head_office.clone(),
         as_of,
         authorization: answer.authorization.map(|it| StandingAnswer::new(it, removals, as_of)),
     };
@@ -239,25 +242,28 @@ fn decide(
     answer.after_removals(query, removals.former())
 }
 
-/// Chooses the identifier to prove: one whose listings lead a verifier to the same decision as the
-/// node.
+/// Chooses the identifier to put in the proof. Its ledger entries must lead a verifier to the same
+/// decision as the node's.
 fn subject<'a>(
-    identified: &'a IdentifierLookup,
+    lookup: &'a IdentifierLookup,
     query: &BenefitQuery,
     mra: Option<&Mra>,
     answer: &aeo::BenefitAnswer,
 ) -> Result<&'a Operator, ApiError> {
-    let removals = provable(&identified.removals);
-    let named = identified.found.iter().filter_map(|it| Some((it.operator.as_ref()?, it)));
-    let proven = Vec::from_iter(named.map(|(operator, it)| {
+    let removals = provable(&lookup.removals);
+    let candidates = lookup.found.iter().filter_map(|it| Some((it.operator.as_ref()?, it)));
+    let decisions = Vec::from_iter(candidates.map(|(operator, it)| {
         let query = BenefitQuery { tag: it.tag, ..query.clone() };
-        (operator, decide(&query, identified.as_of, mra, &it.authorizations, &removals))
+        (operator, decide(&query, lookup.as_of, mra, &it.authorizations, &removals))
     }));
-    let same = proven.iter().filter(|it| it.1.reason_name() == answer.reason_name());
-    match (same.min_by_key(|it| it.1.authorization != answer.authorization), &answer.authorization)
-    {
+    let matching_decisions =
+        decisions.iter().filter(|it| it.1.reason_name() == answer.reason_name());
+    match (
+        matching_decisions.min_by_key(|it| it.1.authorization != answer.authorization),
+        &answer.authorization,
+    ) {
         (Some((operator, _)), _) => Ok(operator),
-        (None, Some(withheld)) if !proven.is_empty() => Err(not_recorded(withheld)),
+        (None, Some(withheld)) if !decisions.is_empty() => Err(not_recorded(withheld)),
         (None, _) => Err(not_on_ledger()),
     }
 }

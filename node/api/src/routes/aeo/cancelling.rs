@@ -31,8 +31,8 @@ pub(crate) struct CancelScheduledForm {
     /// The version that scheduled the change: see `/v1/aeo/numbers/{member}/{number}/versions`.
     #[schema(example = 2)]
     version: u32,
-    /// The newest version that the caller saw. If the authorization has another, the request fails
-    /// with `not-newest`.
+    /// The newest version that the caller has seen. If it is not the authorization's newest
+    /// version, the request fails with `not-newest`.
     follows: Option<u32>,
 }
 

@@ -35,8 +35,8 @@ pub(crate) async fn certify(
 /// Amends or renews an authorization of the caller's member.
 ///
 /// An expired authorization can be extended or renewed. The holder's consent can be withdrawn in
-/// every status. A changed last day reaches back at most 366 days. The authorization's versions
-/// then list the days that keep their status, in `kept`.
+/// every status. A change to the last day of validity applies retroactively for at most 366 days.
+/// Earlier days keep their status; the list of the authorization's versions shows them in `kept`.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/amend", tag = "aeo", params(WaitParams), request_body = AmendForm,
     responses(Submitted),
@@ -83,7 +83,7 @@ change! {
 }
 
 change! {
-    /// Withdraws an authorization of the caller's member that the holder gave up.
+    /// Withdraws an authorization of the caller's member, because its holder has given it up.
     ///
     /// Withdrawal is permanent.
     withdraw, "/v1/aeo/authorizations/withdraw", Action::Withdraw

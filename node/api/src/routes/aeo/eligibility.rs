@@ -74,10 +74,10 @@ pub(crate) async fn eligibility(
     let as_of = times::as_of(params.date.as_deref(), params.known.as_deref())?;
     let audit_details = json!({ "member": member, "number": number });
     let query = NumberQuery { member, number, as_of };
-    let (standing, at) = by_number(&*node, query, params.consistency).await?;
+    let (standing, read_at) = by_number(&*node, query, params.consistency).await?;
     // All further queries use the same two times, whatever the ledger records meanwhile.
-    let as_of = as_of.unwrap_or_else(|| at.present());
-    let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(at.time_ms), ..as_of };
+    let as_of = as_of.unwrap_or_else(|| read_at.present());
+    let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(read_at.time_ms), ..as_of };
     let party = node.member();
     let issuer = &standing.authorization.member;
     let Snapshot { register, removals, .. } = state.extender.snapshot(Naming::Unneeded).await?;
@@ -86,14 +86,14 @@ pub(crate) async fn eligibility(
     let mut arrangements = verdict.map(|it| it.arrangements).unwrap_or_default();
     arrangements.sort_by(|one, other| one.query.mra.cmp(&other.query.mra));
     let arrangements = arrangements.into_iter().map(arrangement_eligibility).collect();
-    audit.record(audit_details, at.height, 1)?;
+    audit.record(audit_details, read_at.height, 1)?;
     let issuer_left_ms = removals.removed_ms(issuer, as_of.recorded_ms);
     let withheld = withholdings::in_force(&removals, &standing, &[], [], &party, as_of);
     Ok(Json(EligibilityAnswer {
         arrangements,
         withheld,
         issuer_left_ms,
-        as_of: AsKnown::new(at, as_of),
+        as_of: AsKnown::new(read_at, as_of),
     }))
 }
 

@@ -1,5 +1,5 @@
-//! The effects of a last day of validity that was recorded late: the true start of the expiry, and
-//! the periods that keep their earlier status.
+//! Handles a last day of validity that was changed retroactively. Finds when the authorization
+//! really expired, and describes the periods that keep their earlier status.
 
 use precinto_protocol::aeo::{AsOf, Standing, StandingAuthorization, kept::KeptStatus, standing};
 use serde::Serialize;
@@ -10,20 +10,20 @@ use crate::{error::ApiError, ports::port::NodePort};
 
 /// Corrects `since_ms` in the results of the contract's queries, which can be wrong in two ways:
 ///
-/// * Every contract module dates an expiry from the end of the last day of validity, even if the
-///   change of that day took effect later.
-/// * Modules before release 0.6 can date `not-yet-valid` from a time after the `requested` one.
+/// * For `expired`, every contract module returns the end of the last day of validity, even if the
+///   amendment that set this day took effect later.
+/// * For `not-yet-valid`, modules before release 0.6 can return a time after the `requested` one.
 pub(in crate::routes) async fn date_statuses(
     node: &dyn NodePort,
     found: Vec<&mut StandingAuthorization>,
     requested: Option<AsOf>,
 ) -> Result<(), ApiError> {
-    for it in found {
-        it.since_ms = it.since_ms.min(requested.map_or(u64::MAX, |it| it.effective_ms));
-        if it.standing != Standing::Expired || it.terms_ms < it.since_ms {
+    for result in found {
+        result.since_ms = result.since_ms.min(requested.map_or(u64::MAX, |it| it.effective_ms));
+        if result.standing != Standing::Expired || result.terms_ms < result.since_ms {
             continue;
         }
-        let authorization = &it.authorization;
+        let authorization = &result.authorization;
         let history = History::read(
             node,
             authorization.operator,
@@ -33,16 +33,16 @@ pub(in crate::routes) async fn date_statuses(
         .await?;
         // These times select the same terms as the query did, whatever the ledger has recorded
         // since.
-        let as_of = AsOf { effective_ms: it.terms_ms, recorded_ms: authorization.recorded_ms };
+        let as_of = AsOf { effective_ms: result.terms_ms, recorded_ms: authorization.recorded_ms };
         if let Some(actual) = standing(&history.all, as_of) {
-            it.since_ms = actual.since_ms;
+            result.since_ms = actual.since_ms;
         }
     }
     Ok(())
 }
 
-/// A span of time whose status does not match the authorization's last day of validity, because the
-/// change of that day took effect only later. A change reaches back at most 366 days.
+/// A period that keeps its earlier status after the last day of validity was changed, because the
+/// change took effect only after that period. A change applies retroactively for at most 366 days.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct KeptStatusAnswer {
     /// The status during the span: `valid` or `suspended` after the last day, or `expired` before

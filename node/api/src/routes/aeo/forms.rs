@@ -40,8 +40,8 @@ pub(crate) struct CertifyForm {
     /// The operator's identifier. Spaces, hyphens, dots and slashes are ignored.
     #[schema(example = "21 403302 0011")]
     identifier: String,
-    /// Whether to accept a Mexican RFC whose check digit does not fit. Such RFCs have been issued,
-    /// but most are typing errors.
+    /// Whether to accept a Mexican tax number (RFC) with a wrong check digit. Some such numbers
+    /// have been issued, but most are typing errors.
     #[serde(default)]
     accept_irregular_rfc: bool,
     /// An authorization number that the member has never used: 1 to 24 letters, digits and hyphens.
@@ -129,23 +129,23 @@ pub(crate) struct AmendForm {
     publish: Option<bool>,
     /// Commitment of the private record, 64 hexadecimal characters, if there is one.
     record: Option<String>,
-    /// Effective time of the new terms. Default: now, or the end of the old or the new last day if
-    /// that has passed.
+    /// Effective time of the new terms. Default: now. If the old or the new `valid_until` is in the
+    /// past, the default is the end of that day.
     effective: Option<TimeForm>,
-    /// Renew the authorization: the first day (UTC) of a new period, from which the terms apply.
-    /// Earlier days keep their status. Excludes `effective`.
+    /// To renew the authorization: the first day (UTC) of the new period, from which the terms
+    /// apply. Earlier days keep their status. Cannot be combined with `effective`.
     #[schema(format = Date)]
     renew_from: Option<String>,
-    /// Correct a mistyped first day: the right first day (UTC) of the last period. Excludes
-    /// `effective` and `renew_from`.
+    /// To correct a mistyped first day: the right first day (UTC) of the latest period of validity.
+    /// Cannot be combined with `effective` or `renew_from`.
     #[schema(format = Date)]
     correct_from: Option<String>,
     /// The version that the caller saw: see `/v1/aeo/numbers/{member}/{number}/versions`. If the
     /// authorization has another version, the request fails with `not-newest`.
     follows: Option<u32>,
-    /// The terms in which this amendment may overwrite amendments that take effect later: `types`,
-    /// `roles`, `valid_until`, `consent`, `publish` or `record`. If it would overwrite any other
-    /// term, the request fails with `later-amendment`.
+    /// The terms that this amendment may overwrite, even if an amendment with a later effective
+    /// time has set them: `types`, `roles`, `valid_until`, `consent`, `publish` or `record`. If it
+    /// would overwrite any other such term, the request fails with `later-amendment`.
     #[serde(default)]
     overwrite: Vec<String>,
 }
@@ -159,14 +159,19 @@ impl AmendForm {
         let (operator, identifier) = match operator {
             Some(operator) => (operator.tag, operator.published(self.publish == Some(true))),
             None => {
-                // A stale read could publish an identifier again that was just removed.
-                let fresh = ConsistencyParam::Linearizable;
-                let present = own_authorization(node, &number, effective_ms, fresh).await?;
-                if self.publish == Some(true) && present.terms.identifier.is_none() {
+                // Use a linearizable read. With stale terms, the amendment could republish an
+                // identifier that was just removed.
+                let consistency = ConsistencyParam::Linearizable;
+                let authorization =
+                    own_authorization(node, &number, effective_ms, consistency).await?;
+                if self.publish == Some(true) && authorization.terms.identifier.is_none() {
                     let rule = "requires `scheme` and `identifier`, because the identifier is not published";
                     return Err(FieldError::new("publish", rule).into());
                 }
-                (present.operator, present.terms.identifier.filter(|_| self.publish != Some(false)))
+                (
+                    authorization.operator,
+                    authorization.terms.identifier.filter(|_| self.publish != Some(false)),
+                )
             }
         };
         let raw_terms = RawTerms {
@@ -199,7 +204,7 @@ impl AmendForm {
     }
 }
 
-/// Reads the operator of a change; `None` if the request names only the authorization's number.
+/// Parses the operator's identifier; `None` if the request specifies only the authorization number.
 fn specified_operator(
     node: &dyn NodePort,
     scheme: Option<String>,

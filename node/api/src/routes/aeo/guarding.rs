@@ -27,14 +27,14 @@ use crate::{
     routes::common::calls::query_aeo,
 };
 
-/// Returns a guard that names the version which the change follows.
+/// Returns a guard that requires `version` to be the authorization's newest version.
 pub(super) fn following(version: Option<u32>) -> Guard {
     let mut guard = Guard::default();
     guard.follows = version;
     guard
 }
 
-/// Returns the call of an amendment.
+/// Builds the contract call for an amendment.
 pub(super) async fn amendment(
     node: &dyn NodePort,
     args: Amend,
@@ -50,24 +50,24 @@ pub(super) async fn amendment(
     if let Some((history, effective_ms)) =
         checked_history(node, args.operator, &args.number, args.effective_ms, &guard).await?
     {
-        let before = history.terms(deciding_at(&history.moments, effective_ms).terms);
+        let earlier_terms = history.terms(deciding_at(&history.moments, effective_ms).terms);
         for index in amendments_after(&history.moments, effective_ms) {
-            let later = history.terms(index);
+            let later_terms = history.terms(index);
             let later_ms = history.moments[index].effective_ms;
             guard
-                .check_amendment(before, &args.terms, (later, later_ms))
+                .check_amendment(earlier_terms, &args.terms, (later_terms, later_ms))
                 .map_err(|it| ApiError::new("later-amendment", it))?;
         }
-        let then = history
+        let terms_in_force = history
             .terms(deciding_at(&history.moments, effective_ms.max(history.at.time_ms)).terms);
-        if args.terms == *history.terms(history.all.len() - 1) && args.terms != *then {
+        if args.terms == *history.terms(history.all.len() - 1) && args.terms != *terms_in_force {
             return Err(cannot_precede());
         }
     }
     Ok(call(Action::Amend.name(), &args))
 }
 
-/// Returns the call of a change of status.
+/// Builds the contract call for a status change.
 pub(super) async fn status_change(
     node: &dyn NodePort,
     action: Action,
@@ -84,8 +84,8 @@ pub(super) async fn status_change(
     if let Some((history, effective_ms)) =
         checked_history(node, args.operator, &args.number, args.effective_ms, &guard).await?
     {
-        // An earlier module looks only at the last recorded status, and drops all scheduled
-        // changes.
+        // Refuse a change that conflicts with scheduled ones: an older contract module looks only
+        // at the last recorded status, and drops all scheduled changes.
         let from_ms = effective_ms.max(history.at.time_ms);
         let deciding = [deciding_at(&history.moments, from_ms).status];
         let indexes = deciding.into_iter().chain(statuses_after(&history.moments, from_ms));

@@ -133,9 +133,9 @@ pub(crate) async fn of_operator(
 ) -> Result<Json<HistoryAnswer>, ApiError> {
     let operator = read_operator(&*node, &scheme, &identifier)?.tag;
     let OperatorHistoryParams { member, number, from, known, consistency } = params;
-    let part = NumberHistoryParams { from, known, consistency };
-    let answer = history(&*node, operator, (member, number), part).await?;
-    answer.recorded(audit, &operator)
+    let page_params = NumberHistoryParams { from, known, consistency };
+    let answer = history(&*node, operator, (member, number), page_params).await?;
+    answer.audit_and_respond(audit, &operator)
 }
 
 /// Returns the history of an authorization, by authorization number.
@@ -160,33 +160,38 @@ pub(crate) async fn of_number(
     let (found, _) = by_number(&*node, query.clone(), params.consistency).await?;
     let operator = found.authorization.operator;
     let answer = history(&*node, operator, (query.member, query.number), params).await?;
-    answer.recorded(audit, &operator)
+    answer.audit_and_respond(audit, &operator)
 }
 
 async fn history(
     node: &dyn NodePort,
     operator: Hash,
     (member, number): (String, String),
-    part: NumberHistoryParams,
+    page_params: NumberHistoryParams,
 ) -> Result<HistoryAnswer, ApiError> {
-    let known_ms = times::known(part.known.as_deref())?;
+    let known_ms = times::known(page_params.known.as_deref())?;
     let number = precinto_protocol::aeo::normalize_number(&number).unwrap_or(number);
-    let query = HistoryQuery { operator, member, number, from: part.from };
+    let query = HistoryQuery { operator, member, number, from: page_params.from };
     let (found, as_of): (Vec<RecordLogEntry>, _) =
-        query_aeo(node, "history", &query, part.consistency).await?;
+        query_aeo(node, "history", &query, page_params.consistency).await?;
     let known = found.into_iter().take_while(|entry| entry.time_ms <= known_ms);
-    let entries = (part.from..).zip(known).map(|(index, entry)| HistoryEntry::read(index, entry));
+    let entries =
+        (page_params.from..).zip(known).map(|(index, entry)| HistoryEntry::read(index, entry));
     let entries = entries.collect::<Result<Vec<_>, _>>()?;
-    if entries.is_empty() && part.from == 0 {
+    if entries.is_empty() && page_params.from == 0 {
         return Err(unknown_authorization(&query.member, &query.number, as_of));
     }
-    let next = part.from.saturating_add(entries.len() as u64);
+    let next = page_params.from.saturating_add(entries.len() as u64);
     Ok(HistoryAnswer { entries, next, as_of })
 }
 
 impl HistoryAnswer {
     /// Records the read in the audit trail, and returns the response.
-    fn recorded(self, audit: ReadAudit, operator: &Hash) -> Result<Json<HistoryAnswer>, ApiError> {
+    fn audit_and_respond(
+        self,
+        audit: ReadAudit,
+        operator: &Hash,
+    ) -> Result<Json<HistoryAnswer>, ApiError> {
         let audit_params = json!({ "operator": operator.to_hex(), "history": true });
         audit.record(audit_params, self.as_of.height, self.entries.len())?;
         Ok(Json(self))

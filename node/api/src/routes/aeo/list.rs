@@ -95,7 +95,7 @@ pub(crate) struct ListParams {
     /// reported to the record's owner.
     #[serde(default)]
     names: bool,
-    /// `true`: add `changes_ms`.
+    /// If `true`, the response includes `changes_ms`.
     #[serde(default)]
     changes: bool,
     /// Read consistency: `local` (default) or `linearizable`.
@@ -111,8 +111,8 @@ pub(crate) struct ListAnswer {
     /// The authorizations, sorted by operator, member and number. With the `member` filter, sorted
     /// by number.
     authorizations: Vec<StandingAnswer>,
-    /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
-    /// although more results follow, because one request scans a limited number of authorizations.
+    /// Value of `cursor` for the next page; absent on the last page. One request scans a limited
+    /// number of authorizations, so a short or empty page is not necessarily the last.
     next: Option<String>,
     /// With `changes`: the time of the next scheduled change of a listed authorization, Unix time
     /// in milliseconds.
@@ -136,46 +136,55 @@ pub(crate) async fn list(
     let limit = read_limit(params.limit)? as usize;
     let mut cursor = ListCursor::read(&*node, &params).await?;
     let mut items = Vec::new();
-    let mut at;
+    let mut read_at;
     let mut as_of;
     let mut removals;
     let mut calls = 0;
     loop {
-        let wanted = limit - items.len();
+        let remaining = limit - items.len();
         let page;
-        (page, at) = cursor.next_page(&*node, wanted, params.consistency).await?;
-        as_of = AsKnown::new(at, cursor.as_of.unwrap_or(at.present()));
+        (page, read_at) = cursor.next_page(&*node, remaining, params.consistency).await?;
+        as_of = AsKnown::new(read_at, cursor.as_of.unwrap_or(read_at.present()));
         removals = state.extender.removals().await?;
-        items.extend(page.into_iter().filter(|it| cursor.wants(it, &removals, as_of)));
+        items.extend(page.into_iter().filter(|it| cursor.matches_filter(it, &removals, as_of)));
         calls += 1;
         if items.len() >= limit || cursor.after.is_empty() || calls >= MAX_LIST_CALLS {
             break;
         }
     }
     check_member(&*node, "member", params.member.as_deref()).await?;
-    let read_ms =
-        cursor.as_of.map(|it| it.recorded_ms).filter(|it| *it < at.time_ms).unwrap_or(at.now_ms());
+    let read_ms = cursor
+        .as_of
+        .map(|it| it.recorded_ms)
+        .filter(|it| *it < read_at.time_ms)
+        .unwrap_or(read_at.now_ms());
     let changes_ms =
         if params.changes { next_change(&*node, &items, read_ms).await? } else { None };
     let keys = items.iter().map(|it| key(&it.authorization)).collect();
     let names = Names::read(&state, &caller, params.names, keys).await;
-    audit.record(names.audited(cursor.audit_params()), at.height, items.len())?;
+    audit.record(names.audited(cursor.audit_params()), read_at.height, items.len())?;
     let names = names.reported(&state, &caller).await;
     let items = items.into_iter().map(|it| names.standing(it, &removals, as_of)).collect();
     let next = (!cursor.after.is_empty()).then(|| hex::encode(cbor::encode(&cursor)));
     Ok(Json(ListAnswer { authorizations: items, next, changes_ms, as_of }))
 }
 
-/// Returns the first time after `after_ms` for which a change of one of these authorizations was
-/// scheduled.
+/// Returns the effective time of the first change after `after_ms` to any of these authorizations.
 pub(in crate::routes) async fn next_change(
     node: &dyn NodePort,
     authorizations: &[StandingAuthorization],
     after_ms: u64,
 ) -> Result<Option<u64>, ApiError> {
     let mut times = Vec::new();
-    for StandingAuthorization { authorization: it, .. } in authorizations {
-        let moments = History::read(node, it.operator, &it.member, &it.number).await?.moments;
+    for StandingAuthorization { authorization, .. } in authorizations {
+        let moments = History::read(
+            node,
+            authorization.operator,
+            &authorization.member,
+            &authorization.number,
+        )
+        .await?
+        .moments;
         let later = [statuses_after(&moments, after_ms), amendments_after(&moments, after_ms)];
         times.extend(later.concat().into_iter().map(|index| moments[index].effective_ms));
     }
@@ -191,8 +200,8 @@ struct ListCursor {
     /// Height at which the first page was read; 0 until then.
     #[n(1)]
     height: u64,
-    /// The effective and recorded times. For a list of the present, `None` until the first page is
-    /// read.
+    /// The effective and recorded times. If the request specifies neither, this is `None` until the
+    /// first page is read.
     #[n(2)]
     as_of: Option<aeo::AsOf>,
     #[n(3)]
@@ -212,9 +221,10 @@ impl ListCursor {
     /// Decodes the request's cursor, or creates the cursor of the first page.
     async fn read(node: &dyn NodePort, params: &ListParams) -> Result<ListCursor, ApiError> {
         let Some(encoded) = &params.cursor else { return ListCursor::first(node, params).await };
-        let bad = || ApiError::parameter("cursor", "must be the `next` value of the previous page");
-        let bytes = hex::decode(encoded).map_err(|_| bad())?;
-        let cursor: ListCursor = cbor::decode(&bytes).map_err(|_| bad())?;
+        let invalid_cursor =
+            || ApiError::parameter("cursor", "must be the `next` value of the previous page");
+        let bytes = hex::decode(encoded).map_err(|_| invalid_cursor())?;
+        let cursor: ListCursor = cbor::decode(&bytes).map_err(|_| invalid_cursor())?;
         if params.digest().is_some_and(|digest| digest != cursor.params_digest) {
             let rule = "belongs to a query with a different filter; repeat the original filter or omit the filter";
             return Err(ApiError::parameter("cursor", rule));
@@ -267,24 +277,25 @@ impl ListCursor {
     async fn next_page(
         &mut self,
         node: &dyn NodePort,
-        wanted: usize,
+        page_size: usize,
         consistency: ConsistencyParam,
     ) -> Result<(Vec<StandingAuthorization>, AsOf), ApiError> {
         let query = ListQuery {
             filter: self.filter.clone(),
             as_of: self.as_of,
             after: self.after.clone(),
-            limit: u32::try_from(wanted).unwrap_or(u32::MAX),
+            limit: u32::try_from(page_size).unwrap_or(u32::MAX),
         };
-        let (mut page, at): (ListPage, _) = query_aeo(node, "list", &query, consistency).await?;
+        let (mut page, read_at): (ListPage, _) =
+            query_aeo(node, "list", &query, consistency).await?;
         date_statuses(node, page.items.iter_mut().collect(), query.as_of).await?;
         if self.height == 0 {
-            self.height = at.height;
-            let recorded_ms = page.as_of.recorded_ms.min(at.time_ms);
+            self.height = read_at.height;
+            let recorded_ms = page.as_of.recorded_ms.min(read_at.time_ms);
             self.as_of = Some(aeo::AsOf { recorded_ms, ..page.as_of });
         }
         self.after = page.next;
-        Ok((page.items, at))
+        Ok((page.items, read_at))
     }
 
     /// Returns the filters and the position, for the audit trail.
@@ -301,7 +312,12 @@ impl ListCursor {
         self.issuer_left.map(|_| ISSUER_LEFT).or(self.filter.standing.map(|it| it.name()))
     }
 
-    fn wants(&self, standing: &StandingAuthorization, removals: &Removals, as_of: AsKnown) -> bool {
+    fn matches_filter(
+        &self,
+        standing: &StandingAuthorization,
+        removals: &Removals,
+        as_of: AsKnown,
+    ) -> bool {
         let (status, _) = removals.authorization(standing, as_of.times());
         let valid_until = standing.authorization.terms.valid_until;
         self.ends_from.is_none_or(|from| valid_until.is_some_and(|until| until >= from))

@@ -171,8 +171,8 @@ pub(crate) async fn accept(
     let id = id(&mra).map_err(FieldError::parameter)?;
     let stored = node.state_value(aeo::CONTRACT, &[aeo::MRA, id.as_bytes()]);
     if let Some(found) = stored.and_then(|it| cbor::decode::<Mra>(&it.value).ok()) {
-        // With fewer than two remaining parties, an acceptance could only change the results for
-        // past days.
+        // Refuse if fewer than two parties are still members. An acceptance would then only change
+        // the results for past days.
         let members = node.members().await?;
         if members.iter().filter(|it| found.terms.parties.contains(&it.id)).count() < 2 {
             return Err(ApiError::parameter(
@@ -262,7 +262,8 @@ pub(crate) async fn list(
     Ok(Json(MrasAnswer { mras, next, as_of }))
 }
 
-/// Shows the removal of a party from the channel as its departure, unless it had left by then.
+/// Builds the response for an arrangement. A party's removal from the channel is shown as a
+/// departure, unless the party had already left the arrangement.
 fn with_removals(mut mra: Mra, former: &[FormerMember]) -> MraAnswer {
     for FormerMember { member, removed_ms } in former {
         let member = member.id.clone();
@@ -296,7 +297,7 @@ pub(crate) struct MraParams {
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
-    /// The file proves the arrangement.
+    /// The proof file covers the arrangement.
     #[param(inline)]
     proof: Option<ProofParam>,
 }

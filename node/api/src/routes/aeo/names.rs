@@ -31,7 +31,7 @@ pub(crate) struct OperatorDetailsAnswer {
     identifiers: Vec<IdentifierAnswer>,
 }
 
-/// The details that one response contains.
+/// The operator details for one response, by member and authorization number.
 #[derive(Default)]
 pub(crate) struct Names(BTreeMap<(MemberId, String), OperatorDetails>);
 
@@ -66,7 +66,8 @@ impl Names {
         if !wanted || keys.is_empty() || !may_read(state, caller, RecordType::Aeo).await {
             return Names::default();
         }
-        // The node logs the error. Public data stays available when the vault is not.
+        // Ignore an error, which the node has logged, so that public data stays available when the
+        // vault fails.
         state.search.details(keys).await.unwrap_or_default().into_iter().collect()
     }
 

@@ -29,7 +29,7 @@ use crate::{
     state::AppState,
 };
 
-/// A decision on a proposal that a person of the member made.
+/// A request to approve or decline one of the member's proposals.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct DecideForm {
@@ -140,9 +140,9 @@ pub(crate) async fn list(
     let audit_params = names.audited(json!({ "member": query.member }));
     audit.record(audit_params, as_of.height, page.items.len())?;
     let names = names.reported(&state, &caller).await;
-    let pending = page.items.into_iter().map(|it: PendingAction| {
-        let details = names.answer(&it.member, &it.number);
-        let mut answer = PendingAnswer::at(it, as_of.now_ms());
+    let pending = page.items.into_iter().map(|proposal: PendingAction| {
+        let details = names.answer(&proposal.member, &proposal.number);
+        let mut answer = PendingAnswer::at(proposal, as_of.now_ms());
         answer.details = details;
         answer
     });

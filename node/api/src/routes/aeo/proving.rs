@@ -1,4 +1,5 @@
-//! The issuers' details in proofs: the legal name, and the queried identifier.
+//! Adds an operator's legal name and the queried identifier to a proof, from the issuer's private
+//! record.
 
 use std::collections::BTreeMap;
 
@@ -28,22 +29,22 @@ impl Names {
     pub(in crate::routes) async fn disclose<'a>(
         &self,
         state: &AppState,
-        of: impl IntoIterator<Item = (&'a (MemberId, String), &'a str)>,
+        authorizations: impl IntoIterator<Item = (&'a (MemberId, String), &'a str)>,
     ) -> Result<Vec<(ProofOf, Disclosure)>, ApiError> {
         let mut records = BTreeMap::<_, Vec<String>>::new();
-        for ((member, number), entry) in of {
+        for ((member, number), queried_text) in authorizations {
             if let Some(details) = self.get(member, number) {
-                records.entry((member.clone(), details.id)).or_default().push(entry.into());
+                records.entry((member.clone(), details.id)).or_default().push(queried_text.into());
             }
         }
         if records.is_empty() {
             return Ok(Vec::new());
         }
-        let listing =
+        let with_claim =
             |((member, id), disclosure): ((MemberId, precinto_protocol::records::RecordId), _)| {
                 let components = [RECORD, member.as_bytes(), &id.0].map(<[u8]>::to_vec).into();
                 (ProofOf::Records { contract: CONTRACT.into(), components }, disclosure)
             };
-        Ok(state.search.disclose(records).await?.into_iter().map(listing).collect())
+        Ok(state.search.disclose(records).await?.into_iter().map(with_claim).collect())
     }
 }

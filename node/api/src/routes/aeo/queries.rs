@@ -60,7 +60,7 @@ pub(crate) struct AsOfParams {
     #[serde(default)]
     #[param(inline)]
     pub(super) consistency: ConsistencyParam,
-    /// The file stores the question, and contains the complete history.
+    /// The proof file includes the query and the complete history.
     #[param(inline)]
     pub(super) proof: Option<ProofParam>,
     /// `true`: add `details` with the operator's name from the private `aeo` record. In a proof:
@@ -71,7 +71,7 @@ pub(crate) struct AsOfParams {
 }
 
 impl AsOfParams {
-    /// Whether the response has names.
+    /// Whether the response includes operators' names.
     fn has_names(&self) -> bool {
         self.names && self.proof != Some(ProofParam::Bare)
     }
@@ -91,8 +91,9 @@ pub(crate) struct FoundOperatorsAnswer {
     identifier: String,
     /// Lookup tag under the channel's lookup key.
     tag: String,
-    /// For the identifier of a branch that its company's authorizations cover: the identifier of
-    /// the head office. The operators and a proof are then those of that identifier.
+    /// The identifier of the head office. Present if the requested identifier belongs to a branch
+    /// that is covered by its company's authorizations. `operators` and any proof then refer to the
+    /// head office.
     #[serde(skip_serializing_if = "Option::is_none")]
     head_office: Option<String>,
     /// Kind of match between the identifier and an operator, as in a list check: `identifier`,
@@ -147,8 +148,9 @@ impl OperatorAnswer {
 
 /// Looks up operators and all their authorizations by identifier.
 ///
-/// The lookup is that of a list check, so a tax number and its TIN find the same operators. If no
-/// operator matches, the response has an empty list. This is a definite result, not an error.
+/// Identifiers are matched in the same way as in a list check, so a tax number and its TIN find the
+/// same operators. If no operator matches, the response has an empty list. This is a definite
+/// result, not an error.
 #[utoipa::path(
     get, path = "/v1/aeo/operators/{scheme}/{identifier}", operation_id = "find_operator", tag = "aeo",
     params(
@@ -174,28 +176,34 @@ pub(crate) async fn find(
     let operator = read_operator(&*node, &scheme, &identifier)?;
     let as_of = params.as_of()?;
     let query = FindQuery { tag: operator.tag, viewer: Some(node.member()), as_of };
-    let (mut found, at) = by_tag(&*node, &query, params.consistency).await?;
+    let (mut found, read_at) = by_tag(&*node, &query, params.consistency).await?;
     // All further reads use the same two times, whatever the ledger records meanwhile.
-    let times = AsKnown::new(at, found.as_of);
-    let written = (&*identifier, &operator);
-    let identified =
-        IdentifierLookup::read(&state, &caller, written, &node.member(), Some(times.times()))
-            .await?;
-    if !identified.found.is_empty() {
-        found.operators = operators(&*node, &identified, &query, found.operators).await?;
+    let times = AsKnown::new(read_at, found.as_of);
+    let requested_identifier = (&*identifier, &operator);
+    let lookup = IdentifierLookup::read(
+        &state,
+        &caller,
+        requested_identifier,
+        &node.member(),
+        Some(times.times()),
+    )
+    .await?;
+    if !lookup.found.is_empty() {
+        found.operators = operators(&*node, &lookup, &query, found.operators).await?;
     }
-    let all = found.operators.iter().flat_map(|it| &it.authorizations);
-    let keys: Vec<_> = all.map(|it| key(&it.authorization)).collect();
-    let is_read = params.has_names() || identified.is_private();
-    let names = Names::read(&state, &caller, is_read, keys.clone()).await;
-    let is_valid =
-        |it: &&TagMatch| it.authorizations.iter().any(|it| it.standing == Standing::Valid);
-    let deciding = identified.found.iter().find(is_valid).or(identified.found.first());
-    let audit_params = json!({ "operator": deciding.map_or(operator.tag, |it| it.tag).to_hex() });
-    audit.record(names.audited(audit_params), at.height, keys.len())?;
-    let names = identified.report(&state, &caller, names, params.has_names()).await?;
+    let authorizations = found.operators.iter().flat_map(|it| &it.authorizations);
+    let keys: Vec<_> = authorizations.map(|it| key(&it.authorization)).collect();
+    let needs_names = params.has_names() || lookup.is_private();
+    let names = Names::read(&state, &caller, needs_names, keys.clone()).await;
+    let is_valid = |candidate: &&TagMatch| {
+        candidate.authorizations.iter().any(|it| it.standing == Standing::Valid)
+    };
+    let best_match = lookup.found.iter().find(is_valid).or(lookup.found.first());
+    let audit_params = json!({ "operator": best_match.map_or(operator.tag, |it| it.tag).to_hex() });
+    audit.record(names.audited(audit_params), read_at.height, keys.len())?;
+    let names = lookup.report(&state, &caller, names, params.has_names()).await?;
     if let Some(format) = params.proof {
-        let company = deciding.map_or(Some(&operator), |it| it.operator.as_ref());
+        let company = best_match.map_or(Some(&operator), |it| it.operator.as_ref());
         let company = company.ok_or_else(not_on_ledger)?;
         let name = format!("{}-{}", company.scheme, company.identifier);
         let operators = found.operators.iter().map(|it| it.operator);
@@ -211,13 +219,13 @@ pub(crate) async fn find(
         )
         .await;
     }
-    let standing = |it| names.standing(it, &identified.removals, times);
+    let standing = |it| names.standing(it, &lookup.removals, times);
     let answer = FoundOperatorsAnswer {
         scheme: operator.scheme.to_string(),
         identifier: operator.identifier,
         tag: operator.tag.to_hex(),
-        head_office: identified.head_office.clone(),
-        matched: identified.matched.name(),
+        head_office: lookup.head_office.clone(),
+        matched: lookup.matched.name(),
         operators: found
             .operators
             .into_iter()
@@ -228,24 +236,24 @@ pub(crate) async fn find(
     Ok(Json(answer).into_response())
 }
 
-/// Returns the operators of the authorizations that the lookup found, with the aliases that lead to
-/// them. `own` is the result of `query`, which asks for the identifier's own tag.
+/// Returns the operators that hold the authorizations in `lookup`, with the aliases that resolve to
+/// them. `direct_matches` is the result of `query`, which the caller has already run.
 async fn operators(
     node: &dyn NodePort,
-    identified: &IdentifierLookup,
+    lookup: &IdentifierLookup,
     query: &FindQuery,
-    own: Vec<FoundOperator>,
+    direct_matches: Vec<FoundOperator>,
 ) -> Result<Vec<FoundOperator>, ApiError> {
-    let mut all: Vec<FoundOperator> = Vec::new();
-    for found in &identified.found {
+    let mut operators: Vec<FoundOperator> = Vec::new();
+    for found in &lookup.found {
         let other =
-            FindQuery { tag: found.tag, as_of: Some(identified.as_of.times()), ..query.clone() };
-        let reached = match found.tag == query.tag {
-            true => own.clone(),
+            FindQuery { tag: found.tag, as_of: Some(lookup.as_of.times()), ..query.clone() };
+        let candidates = match found.tag == query.tag {
+            true => direct_matches.clone(),
             false => by_tag(node, &other, ConsistencyParam::Local).await?.0.operators,
         };
-        for mut operator in reached {
-            let listed = Vec::from_iter(all.iter().flat_map(|it| &it.authorizations));
+        for mut operator in candidates {
+            let listed = Vec::from_iter(operators.iter().flat_map(|it| &it.authorizations));
             let is_same = |one: &StandingAuthorization, other: &StandingAuthorization| {
                 key(&one.authorization) == key(&other.authorization)
             };
@@ -254,11 +262,11 @@ async fn operators(
                     && !listed.iter().any(|other| is_same(it, other))
             });
             if !operator.authorizations.is_empty() {
-                all.push(operator);
+                operators.push(operator);
             }
         }
     }
-    Ok(all)
+    Ok(operators)
 }
 
 async fn by_tag(
@@ -266,10 +274,10 @@ async fn by_tag(
     query: &FindQuery,
     consistency: ConsistencyParam,
 ) -> Result<(FindAnswer, AsOf), ApiError> {
-    let (mut found, at): (FindAnswer, _) = query_aeo(node, "find", query, consistency).await?;
-    let all = found.operators.iter_mut().flat_map(|it| &mut it.authorizations);
-    date_statuses(node, all.collect(), query.as_of).await?;
-    Ok((found, at))
+    let (mut found, read_at): (FindAnswer, _) = query_aeo(node, "find", query, consistency).await?;
+    let authorizations = found.operators.iter_mut().flat_map(|it| &mut it.authorizations);
+    date_statuses(node, authorizations.collect(), query.as_of).await?;
+    Ok((found, read_at))
 }
 
 /// One authorization.
@@ -307,7 +315,8 @@ pub(crate) async fn number(
     let node = state.node.clone();
     let query = NumberQuery { member, number, as_of };
     let audit_params = json!({ "member": query.member, "number": query.number });
-    // A proof needs only the operator's tag, which the index of numbers has.
+    // Skip the contract query if possible: a proof needs only the operator's tag, which is in the
+    // index of authorization numbers.
     if let (Some(format), ConsistencyParam::Local) = (params.proof, params.consistency)
         && !params.has_names()
         && let Ok(number) = fields::number(&query.number)
@@ -324,10 +333,10 @@ pub(crate) async fn number(
         )
         .await;
     }
-    let (authorization, at) = by_number(&*node, query, params.consistency).await?;
+    let (authorization, read_at) = by_number(&*node, query, params.consistency).await?;
     let keys = vec![key(&authorization.authorization)];
     let names = Names::read(&state, &caller, params.has_names(), keys).await;
-    audit.record(names.audited(audit_params), at.height, 1)?;
+    audit.record(names.audited(audit_params), read_at.height, 1)?;
     let names = names.reported(&state, &caller).await;
     if let Some(format) = params.proof {
         let key = key(&authorization.authorization);
@@ -335,7 +344,7 @@ pub(crate) async fn number(
         let details = names.disclose(&state, [(&key, "")]).await?;
         return prove_number(&*node, (format, recipient), operator, key, as_of, details).await;
     }
-    let as_of = AsKnown::new(at, as_of.unwrap_or_else(|| at.present()));
+    let as_of = AsKnown::new(read_at, as_of.unwrap_or_else(|| read_at.present()));
     let authorization = names.standing(authorization, &state.extender.removals().await?, as_of);
     Ok(Json(NumberAnswer { authorization, as_of }).into_response())
 }
@@ -362,18 +371,19 @@ pub(super) async fn by_number(
     consistency: ConsistencyParam,
 ) -> Result<(StandingAuthorization, AsOf), ApiError> {
     query.number = fields::number(&query.number).map_err(FieldError::parameter)?;
-    let (found, at): (Option<StandingAuthorization>, _) =
+    let (found, read_at): (Option<StandingAuthorization>, _) =
         query_aeo(node, "number", &query, consistency).await?;
-    let mut found = found.ok_or_else(|| unknown_authorization(&query.member, &query.number, at))?;
+    let mut found =
+        found.ok_or_else(|| unknown_authorization(&query.member, &query.number, read_at))?;
     date_statuses(node, vec![&mut found], query.as_of).await?;
-    Ok((found, at))
+    Ok((found, read_at))
 }
 
 /// Returns the error for a number that the member has not granted.
-pub(super) fn unknown_authorization(member: &str, number: &str, at: AsOf) -> ApiError {
+pub(super) fn unknown_authorization(member: &str, number: &str, read_at: AsOf) -> ApiError {
     let detail = format!(
         "member {member:?} has no matching authorization {number:?} as of height {}",
-        at.height
+        read_at.height
     );
     ApiError::new(codes::UNKNOWN_AUTHORIZATION, detail)
 }

@@ -1,4 +1,5 @@
-//! Lookup tags of many identifiers, with which a client compares a list with the ledger.
+//! Computes lookup tags in bulk, so that a client can compare a list of identifiers with the
+//! ledger.
 
 use std::sync::Arc;
 
@@ -27,7 +28,8 @@ pub(crate) struct TagsForm {
 pub(crate) struct TagsAnswer {
     /// The lookup tags, in the order of the request.
     tags: Vec<String>,
-    /// For each identifier, the tags with which a copy of the feed finds its authorizations.
+    /// For each identifier, the tags under which to look for its authorizations in a local copy of
+    /// the feed.
     #[schema(required = false)]
     lookups: Vec<TagLookup>,
 }
@@ -56,15 +58,18 @@ pub(crate) async fn tags(
     check_count(form.identifiers.len())?;
     let tag = |it: &(Scheme, String)| node.lookup_tag(it.0, &it.1).to_hex();
     let mut answer = TagsAnswer { tags: Vec::new(), lookups: Vec::new() };
-    for written in &form.identifiers {
-        let it = written.read(&*node)?;
-        let equivalent = equivalent_identifier(it.scheme, &it.identifier);
-        let own: Vec<_> = [(it.scheme, it.identifier)].into_iter().chain(equivalent).collect();
-        let heads = own.iter().filter_map(|it| Some(tag(&(it.0, head_office(it.0, &it.1)?))));
-        answer.tags.push(it.tag.to_hex());
-        answer
-            .lookups
-            .push(TagLookup { own: own.iter().map(tag).collect(), head_office: heads.collect() });
+    for identifier_form in &form.identifiers {
+        let operator = identifier_form.read(&*node)?;
+        let equivalent = equivalent_identifier(operator.scheme, &operator.identifier);
+        let spellings: Vec<_> =
+            [(operator.scheme, operator.identifier)].into_iter().chain(equivalent).collect();
+        let head_office_tags =
+            spellings.iter().filter_map(|it| Some(tag(&(it.0, head_office(it.0, &it.1)?))));
+        answer.tags.push(operator.tag.to_hex());
+        answer.lookups.push(TagLookup {
+            own: spellings.iter().map(tag).collect(),
+            head_office: head_office_tags.collect(),
+        });
     }
     Ok(Json(answer))
 }

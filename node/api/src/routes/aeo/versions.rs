@@ -88,12 +88,13 @@ pub(crate) struct VersionsParams {
 /// The versions of an authorization.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct AuthorizationVersions {
-    /// The newest version. A change names this number in `follows`.
+    /// The newest version. Pass it as `follows` in the next change.
     version: u32,
     /// One version for each entry of the history, oldest first.
     versions: Vec<AuthorizationVersion>,
-    /// The spans of time that keep their earlier status, because a change of the last day of
-    /// validity does not reach back to them. They are in order. Show them after an amendment.
+    /// The periods that keep their earlier status, in chronological order. They are too far in the
+    /// past for a change of the last day of validity to apply. A client should show them to the
+    /// user after an amendment.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     kept: Vec<KeptStatusAnswer>,
@@ -148,20 +149,18 @@ fn text(term: Term, terms: &Terms) -> String {
 
 fn version(history: &History, index: usize, phase: Phase) -> AuthorizationVersion {
     let transition = &history.all[index].transition;
-    // An amendment that replaces one of the same time is compared with the terms before both.
-    let is_ahead = transition.effective_ms > history.all[index].recorded_ms;
-    let before_ms = transition.effective_ms - u64::from(is_ahead);
-    let earlier = deciding_at(&history.moments[..index], before_ms).terms;
-    let before = history.terms(earlier);
+    // Compare a scheduled amendment with the terms just before its effective time. This skips any
+    // amendment with the same effective time that it replaces.
+    let was_scheduled = transition.effective_ms > history.all[index].recorded_ms;
+    let before_ms = transition.effective_ms - u64::from(was_scheduled);
+    let previous_index = deciding_at(&history.moments[..index], before_ms).terms;
+    let before = history.terms(previous_index);
     let after = history.terms(index);
-    let [from, to] =
-        [earlier, index].map(|at| history.all[at].transition.authorization.valid_from.to_string());
-    let moved = (from != to && transition.action == Action::Amend).then(|| ChangedTerm {
-        term: "valid_from".into(),
-        from,
-        to: to.clone(),
-    });
-    let changed = Term::ALL
+    let [from, to] = [previous_index, index]
+        .map(|position| history.all[position].transition.authorization.valid_from.to_string());
+    let valid_from_change = (from != to && transition.action == Action::Amend)
+        .then(|| ChangedTerm { term: "valid_from".into(), from, to: to.clone() });
+    let changed_terms = Term::ALL
         .iter()
         .filter(|it| transition.action == Action::Amend && it.differs(before, after));
     let describe = |&term: &Term| ChangedTerm {
@@ -176,7 +175,7 @@ fn version(history: &History, index: usize, phase: Phase) -> AuthorizationVersio
         phase: phase.to_string(),
         valid_from: to,
         terms: after.clone().into(),
-        changes: moved.into_iter().chain(changed.map(describe)).collect(),
+        changes: valid_from_change.into_iter().chain(changed_terms.map(describe)).collect(),
     }
 }
 

@@ -25,8 +25,8 @@ pub(crate) struct EvaluationParams {
     model: Option<String>,
     /// Name of a second model, which is tested on the same cases.
     against: Option<String>,
-    /// First day of the controls, `YYYY-MM-DD`. The test never begins with cases that a model has
-    /// seen.
+    /// First day of the controls, `YYYY-MM-DD`. The test starts later if necessary, to exclude
+    /// cases that a model was trained on.
     from: Option<String>,
     /// Last day of the controls, `YYYY-MM-DD`.
     until: Option<String>,
@@ -34,15 +34,15 @@ pub(crate) struct EvaluationParams {
 
 /// Tests one or two risk models on the member's own control results.
 ///
-/// A built-in model scores each case with the results that were known before its day. The scores of
-/// an external model are those in `selection.score` of the results whose `selection.model` names
-/// it.
+/// A built-in model scores each case using only the results known before the day of that case. An
+/// external model is not run: the node reads `selection.score` from the results whose
+/// `selection.model` is that model.
 ///
-/// The response has `from`, `until`, `cases`, `findings`, `warnings`, and for two models their
-/// `difference`. Each entry of `models` has a `verdict`, the `evaluation` and `threats` of a card,
-/// and the `months` and `calibration` of the `random` and of the `selected` controls. `holdout` is
-/// true if the model was trained on the cases; the node then tests the holdout model that produced
-/// the card's evaluation instead.
+/// The response has `from`, `until`, `cases`, `findings` and `warnings`. With two models, it also
+/// has their `difference`. Each entry of `models` has a `verdict`, and `evaluation` and `threats`
+/// in the same format as a model card. It also reports `months` and `calibration`, separately for
+/// `random` and `selected` controls. `holdout` is true if the model was trained on the cases. The
+/// node then tests the holdout model instead, which is the one that produced the card's evaluation.
 ///
 /// If a test takes longer than 15 seconds, the request fails with the retryable error
 /// `evaluation-running`, and the test continues.

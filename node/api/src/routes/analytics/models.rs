@@ -1,4 +1,5 @@
-//! Changing the status of a registered model. Cards are filed and read as records of type `model`.
+//! Routes that change the status of a registered model. Model cards are stored and read as records
+//! of type `model`.
 
 use axum::extract::State;
 use precinto_protocol::{
@@ -37,8 +38,9 @@ pub(crate) struct ModelActivationForm {
 /// Activates a risk model for the member and retires the previously active model.
 ///
 /// Requires the role `supervisor`. The caller must not be the model's author. The node first checks
-/// that it can load the model. The versions of the model's record show the reason. A channel with
-/// an earlier module of the contract `models` refuses a reason with `contract-outdated`.
+/// that it can load the model. The `reason` appears in the version history of the model's record.
+/// If the channel's `models` contract is too old to store a reason, a request with one fails with
+/// `contract-outdated`.
 #[utoipa::path(
     post, path = "/v1/records/model/{id}/activate", operation_id = "activate_model", tag = "analytics",
     request_body = Option<ModelActivationForm>,
@@ -63,11 +65,11 @@ pub(crate) async fn activate(
     run(&*state.node, supervisor, &wait, activation).await
 }
 
-/// Approves an external model. The active model stays.
+/// Approves an external model. The active model does not change.
 ///
-/// Requires the role `supervisor`. The caller must not be the model's author. The new version of
-/// the model's record is `approved`. An earlier module of the contract `models` gives
-/// `contract-outdated`.
+/// Requires the role `supervisor`. The caller must not be the model's author. The model's record
+/// gets a new version with the status `approved`. If the channel's `models` contract is too old,
+/// the request fails with `contract-outdated`.
 #[utoipa::path(
     post, path = "/v1/records/model/{id}/approve", operation_id = "approve_model", tag = "analytics",
     request_body = Option<ModelActivationForm>,

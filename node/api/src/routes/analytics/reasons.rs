@@ -25,8 +25,8 @@ use crate::{
 /// The reason for an activation, in a model's history.
 #[derive(Default, Serialize, ToSchema)]
 pub(crate) struct ActivationReason {
-    /// The supervisor's reason, if this version is an activation of the member's own model and has
-    /// one.
+    /// The supervisor's reason for the activation, if one was given. Present only for this member's
+    /// own models.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
     /// Present and true if the activation has a reason that the member's keys do not decrypt.
@@ -51,7 +51,7 @@ pub(super) async fn arguments(
     id: RecordId,
     reason: &str,
 ) -> Result<Vec<u8>, ApiError> {
-    stored(node, id, 1).await.map_err(|error| {
+    query_encrypted_reason(node, id, 1).await.map_err(|error| {
         if !is_outdated(&error) {
             return error;
         }
@@ -64,8 +64,8 @@ pub(super) async fn arguments(
 }
 
 impl ActivationReason {
-    /// Reads the reason of a version of any record. Only an activation or an approval by the node's
-    /// member can have one.
+    /// Reads the reason stored with `version`, which may belong to a record of any type. The result
+    /// is empty unless the version activates or approves one of this member's models.
     pub(in crate::routes) async fn of(
         node: &dyn NodePort,
         records_port: &dyn RecordsPort,
@@ -75,7 +75,7 @@ impl ActivationReason {
         if !is_decision || version.member != node.member() {
             return Ok(ActivationReason::default());
         }
-        let encrypted = match stored(node, version.id, version.number).await {
+        let encrypted = match query_encrypted_reason(node, version.id, version.number).await {
             Err(error) if is_outdated(&error) => None,
             result => result?,
         };
@@ -86,7 +86,7 @@ impl ActivationReason {
 }
 
 /// Returns the encrypted reason of a version of the member's model.
-async fn stored(
+async fn query_encrypted_reason(
     node: &dyn NodePort,
     id: RecordId,
     version: u32,

@@ -48,8 +48,8 @@ pub(crate) struct ResultsParams {
 pub(crate) struct ResultsAnswer {
     /// The results, sorted by owner and id.
     results: Vec<ResultAnswer>,
-    /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
-    /// although more results follow.
+    /// Value of `cursor` for the next page; absent on the last page. A short or empty page is not
+    /// necessarily the last.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
 }
@@ -68,7 +68,7 @@ struct ResultAnswer {
     commitment: String,
     /// Ledger time of the version, Unix time in milliseconds.
     recorded_ms: u64,
-    /// The agreement that allows training; absent for own results.
+    /// The agreement that allows training; absent if the caller's member owns the result.
     agreement: Option<String>,
     /// Whether the agreement shares findings only. Do not use such results to compute rates.
     findings_only: bool,
@@ -129,11 +129,12 @@ pub(crate) async fn list(
     let query = ResultsQuery { member, after: cursor, limit, outline };
     let ResultsPage { results, next } = state.analytics.results(query).await?;
     audit.record(audit_params, None, results.len())?;
-    let read = results.iter().filter(|it| it.document.is_some());
-    let read = read.map(|it| (it.version.member.clone(), it.version.id));
-    let read = read.map(|(owner, id)| RecordRef { owner, record_type, id }).collect();
+    let records_read = results.iter().filter(|it| it.document.is_some());
+    let records_read = records_read.map(|it| (it.version.member.clone(), it.version.id));
+    let records_read =
+        records_read.map(|(owner, id)| RecordRef { owner, record_type, id }).collect();
     let reader = ReadContext { trains: !export, ..ReadContext::training(&caller) };
-    state.records.report_reads(reader, Content::Document, read).await?;
+    state.records.report_reads(reader, Content::Document, records_read).await?;
     let results = results.into_iter().map(ResultAnswer::try_from).collect::<Result<_, _>>()?;
     Ok(Json(ResultsAnswer { results, next }))
 }

@@ -59,9 +59,9 @@ pub(crate) struct ScoresAnswer {
     results: u64,
     /// Number of declarations that were refused.
     refused: usize,
-    /// The warnings of the model's health, `coverage-unknown` and `unusable-table`.
-    /// `unknown-values` and `unusual-scores` say that the declarations of this request are unlike
-    /// those on which the model was tested.
+    /// The model's health warnings, and any of `coverage-unknown`, `unusable-table`,
+    /// `unknown-values` and `unusual-scores`. The last two mean that this request's declarations
+    /// are unlike those on which the model was tested.
     #[schema(required = false)]
     warnings: Vec<ModelWarning>,
     /// Whether the model still works.
@@ -87,22 +87,23 @@ struct ScoreAnswer {
     random: bool,
     /// The features that moved the score most, the strongest first.
     reasons: Vec<ScoreReason>,
-    /// The score of each threat for which the model has a head.
+    /// One score for each threat that the model predicts.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     threats: Vec<ThreatAnswer>,
-    /// The money at stake; absent without a head for revenue, or without comparable amounts.
+    /// The money at stake; absent if the model does not predict the threat `revenue`, or if there
+    /// are no comparable amounts.
     at_stake: Option<MoneyAtStake>,
-    /// Fields on which the model relies, and which some line lacks: `importer`, `exporter`,
-    /// `declarant`, `departure`, `office`, `hs` (fewer than six digits), `origin`, `net_mass`,
-    /// `value`.
+    /// Fields that the model relies on, but that are missing from at least one line: `importer`,
+    /// `exporter`, `declarant`, `departure`, `office`, `hs` (fewer than six digits), `origin`,
+    /// `net_mass`, `value`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     absent: Vec<&'static str>,
-    /// Fields that are stated, but cannot be compared: `value`, without an exchange rate or earlier
-    /// prices in its currency.
+    /// Fields that are present, but cannot be compared with past results. `value` is listed if its
+    /// currency has neither an exchange rate nor earlier prices.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unchecked: Vec<&'static str>,
-    /// `true` if the rates include controls of a later day than the declaration, so that the score
-    /// is no fair test of the model; otherwise absent.
+    /// `true` if the hit rates include controls dated after the declaration; otherwise absent. Such
+    /// a score is not a fair test of the model.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     later_results: bool,
     /// Validation errors of a refused declaration.

@@ -1,4 +1,4 @@
-//! Starting, following and cancelling the training of a risk model at the node.
+//! Routes that start, monitor and cancel the training of a risk model at the node.
 
 use axum::{
     Json,
@@ -49,7 +49,7 @@ pub(crate) struct TrainingAnswer {
 }
 
 impl TrainingForm {
-    /// Validates the fields, and returns them as options of the command.
+    /// Validates the fields, and converts them to command-line options for `precinto model train`.
     fn options(self) -> Result<Vec<String>, ApiError> {
         let mut options = Vec::new();
         if let Some(name) = self.name {
@@ -60,11 +60,11 @@ impl TrainingForm {
             }
             options.push(format!("--name={name}"));
         }
-        for (field, value, most) in
+        for (field, value, max) in
             [("trees", self.trees, MAX_TRAINING_TREES), ("depth", self.depth, MAX_TRAINING_DEPTH)]
         {
-            if value.is_some_and(|it| !(1..=most).contains(&it)) {
-                return Err(ApiError::field(field, format!("must be between 1 and {most}")));
+            if value.is_some_and(|it| !(1..=max).contains(&it)) {
+                return Err(ApiError::field(field, format!("must be between 1 and {max}")));
             }
             options.extend(value.map(|it| format!("--{field}={it}")));
         }

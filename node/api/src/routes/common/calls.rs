@@ -21,7 +21,8 @@ pub(in crate::routes) type CommandResult = Result<TransactionAnswer, ApiError>;
 
 /// The OpenAPI responses of a route that submits one transaction.
 ///
-/// They only refer to the schema of [`TransactionAnswer`], which `POST /v1/transactions` registers.
+/// They refer to the schema of [`TransactionAnswer`] by name. The route `POST /v1/transactions`
+/// registers that schema.
 pub(in crate::routes) enum Submitted {}
 
 impl IntoResponses for Submitted {

@@ -70,12 +70,12 @@ pub(in crate::routes) fn named<T: FromStr<Err = UnknownName>>(
     text: &str,
 ) -> Result<T, FieldError> {
     bounded(name, text)?.parse().map_err(|unknown: UnknownName| {
-        let near = nearest(text, &unknown.known);
-        let guess = match near[..] {
+        let similar_names = nearest(text, &unknown.known);
+        let suggestion = match similar_names[..] {
             [] => String::new(),
-            _ => format!("; did you mean {}?", near.join(" or ")),
+            _ => format!("; did you mean {}?", similar_names.join(" or ")),
         };
-        FieldError::new(name, format!("{unknown}{guess}")).because(Cause::UnknownValue)
+        FieldError::new(name, format!("{unknown}{suggestion}")).because(Cause::UnknownValue)
     })
 }
 

@@ -127,16 +127,17 @@ fn in_range(name: &'static str, time_ms: u64) -> Result<u64, FieldError> {
     }
 }
 
-/// Parses an RFC 3339 time from 1970 on, as Unix time in milliseconds. Finer fractions are
-/// truncated, and a leap second is the last millisecond before it.
+/// Parses an RFC 3339 time in 1970 or later, and returns Unix time in milliseconds. Fractions of a
+/// millisecond are dropped. A leap second becomes the last millisecond of second 59.
 fn rfc_3339(text: &str) -> Option<u64> {
-    // RFC 3339 allows any number of fractional digits; jiff reads nine.
+    // Keep at most nine fractional digits, which is jiff's limit. RFC 3339 allows any number.
     let mut text = text.to_owned();
     if let Some(start) = text.find('.').map(|dot| dot + 1) {
         let digits = text[start..].bytes().take_while(u8::is_ascii_digit).count();
         text.replace_range(start + digits.min(9)..start + digits, "");
     }
-    // `jiff::Timestamp` ends before 9999-12-31, which many databases use for "no end".
+    // Compute the time from its pieces, because `jiff::Timestamp` cannot represent 9999-12-31. Many
+    // databases use that date for "no end".
     let pieces = Pieces::parse(&text).ok().filter(|it| it.time_zone_annotation().is_none())?;
     let mut time = pieces.time()?;
     if text.get(16..19) == Some(":60") {

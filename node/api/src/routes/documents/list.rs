@@ -79,8 +79,8 @@ pub(crate) struct ListParams {
 pub(crate) struct DocumentsAnswer {
     /// The documents in order of issue. With `holder`, sorted by digest; with `text`, newest first.
     documents: Vec<DocumentView>,
-    /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
-    /// although more results follow, because one request scans a limited number of documents.
+    /// Value of `cursor` for the next page; absent on the last page. One request scans a limited
+    /// number of documents, so a short or empty page is not necessarily the last.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
     /// The ledger state on which the response is based.

@@ -18,7 +18,7 @@ use crate::{
     routes::common::calls::query_contract,
 };
 
-/// Entries in a full page of the contract.
+/// Maximum number of entries that one contract query returns.
 const PAGE: usize = 100;
 /// Maximum number of entries that one request reads from a log.
 const MAX_ENTRIES: usize = 100 * PAGE;
@@ -70,7 +70,8 @@ pub(super) async fn read(
         .with_hint("Request a proof, and verify it offline."))
 }
 
-/// Returns a carnet's notes; `None` if the channel's contract is too old to store any.
+/// Returns a carnet's movement notes, which hold details such as voucher numbers and cancellations.
+/// Returns `None` if the channel's contract is too old to store notes.
 async fn notes(node: &dyn NodePort, carnet: Hash) -> Result<Option<Vec<RecordLogEntry>>, ApiError> {
     match read(node, "movement-notes", carnet).await {
         Err(error) if error.problem().code == UNKNOWN_METHOD => Ok(None),
@@ -90,7 +91,7 @@ pub(super) async fn require_notes(
     })
 }
 
-/// Returns a carnet's movements as recorded by `known_ms`.
+/// Returns a carnet's movements, as the ledger had recorded them at the time `known_ms`.
 pub(super) async fn movements(
     node: &dyn NodePort,
     carnet: Hash,

@@ -43,12 +43,13 @@ use crate::{
 #[into_params(parameter_in = Query)]
 pub(crate) struct DocumentParams {
     /// Time for which to return the document's status: a date (its last millisecond in UTC), an RFC
-    /// 3339 time or Unix time in milliseconds. Default: now. The days of validity apply even before
-    /// the document was recorded; a revocation, replacement or transfer applies from its recording.
-    /// A document revoked for `error` or `fraud` is revoked at every time.
+    /// 3339 time or Unix time in milliseconds. Default: now. The validity period applies even
+    /// before the document was recorded. A revocation, replacement or transfer applies from the
+    /// time it was recorded, except that a revocation for `error` or `fraud` also applies to all
+    /// earlier times.
     at: Option<String>,
-    /// The file stores the question, and contains the complete history of the document, and the
-    /// movements of an ATA carnet.
+    /// The proof file includes the query and the document's complete history. For an ATA carnet, it
+    /// also includes the movements.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// Read consistency: `local` (default) or `linearizable`.
@@ -150,7 +151,7 @@ pub(crate) async fn show(
     let audit_params = json!({ "document": document, "at_ms": as_of_ms });
     if let Some(format) = params.proof {
         audit.record(audit_params, None, None)?;
-        let claims = proof_of(&*node, digest);
+        let claims = document_claims(&*node, digest);
         let as_of = as_of_ms.map(|effective_ms| precinto_protocol::aeo::AsOf {
             effective_ms,
             recorded_ms: u64::MAX,
@@ -176,9 +177,9 @@ pub(crate) async fn show(
     Ok(Json(view).into_response())
 }
 
-/// The listings that prove a document: its history and, for a carnet, its movements with their
-/// notes.
-fn proof_of(node: &dyn NodePort, digest: Hash) -> Vec<ProofOf> {
+/// Returns the claims that prove a document: its history and, for a carnet, its movements with
+/// their notes.
+fn document_claims(node: &dyn NodePort, digest: Hash) -> Vec<ProofOf> {
     let listing = |kind: &[u8]| ProofOf::Records {
         contract: CONTRACT.into(),
         components: vec![kind.to_vec(), digest.as_bytes().to_vec()],
@@ -190,8 +191,8 @@ fn proof_of(node: &dyn NodePort, digest: Hash) -> Vec<ProofOf> {
     }
 }
 
-/// Returns a document as of `at_ms` with its goods and movements, all of one state, and that
-/// state's height.
+/// Returns a document as of `at_ms`, with its goods and movements. All parts come from the same
+/// ledger state, whose height is also returned.
 async fn read_view(
     node: &dyn NodePort,
     digest: Hash,
@@ -211,27 +212,29 @@ async fn read_view(
         let view = view(current, &Removals::new(node.former_members().await?), as_of.time_ms);
         return Ok((Some(DocumentView { as_of: Some(as_of), ..view }), as_of.height));
     }
-    // Logs only grow and each block has its own time, so `recorded_ms` excludes what was committed
-    // meanwhile.
+    // Filter by `recorded_ms` to exclude anything committed since the query above. This works
+    // because logs are append-only, and each block has a distinct time.
     let height = as_of.height;
     let recorded_ms = as_of.time_ms;
     let history = logs::read(node, "history", digest).await?;
     let removals = Removals::new(node.former_members().await?);
-    let at = |effective_ms| {
+    let document_at = |effective_ms| {
         documents::standing(&history, aeo::AsOf { effective_ms, recorded_ms })
             .map_err(|error| ApiError::undecodable("the history of a document", error))
     };
-    let view = at(at_ms.unwrap_or(as_of.now_ms()))?.zip(at(as_of.now_ms())?).map(|(then, now)| {
-        let status = now.document.status;
-        let later_status = (status != then.document.status).then(|| status.name());
-        DocumentView {
-            later_status,
-            movements,
-            goods: places,
-            as_of: Some(as_of),
-            ..view(then, &removals, recorded_ms)
-        }
-    });
+    let view = document_at(at_ms.unwrap_or(as_of.now_ms()))?.zip(document_at(as_of.now_ms())?).map(
+        |(then, now)| {
+            let status = now.document.status;
+            let later_status = (status != then.document.status).then(|| status.name());
+            DocumentView {
+                later_status,
+                movements,
+                goods: places,
+                as_of: Some(as_of),
+                ..view(then, &removals, recorded_ms)
+            }
+        },
+    );
     Ok((view, height))
 }
 

@@ -305,17 +305,18 @@ fn new_keys(action: &Action) -> Vec<ProposalKey> {
 fn installs(proposal: &Proposal, configuration: &Configuration) -> ProposalInstalls {
     let mut configuration = configuration.clone();
     if let Some(closed_ms) = proposal.closed_ms {
-        // A closed proposal lists the nodes that were active when it closed. The registry has no
-        // registration times, but later nodes have higher ids.
-        let newest = proposal.installs.iter().map(|it| it.node).max().unwrap_or(u64::MAX);
-        configuration.nodes.retain(|node| node.id <= newest);
+        // For a closed proposal, list the nodes that were active when it closed. The registry
+        // stores no registration times, but ids increase, so leave out nodes with a higher id than
+        // any that reported.
+        let highest_node_id = proposal.installs.iter().map(|it| it.node).max().unwrap_or(u64::MAX);
+        configuration.nodes.retain(|node| node.id <= highest_node_id);
         for node in &mut configuration.nodes {
             node.retired_ms.take_if(|retired_ms| *retired_ms > closed_ms);
         }
         let removed_later = configuration.former.iter().filter(|it| it.removed_ms > closed_ms);
         configuration.members.extend(removed_later.map(|it| it.member.clone()));
     }
-    let of_node = |node: &Node| {
+    let node_status = |node: &Node| {
         let report = proposal.installs.iter().find(|it| it.node == node.id);
         ProposalNodeInstall {
             node: node.id,
@@ -331,5 +332,5 @@ fn installs(proposal: &Proposal, configuration: &Configuration) -> ProposalInsta
     };
     let nodes = configuration.active_nodes().filter(|it| Some(&it.member) != proposal.removes());
     let (installed, needed) = proposal.installed_members(&configuration);
-    ProposalInstalls { installed, needed, nodes: nodes.map(of_node).collect() }
+    ProposalInstalls { installed, needed, nodes: nodes.map(node_status).collect() }
 }

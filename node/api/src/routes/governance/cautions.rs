@@ -23,8 +23,8 @@ const STAYS_IN_CHANNEL: &str = "stays-in-channel";
 /// The facts outside the channel's ledger that this node uses to assess a change.
 pub(super) struct NodeContext {
     pub(super) nodes: Vec<NodeView>,
-    /// In `main`, the node's additional channels: a node that `main` retires stops serving them
-    /// too.
+    /// The node's additional channels; empty unless this is the context of `main`. A node that is
+    /// retired in `main` stops serving these channels too.
     channels: Vec<(String, Configuration)>,
     /// For each member that a pending proposal removes, the number of its records at this node.
     copies: BTreeMap<MemberId, u64>,
@@ -35,8 +35,8 @@ impl NodeContext {
         let mut channels = Vec::new();
         if app.siblings.main().is_some_and(|it| it.node.channel() == app.node.channel()) {
             for (name, channel) in app.additional_channels() {
-                // A broken channel must not stop the governance of `main`; the list of differences
-                // reports it.
+                // Skip a channel that cannot be read, so that it does not block the governance of
+                // `main`. `/v1/channels/differences` reports such channels.
                 if let Some(channel) = channel
                     && let Ok(state) = channel.governance.state().await
                 {
@@ -62,7 +62,7 @@ impl NodeContext {
             .flat_map(|it| it.effect(before, state.time_ms))
         {
             for member in before.members.iter().filter(|it| after.member(&it.id).is_none()) {
-                // A damaged vault must not stop governance.
+                // Ignore a failed count, so that a damaged vault does not block governance.
                 if let Ok(count) = app.records.count_copies(member.id.clone()).await {
                     context.copies.insert(member.id.clone(), count);
                 }
@@ -73,18 +73,19 @@ impl NodeContext {
 
     /// Returns the cautions about a change.
     pub(super) fn cautions(&self, before: &Configuration, after: &Configuration) -> Vec<Objection> {
-        let writes = no_fault_tolerance(voters(after)).filter(|_| voters(after) != voters(before));
-        let proofs = (!has_spare_signer(after) && has_spare_signer(before)).then(|| {
+        let write_risk =
+            no_fault_tolerance(voters(after)).filter(|_| voters(after) != voters(before));
+        let proof_risk = (!has_spare_signer(after) && has_spare_signer(before)).then(|| {
             "no signer is spare: while one node is down, transactions may be neither attested nor provable".to_owned()
         });
-        let fragile = writes.or(proofs).map(|it| Objection {
+        let tolerance_caution = write_risk.or(proof_risk).map(|it| Objection {
             code: NO_FAULT_TOLERANCE,
             message: format!("after this change, {it}"),
         });
         let removed =
             || before.members.iter().map(|it| &it.id).filter(|it| after.member(it).is_none());
-        let stopped = self.stopped(before, after, true).map(|(name, channel)| {
-            let end = match channel.members.len() <= 2
+        let quorum_cautions = self.stopped_channels(before, after, true).map(|(name, channel)| {
+            let consequence = match channel.members.len() <= 2
                 && removed().any(|it| channel.member(it).is_some())
             {
                 true => "cannot continue with one member".to_owned(),
@@ -93,11 +94,11 @@ impl NodeContext {
                 }
             };
             let message = format!(
-                "channel {name} loses its quorum with a node that this change retires, and {end}"
+                "channel {name} loses its quorum with a node that this change retires, and {consequence}"
             );
             Objection { code: STOPS_CHANNEL, message }
         });
-        let staying = self.channels.iter().flat_map(|(name, channel)| {
+        let membership_cautions = self.channels.iter().flat_map(|(name, channel)| {
             removed().filter(move |it| channel.member(it).is_some()).map(move |member| Objection {
                 code: STAYS_IN_CHANNEL,
                 message: format!(
@@ -106,7 +107,7 @@ impl NodeContext {
                 ),
             })
         });
-        let records = removed().filter_map(|member| {
+        let record_cautions = removed().filter_map(|member| {
             let count = self.copies.get(member).filter(|it| **it > 0)?;
             let message = format!(
                 "records of {member} at this node: {count}. Partners' copies stay readable until their retention period ends, \
@@ -115,7 +116,12 @@ impl NodeContext {
             );
             Some(Objection { code: RECORDS_STAY, message })
         });
-        fragile.into_iter().chain(stopped).chain(staying).chain(records).collect()
+        tolerance_caution
+            .into_iter()
+            .chain(quorum_cautions)
+            .chain(membership_cautions)
+            .chain(record_cautions)
+            .collect()
     }
 
     /// Returns a blocking warning for each additional channel that the change would stop
@@ -132,12 +138,12 @@ impl NodeContext {
                  `precinto --channel {name} root enable`, with all its nodes running"
             ),
         };
-        self.stopped(before, after, false).map(warning).collect()
+        self.stopped_channels(before, after, false).map(warning).collect()
     }
 
-    /// Returns the channels, `recoverable` or not, whose quorum needs a node that the change
-    /// retires.
-    fn stopped(
+    /// Returns the additional channels that would lose their quorum because the change retires a
+    /// node. `recoverable` selects either the channels that can be recovered, or those that cannot.
+    fn stopped_channels(
         &self,
         before: &Configuration,
         after: &Configuration,
@@ -145,8 +151,8 @@ impl NodeContext {
     ) -> impl Iterator<Item = &(String, Configuration)> {
         let has_quorum = |channel: &Configuration, main: &Configuration| {
             let voters = &channel.membership.voters;
-            let runs = |id: &&u64| main.node(**id).is_none_or(|it| it.is_active());
-            2 * voters.iter().filter(runs).count() > voters.len()
+            let is_running = |id: &&u64| main.node(**id).is_none_or(|it| it.is_active());
+            2 * voters.iter().filter(is_running).count() > voters.len()
         };
         self.channels
             .iter()
@@ -155,9 +161,10 @@ impl NodeContext {
     }
 }
 
-/// Returns the commands that end a member's part in an additional channel.
+/// Returns the commands that remove a member from an additional channel.
 pub(in crate::routes) fn removal(name: &str, channel: &Configuration, member: &str) -> Vec<String> {
-    // One member cannot govern a channel, and only all members together can enable its governance.
+    // Leave the channel if a removal by vote is impossible. A single remaining member cannot govern
+    // a channel, and enabling governance needs every member.
     if channel.members.len() <= 2 || channel.protocol < GOVERNED_VERSION {
         return vec![format!("precinto channel leave {name} NODE_DIR")];
     }
@@ -187,7 +194,7 @@ fn voters(configuration: &Configuration) -> usize {
 fn has_spare_signer(configuration: &Configuration) -> bool {
     let attest_members = configuration.parameter(parameter::ATTEST_MEMBERS);
     let set = SignerSet::of(0, attest_members, &configuration.nodes);
-    let nodes_of = |member: &str| set.nodes().filter(|it| it.member == member).count();
+    let node_count = |member: &str| set.nodes().filter(|it| it.member == member).count();
     set.attesting().max(set.majority()) < set.members()
-        || set.nodes().all(|it| nodes_of(&it.member) > 1)
+        || set.nodes().all(|it| node_count(&it.member) > 1)
 }

@@ -29,7 +29,8 @@ pub(crate) struct GovernanceProposalForm {
     not_before_ms: Option<u64>,
     /// Earliest height at which the proposal takes effect.
     not_before_height: Option<u64>,
-    /// Whether to propose despite warnings, and although this node lacks a module.
+    /// Whether to submit the proposal even if it has warnings, or if this node lacks one of its
+    /// modules.
     #[serde(default)]
     pub(super) force: bool,
 }
@@ -92,7 +93,7 @@ enum ActionForm {
         /// The version.
         version: u32,
     },
-    /// Cancels a pending proposal, with the quorum of that proposal.
+    /// Cancels a pending proposal. The cancellation needs the same quorum as that proposal.
     CancelProposal {
         /// Number of the proposal.
         proposal: u64,
@@ -111,7 +112,8 @@ struct MethodPolicyForm {
 
 impl GovernanceProposalForm {
     pub(super) fn into_terms(self, now_ms: u64) -> Result<Propose, ApiError> {
-        let actions = self.actions.into_iter().enumerate().map(|(at, form)| form.into_action(at));
+        let actions =
+            self.actions.into_iter().enumerate().map(|(index, form)| form.into_action(index));
         Ok(Propose {
             actions: actions.collect::<Result<_, _>>()?,
             reason: self.reason,
@@ -123,8 +125,8 @@ impl GovernanceProposalForm {
 }
 
 impl ActionForm {
-    fn into_action(self, at: usize) -> Result<Action, ApiError> {
-        let field = |name: &str| format!("actions[{at}].{name}");
+    fn into_action(self, index: usize) -> Result<Action, ApiError> {
+        let field = |name: &str| format!("actions[{index}].{name}");
         Ok(match self {
             ActionForm::Add { action } => {
                 let action: Action = decode_field(&field("action"), &action)?;

@@ -27,8 +27,8 @@ use crate::{
     ports::port::{NodePort, OfficerCall, Wait},
 };
 
-/// Time for a call to be executed. With the checks and endorsements before it, a request stays
-/// within its deadline.
+/// Maximum time to wait for a call to be executed. It leaves enough of the request's deadline for
+/// the preceding checks and endorsements.
 const COMMIT_WITHIN: Duration = Duration::from_secs(20);
 
 fn is_enabled(configuration: &Configuration) -> bool {
@@ -52,7 +52,8 @@ where
     cbor::decode(&bytes).map_err(|error| ApiError::field(name, error))
 }
 
-/// Has the node sign a call of the governance contract for `admin`, and waits for its commit.
+/// Signs and submits a call of the governance contract on behalf of `admin`, and waits for its
+/// commit.
 async fn commit(
     node: &dyn NodePort,
     admin: OnBehalf,
@@ -68,11 +69,12 @@ async fn committed(
     node: &dyn NodePort,
     id: TransactionId,
 ) -> Result<(TransactionId, OutcomeRecord), ApiError> {
-    let lost = || ApiError::new(codes::INTERNAL, "the node returned no result for the call");
+    let missing_result =
+        || ApiError::new(codes::INTERNAL, "the node returned no result for the call");
     let wait = Wait { attested: false, within: COMMIT_WITHIN };
-    let view = node.wait(vec![id], wait).await?.pop().ok_or_else(lost)?;
-    if let Some(refused) = ApiError::of_transaction(&view) {
-        return Err(refused);
+    let view = node.wait(vec![id], wait).await?.pop().ok_or_else(missing_result)?;
+    if let Some(refusal) = ApiError::of_transaction(&view) {
+        return Err(refusal);
     }
     view.outcome.map(|outcome| (id, outcome)).ok_or_else(|| {
         ApiError::new(codes::OUTCOME_UNKNOWN, format!("transaction {id} is not committed yet"))

@@ -86,14 +86,14 @@ struct RootStatementAnswer {
     action: &'static str,
     /// The epoch in which the statement was signed.
     epoch: u64,
-    /// Size of the log that the statement names.
+    /// Size of the log at the statement's checkpoint.
     size: u64,
     /// Root of that log.
     root: String,
     /// The members that signed.
     members: Vec<String>,
-    /// Number of transactions that a recovery discarded from the drafting node's Raft log;
-    /// otherwise 0.
+    /// For a recovery, the number of transactions discarded from the Raft log of the node that
+    /// drafted the statement. 0 for other actions.
     cut_off: u64,
     /// Height of the block that recorded the statement.
     height: u64,
@@ -167,7 +167,7 @@ pub(crate) async fn show(State(app): State<AppState>) -> Result<Json<GovernanceA
 pub(crate) struct ConfigurationAnswer {
     /// Members, nodes, contracts, parameters and signers: CBOR in base64.
     configuration: String,
-    /// The end of the log in the same state.
+    /// The log's size and root, at the same height as `configuration`.
     checkpoint: LogEndAnswer,
     #[serde(flatten)]
     as_of: AsOf,
@@ -184,7 +184,7 @@ struct LogEndAnswer {
     root: String,
 }
 
-/// Returns the channel's encoded configuration, with the end of the log in the same state.
+/// Returns the channel's encoded configuration, and the log's size and root at the same height.
 #[utoipa::path(
     get, path = "/v1/governance/configuration", operation_id = "show_configuration", tag = "governance",
     responses((status = 200, description = "The configuration", body = ConfigurationAnswer)),

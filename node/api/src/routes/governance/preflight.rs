@@ -76,14 +76,14 @@ pub(super) fn warnings(
     let before = &state.configuration;
     match proposal.effect(before, state.time_ms) {
         Ok(after) => {
-            let stopped = lost_quorum(before, &after, &connected(&context.nodes));
-            stopped.into_iter().chain(retirement_warnings(before, &after, context)).collect()
+            let quorum_warning = lost_quorum(before, &after, &connected(&context.nodes));
+            quorum_warning.into_iter().chain(retirement_warnings(before, &after, context)).collect()
         }
         Err(conflict) => vec![conflict],
     }
 }
 
-/// Refuses a proposal that has a warning. The error names all warnings, because `force` overrides
+/// Refuses a proposal that has a warning. The error lists all warnings, because `force` overrides
 /// all of them.
 pub(super) async fn check(
     app: &AppState,
@@ -94,8 +94,9 @@ pub(super) async fn check(
         message: format!("{first}. Also, {next}"),
         ..first
     };
-    let all = warnings(proposal, state, &NodeContext::read(app).await?).into_iter().reduce(join);
-    all.map_or(Ok(()), |it| Err(it.into()))
+    let combined_warning =
+        warnings(proposal, state, &NodeContext::read(app).await?).into_iter().reduce(join);
+    combined_warning.map_or(Ok(()), |it| Err(it.into()))
 }
 
 fn connected(nodes: &[NodeView]) -> Vec<NodeId> {
@@ -176,13 +177,16 @@ fn lost_quorum(
     let role = |configuration: &Configuration, id: NodeId| {
         configuration.node(id).filter(|it| it.is_active()).map(|it| it.role)
     };
-    let old: Vec<NodeId> = before.membership.voters.iter().copied().collect();
-    if old.iter().all(|id| role(before, *id) == role(after, *id)) {
+    let current_voters: Vec<NodeId> = before.membership.voters.iter().copied().collect();
+    if current_voters.iter().all(|id| role(before, *id) == role(after, *id)) {
         return None;
     }
-    let new: Vec<NodeId> =
-        old.iter().copied().filter(|id| role(after, *id) == Some(NodeRole::Voter)).collect();
-    [("current", old), ("remaining", new)].into_iter().find_map(|(name, group)| {
+    let remaining_voters: Vec<NodeId> = current_voters
+        .iter()
+        .copied()
+        .filter(|id| role(after, *id) == Some(NodeRole::Voter))
+        .collect();
+    [("current", current_voters), ("remaining", remaining_voters)].into_iter().find_map(|(name, group)| {
         let (online, offline): (Vec<NodeId>, Vec<NodeId>) = group
             .iter()
             .copied()

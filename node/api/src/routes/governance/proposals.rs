@@ -135,8 +135,8 @@ pub(crate) async fn preview(
 
 /// Opens a proposal, and waits for the commit.
 ///
-/// Proposing is not a ballot. Without `force`, the node refuses a proposal that has a warning, or
-/// that names a module which the node lacks. Requires the role `admin`.
+/// Proposing does not count as a vote. Without `force`, the node refuses a proposal that has a
+/// warning, or whose module is missing at this node. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/proposals", operation_id = "create_proposal", tag = "governance",
     request_body = GovernanceProposalForm,
@@ -230,7 +230,8 @@ async fn draft(
 ) -> Result<(Proposal, GovernanceState), ApiError> {
     let state = app.governance.state().await?;
     require_enabled(&state.configuration)?;
-    // The newest block of an idle ledger can be a minute old.
+    // Use the clock if it is later than the ledger time: the newest block of an idle ledger can be
+    // a minute old.
     let time_ms = state.time_ms.max(now_ms());
     let mut terms = form.into_terms(time_ms)?;
     for target in terms.cancels() {

@@ -17,22 +17,23 @@ pub(crate) struct EncodedSeal {
     seal: String,
 }
 
-/// Returns the pending seal with the cosignatures of nodes, to which members add those of their
+/// Returns the pending seal with the nodes' cosignatures. Members then add cosignatures with their
 /// root keys.
 #[utoipa::path(
     get, path = "/v1/governance/seal", operation_id = "draft_seal", tag = "governance",
     responses((status = 200, description = "The incomplete seal", body = EncodedSeal)),
 )]
 pub(crate) async fn draft(State(app): State<AppState>) -> Result<Json<EncodedSeal>, ApiError> {
-    let none = || ApiError::new("not-to-be-sealed", "no change of the signer set is pending");
-    let seal = app.governance.draft_seal().await?.ok_or_else(none)?;
+    let no_pending_seal =
+        || ApiError::new("not-to-be-sealed", "no change of the signer set is pending");
+    let seal = app.governance.draft_seal().await?.ok_or_else(no_pending_seal)?;
     Ok(Json(EncodedSeal { seal: Base64::encode_string(&cbor::encode(&seal)) }))
 }
 
-/// Submits a seal that more than half of the members of the signer set in force have signed, and
-/// waits for the commit.
+/// Submits a completed seal, and waits for the commit.
 ///
-/// Requires the role `admin`.
+/// More than half of the members in the current signer set must have signed the seal. Requires the
+/// role `admin`.
 #[utoipa::path(
     post, path = "/v1/governance/seal", operation_id = "submit_seal", tag = "governance",
     request_body = EncodedSeal,
@@ -45,7 +46,8 @@ pub(crate) async fn submit(
 ) -> Result<Json<RootAnswer>, ApiError> {
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
     let seal: Seal = decode_field("seal", &form.seal)?;
-    // Only nodes may call the method. The seal's authority lies in its cosignatures.
+    // Submit in the role `node`, because only nodes may call this method. The seal is authorized by
+    // its cosignatures, not by its sender.
     let author = OnBehalf { role: Role::Node, ..admin };
     let (id, outcome) = commit(&*app.node, author, "seal", cbor::encode(&seal)).await?;
     Ok(Json(RootAnswer { transaction: id.to_string(), height: outcome.height }))

@@ -52,10 +52,10 @@ pub(crate) struct RootAnswer {
     pub(super) height: u64,
 }
 
-/// Stores a contract module at this node, so that a proposal can name it.
+/// Stores a contract module at this node, so that a proposal can refer to it.
 ///
-/// The module has at most 1 MiB and must pass admission. Other nodes fetch it from this node. The
-/// operation is idempotent. Requires the role `admin`.
+/// The module must be at most 1 MiB, and must pass the node's admission checks. Other nodes fetch
+/// it from this node. The operation is idempotent. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/governance/modules", operation_id = "upload_module", tag = "governance",
     request_body(content = Vec<u8>, content_type = "application/octet-stream"),
@@ -104,7 +104,7 @@ pub(crate) async fn root_statement(
 /// Submits a request to rotate a member's root key or to enrol an admin key, and waits for the
 /// commit.
 ///
-/// The request may be that of any member. Requires the role `admin`.
+/// The request may come from any member, not only the caller's. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/governance/root-calls", operation_id = "submit_root_call", tag = "governance",
     request_body = RootCallForm,

@@ -23,8 +23,9 @@ use crate::{
 /// The hint for a file that exceeds a limit of previews.
 pub(super) const USE_CLI: &str = "Split the file, or use `precinto record import`, `precinto aeo import`, `precinto table publish` or `precinto score`, which read larger files.";
 
-/// Bytes that the names of an error's fields take in the response, approximately.
-const ERROR_FRAME: usize = 64;
+/// Approximate JSON overhead of one error or difference in the response (its field names), in
+/// bytes.
+const ITEM_OVERHEAD_BYTES: usize = 64;
 
 /// A table as the node understood it.
 #[serde_with::skip_serializing_none]
@@ -49,20 +50,20 @@ pub(crate) struct ImportPreviewAnswer {
     pub(super) columns: Vec<ImportColumnAnswer>,
     /// The fields of this kind of import.
     fields: Vec<ImportFieldAnswer>,
-    /// For entries: the parties that the headings name.
+    /// For an import of entries to check: the parties that appear in the column headings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) parties: Vec<ImportPartyAnswer>,
-    /// For entries: the `role` to pass to the check: the requested one, or else that of the chosen
-    /// party.
+    /// For entries: the `role` to pass to the check. It is the requested role, or else the role of
+    /// the chosen party.
     #[serde(default)]
     pub(super) role: Option<String>,
     /// Headings of the columns that are not read.
     pub(super) unread: Vec<String>,
-    /// For authorizations: the unread columns with values that the mapping does not ignore. Ask the
-    /// user about each before granting.
+    /// For authorizations: the columns that contain values, but that the mapping neither reads nor
+    /// explicitly ignores. Ask the user about each before granting.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) unknown: Vec<ImportColumnAnswer>,
-    /// Facts about the reading that the user should check.
+    /// Notices about how the file was interpreted, which the user should check.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) notices: Vec<ImportNoticeAnswer>,
     /// Present if the columns do not fit, or the file needs a decision. There are no rows then:
@@ -82,8 +83,8 @@ pub(crate) struct ImportPreviewAnswer {
     pub(super) total_rows: u64,
     /// For a reference table: SHA-256 of the file.
     pub(super) digest: Option<String>,
-    /// For a reference table without errors: the `source` to publish, which has the file's layout
-    /// if it needs one.
+    /// For a reference table without errors: the `source` to publish. It includes the file's
+    /// layout, if that is needed to read the file.
     pub(super) source: Option<String>,
     /// For a reference table with errors: present if `table.skip_bad` resolves them. Up to 20 lines
     /// are listed, as `accept_rows`.
@@ -101,11 +102,11 @@ fn no_rows<'de, D: Deserializer<'de>>(list: D) -> Result<Vec<ImportRowAnswer>, D
 pub(crate) struct ImportColumnAnswer {
     /// Heading of the column.
     pub(super) heading: String,
-    /// The start of a few different values; empty for a reference table.
+    /// A few distinct values from the column, shortened if long; empty for a reference table.
     pub(super) samples: Vec<String>,
 }
 
-/// A fact about the reading of a file.
+/// A notice about how a file was interpreted.
 #[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportNoticeAnswer {
@@ -121,7 +122,7 @@ pub(crate) struct ImportNoticeAnswer {
     value: Option<String>,
     /// For `spelling`: the line of `value`.
     line: Option<u64>,
-    /// The option with which the user can change the reading.
+    /// The option with which the user can change this interpretation.
     #[serde(default)]
     remedy: Option<RemedyAnswer>,
 }
@@ -138,7 +139,7 @@ impl From<Notice> for ImportNoticeAnswer {
 /// A field that a column can fill.
 #[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportFieldAnswer {
-    /// Name of the field, as a mapping writes it.
+    /// Name of the field, as used in a mapping.
     name: String,
     /// Whether the file or the mapping must supply the field.
     required: bool,
@@ -180,11 +181,12 @@ pub(crate) struct ImportRowAnswer {
     /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`.
     /// With `statuses`, also `status`: the row has a `status_change` and no `request`.
     pub(super) verdict: Option<&'static str>,
-    /// With `amend`: `renewal`, `extension` (after the last day), `correction` (of the first day),
-    /// or `consent` (only its withdrawal, after the end). Absent for other amendments.
+    /// With the verdict `amend`: the kind of amendment. One of `renewal`, `extension` (of an
+    /// expired authorization), `correction` (of the first day), or `consent` (only withdraws
+    /// consent, after the authorization has ended). Absent for other amendments.
     pub(super) amendment: Option<&'static str>,
-    /// With `amend`: the spans after the row's last day that keep their status, if the request is
-    /// sent now. Warn the user.
+    /// With the verdict `amend`: the periods that would keep their status if the request were sent
+    /// now, although they come after the row's last day of validity. Warn the user.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub(super) kept: Vec<KeptStatusAnswer>,
@@ -200,8 +202,8 @@ pub(crate) struct ImportRowAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub(super) differences: Vec<ImportDifferenceAnswer>,
-    /// For authorizations: `proposed` if the row's name already awaits approval, or `not-stored` if
-    /// the import cannot file the name; `change` then ends with the reason.
+    /// For authorizations: `proposed` if the operator's name in this row already awaits approval,
+    /// or `not-stored` if the import cannot store the name. `change` then ends with the reason.
     pub(super) name_status: Option<&'static str>,
     /// With `not-stored`: the reason.
     pub(super) name_refusal: Option<ImportProblemAnswer>,
@@ -223,18 +225,19 @@ pub(crate) struct ImportRowAnswer {
     /// For authorizations and reference tables: the values as they were understood, by name. For
     /// entries: the row of a check.
     pub(super) understood: Option<BTreeMap<String, String>>,
-    /// The record to file, or the declaration to score. For authorizations: the `aeo` record,
-    /// unless it already has the row's name.
+    /// The record to store, or the declaration to score. For authorizations: the `aeo` record;
+    /// absent if the stored record already has the operator's name from this row.
     #[schema(value_type = Option<Object>)]
     pub(super) document: Option<Box<RawValue>>,
     /// The comparison of `document` with its record.
     pub(super) comparison: Option<ComparisonAnswer>,
 }
 
-/// An authorization whose identifier differs from its row's.
+/// An authorization that the ledger has recorded under a different operator identifier than the one
+/// in the row.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ImportRecordedAnswer {
-    /// The row's number, or that of its successor.
+    /// The authorization number in the row, or the number of that authorization's successor.
     pub(super) number: String,
     /// The operator's lookup tag.
     pub(super) operator: String,
@@ -242,7 +245,7 @@ pub(crate) struct ImportRecordedAnswer {
     /// may read has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) identifier: Option<String>,
-    /// The newest version, which a change names in `follows`.
+    /// The newest version. Pass it as `follows` in the next change.
     pub(super) version: usize,
     /// The status of the authorization before the import.
     pub(super) standing: &'static str,
@@ -255,7 +258,7 @@ pub(crate) struct ImportDifferenceAnswer {
     /// `identifier`, which the `aeo` record gains after a merger, and `number`, if the row applies
     /// to a successor.
     field: &'static str,
-    /// The present value, as a list writes it.
+    /// The current value, in the format of an import file.
     from: String,
     /// The row's value.
     to: String,
@@ -273,11 +276,11 @@ pub(crate) struct ImportStatusAnswer {
     /// If the change ends a suspension or a reinstatement: the day (UTC) on which that began. Show
     /// it prominently: an outdated list would undo a colleague's decision.
     undoes: Option<String>,
-    /// The time from which the change counts, Unix time in milliseconds: the row's `status_since`,
-    /// within the contract's limits. If absent, the change counts from its recording.
+    /// Effective time of the change, Unix time in milliseconds. It is the row's `status_since`,
+    /// adjusted to the contract's limits. If absent, the change takes effect when it is recorded.
     effective_ms: Option<u64>,
-    /// The row of `POST /v1/aeo/authorizations/batch` that makes the change. If the row has a
-    /// `request` too, send this one only after that one is committed.
+    /// The item to send to `POST /v1/aeo/authorizations/batch` for the status change. If the
+    /// imported row has its own `request`, send that first and wait for its commit.
     #[schema(value_type = Option<Object>)]
     request: Option<Box<RawValue>>,
 }
@@ -318,8 +321,8 @@ pub(crate) struct ImportErrorAnswer {
     #[schema(required = false)]
     code: String,
     /// For the code `conflict`: the kind of conflict, such as `number-taken`; see
-    /// docs/using/IMPORT.md. Or else `rejected`: the row's request failed in a simulation, and
-    /// `code` is that of the API's error.
+    /// docs/using/IMPORT.md. The value `rejected` means that the row's request failed in a
+    /// simulation; `code` is then the API's error code.
     cause: Option<&'static str>,
     /// The option to which the hint refers.
     remedy: Option<RemedyAnswer>,
@@ -421,13 +424,13 @@ impl ImportRowAnswer {
         self.differences.push(ImportDifferenceAnswer { field, from, to });
     }
 
-    /// Records that the row's name already awaits approval.
+    /// Records that the operator's name in this row already awaits approval.
     pub(super) fn name_is_proposed(&mut self) {
         self.describe("the name awaits a second person's approval".into());
         self.name_status = Some("proposed");
     }
 
-    /// Records why the row's name cannot be filed.
+    /// Records why the operator's name in this row cannot be stored.
     pub(super) fn refuse_name(&mut self, NameRefusal { code, reason, hint }: NameRefusal) {
         self.describe(format!("the name is not stored: {reason} ({hint})"));
         self.name_status = Some("not-stored");
@@ -445,14 +448,21 @@ impl ImportRowAnswer {
         let errors = self.errors.iter().map(|it| {
             let remedy =
                 it.remedy.iter().flat_map(serde_json::to_vec).map(|it| it.len()).sum::<usize>();
-            ERROR_FRAME + it.field.len() + it.value.len() + it.reason.len() + it.hint.len() + remedy
+            ITEM_OVERHEAD_BYTES
+                + it.field.len()
+                + it.value.len()
+                + it.reason.len()
+                + it.hint.len()
+                + remedy
         });
         let comparison = self.comparison.iter().flat_map(serde_json::to_vec).map(|it| it.len());
         documents
             .chain(comparison)
             .chain(understood)
             .chain(errors)
-            .chain(self.differences.iter().map(|it| ERROR_FRAME + it.from.len() + it.to.len()))
+            .chain(
+                self.differences.iter().map(|it| ITEM_OVERHEAD_BYTES + it.from.len() + it.to.len()),
+            )
             .chain(self.recorded.iter().flat_map(serde_json::to_vec).map(|it| it.len()))
             .chain(self.change.iter().chain(&self.entry).chain(&self.cells).map(String::len))
             .chain(self.status_change.iter().flat_map(serde_json::to_vec).map(|it| it.len()))
@@ -498,7 +508,7 @@ impl Rows {
     }
 }
 
-/// Refuses a preview whose rows take this many bytes, if that exceeds the limit.
+/// Fails if `bytes`, the size of a preview's rows, exceeds [`MAX_PREVIEW_BYTES`].
 pub(super) fn check_size(bytes: usize) -> Result<(), ApiError> {
     if bytes > MAX_PREVIEW_BYTES {
         return Err(limit_exceeded(&format!(
@@ -514,7 +524,7 @@ pub(super) fn limit_exceeded(limit: &str) -> ApiError {
     ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(USE_CLI)
 }
 
-/// Returns a value as JSON text, which takes far less memory.
+/// Serializes a value to JSON text, which takes far less memory than a `serde_json::Value`.
 pub(super) fn raw(value: &impl Serialize) -> Box<RawValue> {
     to_raw_value(value).expect("a JSON value can be encoded")
 }
