@@ -1,4 +1,4 @@
-//! Identifier equivalence: declarations that an identifier means an operator.
+//! Aliases: declarations that an additional identifier refers to an operator.
 
 use alloc::{vec, vec::Vec};
 
@@ -21,7 +21,7 @@ pub const MAX_OPERATORS_PER_ALIAS: u32 = 4;
 /// Maximum number of times that the same alias may be declared.
 pub const MAX_PERIODS: usize = 16;
 
-/// `declare-alias`: the author's member says that an identifier means an operator.
+/// `declare-alias`: the author's member declares that an identifier refers to an operator.
 pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let args: DeclareAlias = decode_args(args)?;
     let context = host.context();
@@ -35,11 +35,11 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     args.identifier.as_ref().map_or(Ok(()), fields::check_identifier)?;
     check_mode(host, &args, &member)?;
     let key = keys::alias(&args.alias, &member, &args.operator);
-    let present: Option<Alias> = host.read(&key)?;
-    if present.is_none() {
+    let existing: Option<Alias> = host.read(&key)?;
+    if existing.is_none() {
         check_limits(host, &args, &member)?;
     }
-    let mut periods = match present {
+    let mut periods = match existing {
         Some(open) if open.is_open() => {
             return Err(Rejection::new(
                 code::ALIAS_EXISTS,
@@ -55,8 +55,8 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     periods.push(Period { from_ms: context.time_ms, until_ms: None, mode: args.mode });
     host.set(&keys::alias_of(&args.operator, &member, &args.alias), &[]);
     let DeclareAlias { alias, operator, mode, identifier } = args;
-    let declared = Alias { alias, operator, member, mode, identifier, periods };
-    let result = write(host, &key, "aeo.alias-declared", &declared)?;
+    let declaration = Alias { alias, operator, member, mode, identifier, periods };
+    let result = write(host, &key, "aeo.alias-declared", &declaration)?;
     withholding::mark_joined(host, alias)?;
     Ok(result)
 }
@@ -66,14 +66,14 @@ pub(crate) fn retire(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let RetireAlias { alias, operator } = decode_args(args)?;
     let context = host.context();
     let key = keys::alias(&alias, &author(&context)?.member, &operator);
-    let declared: Option<Alias> = host.read(&key)?;
-    let mut declared = declared.filter(Alias::is_open).ok_or_else(|| {
+    let declaration: Option<Alias> = host.read(&key)?;
+    let mut declaration = declaration.filter(Alias::is_open).ok_or_else(|| {
         Rejection::new(code::UNKNOWN_ALIAS, "your administration has no such alias in force")
     })?;
-    if let Some(period) = declared.periods.last_mut() {
+    if let Some(period) = declaration.periods.last_mut() {
         period.until_ms = Some(context.time_ms);
     }
-    write(host, &key, "aeo.alias-retired", &declared)
+    write(host, &key, "aeo.alias-retired", &declaration)
 }
 
 fn write(host: &mut dyn Host, key: &Key, topic: &str, alias: &Alias) -> Result<Vec<u8>> {
@@ -85,8 +85,8 @@ fn write(host: &mut dyn Host, key: &Key, topic: &str, alias: &Alias) -> Result<V
 /// Checks that the member may use the alias mode. The modes other than `Receiver` affect other
 /// members' lookups, so the member must have authorized the operator.
 fn check_mode(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()> {
-    let granted = keys::of_operator(&args.operator).with(member);
-    if args.mode == AliasMode::Receiver || !host.scan(&granted, None, 1).is_empty() {
+    let authorizations_prefix = keys::of_operator(&args.operator).with(member);
+    if args.mode == AliasMode::Receiver || !host.scan(&authorizations_prefix, None, 1).is_empty() {
         return Ok(());
     }
     Err(Rejection::new(

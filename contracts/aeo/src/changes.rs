@@ -1,5 +1,5 @@
-//! Suspensions, reinstatements and withdrawals, and their effect on the changes that take effect
-//! later.
+//! Suspensions, reinstatements and withdrawals, and how they affect changes that are already
+//! scheduled.
 
 use alloc::{format, vec::Vec};
 
@@ -23,42 +23,44 @@ where
     decode_args(args).map(|plain| (plain, Guard::default())).or_else(|_| decode_args(args))
 }
 
-/// Returns the time line of an authorization, if the authorization has the version that the guard
-/// names.
+/// Returns the time line of an authorization. Fails if the guard expects a different version of the
+/// authorization.
 pub(crate) fn guarded_moments(
     host: &dyn Host,
-    present: &Authorization,
+    current: &Authorization,
     guard: &Guard,
 ) -> Result<Vec<Moment>> {
-    let moments = record::moments(host, present)?;
+    let moments = record::moments(host, current)?;
     guard.check_version(moments.len()).map_err(|it| Rejection::new(code::NOT_NEWEST, it))?;
     Ok(moments)
 }
 
-/// Like [`guarded_moments`], for a change of status. If the last amendment recorded several
-/// versions, the guard may also name the first of them.
+/// Like [`guarded_moments`], but for a change of status. One amendment can record several versions.
+/// If the last change was such an amendment, the guard may also expect the first of those versions.
 pub(crate) fn guarded_moments_for_status(
     host: &dyn Host,
-    present: &Authorization,
+    current: &Authorization,
     guard: &Guard,
 ) -> Result<Vec<Moment>> {
     if guard.renews_from.or(guard.corrected_from).is_some() {
         return Err(bad_argument("guard", "only an amendment has a first day"));
     }
-    let moments = record::moments(host, present)?;
-    let named = guard.follows.and_then(|it| moments.get((it as usize).checked_sub(1)?..));
+    let moments = record::moments(host, current)?;
+    let moments_since_guard =
+        guard.follows.and_then(|it| moments.get((it as usize).checked_sub(1)?..));
     let is_one_amendment = |rest: &[Moment]| {
-        // The only status that an amendment records is the reinstatement after a gap.
+        // An amendment sets a status only when it reinstates the authorization after a gap in its
+        // validity.
         rest.first().is_some_and(|it| it.status.is_none())
-            && rest.iter().all(|it| {
-                it.status.is_none_or(|it| it == AeoStatus::Valid)
-                    && it.recorded_ms == rest[0].recorded_ms
+            && rest.iter().all(|moment| {
+                moment.status.is_none_or(|status| status == AeoStatus::Valid)
+                    && moment.recorded_ms == rest[0].recorded_ms
             })
     };
-    if named.is_some_and(is_one_amendment) {
+    if moments_since_guard.is_some_and(is_one_amendment) {
         Ok(moments)
     } else {
-        guarded_moments(host, present, guard)
+        guarded_moments(host, current, guard)
     }
 }
 
@@ -77,26 +79,27 @@ pub(crate) fn apply(
 ) -> Result<Vec<u8>> {
     let ChangeStatus { operator, number, effective_ms, class, reference } = args;
     fields::check_reference(&reference)?;
-    let present = record::load_own(host, &operator, &number)?;
-    let moments = guarded_moments_for_status(host, &present, guard)?;
+    let current = record::load_own(host, &operator, &number)?;
+    let moments = guarded_moments_for_status(host, &current, guard)?;
     let now_ms = host.context().time_ms;
-    let status = record::next_status(&present, action, now_ms, effective_ms)?;
+    let status = record::next_status(&current, action, now_ms, effective_ms)?;
     let effective_ms = fields::effective(now_ms, first_day(&moments), effective_ms)?;
     let mut change =
         Change { action, effective_ms, class: Some(class), reference, proposed_by: None, by: None };
     if status.is_terminal() {
-        return record::end(host, &present, change, status);
+        return record::end(host, &current, change, status);
     }
-    record::check_end(&present, effective_ms)?;
+    record::check_end(&current, effective_ms)?;
     let scheduled = statuses_after(&moments, effective_ms.max(now_ms));
     let before = moments[deciding_at(&moments, effective_ms.max(now_ms)).status];
     let surviving = surviving_changes(&moments, &scheduled, before, status, now_ms)?;
-    let began = Date::of_ms(before.effective_ms);
+    let start_day = Date::of_ms(before.effective_ms);
     if action == Action::Reinstate
         && before.status != Some(status)
-        && effective_ms < began.start_ms()
+        && effective_ms < start_day.start_ms()
     {
-        let message = format!("the suspension began on {began}, so it cannot end before that day");
+        let message =
+            format!("the suspension began on {start_day}, so it cannot end before that day");
         return Err(Rejection::new(code::NOT_SUSPENDED, message));
     }
     // An immediate suspension is always allowed. Rescheduling counts against the history limit,
@@ -104,26 +107,27 @@ pub(crate) fn apply(
     if action == Action::Reinstate || (effective_ms > now_ms && !scheduled.is_empty()) {
         record::check_history_limit(moments.len() + surviving.len())?;
     }
-    let continuing = moments[deciding_at(&moments, effective_ms.saturating_sub(1)).status];
-    if guard.cancels && continuing.status == Some(status) {
-        change.effective_ms = continuing.effective_ms;
+    let preceding_moment = moments[deciding_at(&moments, effective_ms.saturating_sub(1)).status];
+    if guard.cancels && preceding_moment.status == Some(status) {
+        change.effective_ms = preceding_moment.effective_ms;
     }
     let mut last =
-        record::change(host, &present, change, Authorization { status, ..present.clone() })?;
-    // The new transition overrides all scheduled ones, so those that stay are recorded again.
+        record::change(host, &current, change, Authorization { status, ..current.clone() })?;
+    // The new transition overrides all scheduled changes, so record the surviving changes again.
     for index in surviving {
-        let again = record::transition(host, &present, index)?;
-        let changed = Authorization { status: again.authorization.status, ..last.clone() };
-        last = record::change(host, &last, again.into(), changed)?;
+        let transition = record::transition(host, &current, index)?;
+        let changed = Authorization { status: transition.authorization.status, ..last.clone() };
+        last = record::change(host, &last, transition.into(), changed)?;
     }
     encode_result(&())
 }
 
-/// Returns the `scheduled` changes that stay when the status changes from that of `before` to
-/// `status`.
+/// Returns the indexes of the `scheduled` changes that still apply after the status changes from
+/// `before.status` to `status`.
 ///
-/// A scheduled end always stays. A suspension replaces all other scheduled changes, so that no
-/// earlier decision lifts it. A reinstatement replaces only the next one.
+/// A scheduled end always survives. A suspension cancels all other scheduled changes, so that no
+/// earlier decision can lift the suspension. A reinstatement cancels only the next scheduled
+/// change.
 fn surviving_changes(
     moments: &[Moment],
     scheduled: &[usize],
@@ -134,23 +138,24 @@ fn surviving_changes(
     let is_end = |index: &usize| moments[*index].status.is_some_and(AeoStatus::is_terminal);
     let last = scheduled.iter().rfind(|it| !is_end(it)).map_or(before, |it| moments[*it]);
     if before.status == Some(status) && last.status == Some(status) {
-        return Err(unchanged(status, before.effective_ms, now_ms));
+        return Err(no_change_rejection(status, before.effective_ms, now_ms));
     }
     let mut surviving = Vec::new();
-    let mut reached = Some(status);
-    let changing = scheduled.iter().skip_while(|it| moments[**it].status == before.status);
-    for (position, index) in changing.enumerate() {
-        let stays = is_end(index) || (status == AeoStatus::Valid && position > 0);
-        if stays && moments[*index].status != reached {
-            reached = moments[*index].status;
+    let mut latest_status = Some(status);
+    let status_changes = scheduled.iter().skip_while(|it| moments[**it].status == before.status);
+    for (position, index) in status_changes.enumerate() {
+        let survives = is_end(index) || (status == AeoStatus::Valid && position > 0);
+        if survives && moments[*index].status != latest_status {
+            latest_status = moments[*index].status;
             surviving.push(*index);
         }
     }
     Ok(surviving)
 }
 
-/// Returns the refusal of a change to the status that the authorization has from `since_ms` on.
-fn unchanged(status: AeoStatus, since_ms: u64, now_ms: u64) -> Rejection {
+/// Builds the rejection of a change that would have no effect, because the authorization already
+/// has `status` from `since_ms` onwards.
+fn no_change_rejection(status: AeoStatus, since_ms: u64, now_ms: u64) -> Rejection {
     let day = Date::of_ms(since_ms);
     let (code, message) = match (status, since_ms > now_ms) {
         (AeoStatus::Suspended, true) => {

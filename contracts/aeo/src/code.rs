@@ -3,7 +3,7 @@
 
 /// The member has already used this authorization number, for any operator.
 pub const NUMBER_TAKEN: &str = "number-taken";
-/// The member granted no authorization of this number to this operator.
+/// The member has not granted this operator an authorization with this number.
 pub const UNKNOWN_AUTHORIZATION: &str = "unknown-authorization";
 /// The member has reached the limit of authorizations for this operator.
 pub const TOO_MANY_AUTHORIZATIONS: &str = "too-many-authorizations";
@@ -13,7 +13,7 @@ pub const HISTORY_FULL: &str = "history-full";
 /// The authorization is permanently revoked, withdrawn or annulled, or will be when the change
 /// takes effect.
 pub const TERMINAL_STATUS: &str = "terminal-status";
-/// The authorization has expired, and the change neither renews it nor takes effect before its end.
+/// The authorization has expired. A change must either renew it or take effect before the expiry.
 pub const EXPIRED: &str = "authorization-expired";
 /// The authorization is suspended already.
 pub const ALREADY_SUSPENDED: &str = "already-suspended";

@@ -19,7 +19,7 @@ pub(crate) fn check_terms(valid_from: Date, terms: &Terms) -> Result<()> {
     terms.identifier.as_ref().map_or(Ok(()), check_identifier)
 }
 
-/// A first day may be long past, but at most a year ahead.
+/// Checks that the first day of validity is at most a year ahead. Any day in the past is allowed.
 pub(crate) fn check_first_day(now_ms: u64, day: Date) -> Result<()> {
     if day.start_ms() > now_ms + MAX_EFFECTIVE_DISTANCE_MS {
         return Err(bad_argument("valid_from", "must be at most 366 days after ledger time"));

@@ -38,11 +38,11 @@ pub(crate) struct Keys {
 impl Keys {
     pub(crate) fn of(authorization: &Authorization) -> Keys {
         let Authorization { operator, member, number, .. } = authorization;
-        let under = |first: &[u8]| Key::new(first).with(operator.as_bytes()).with(member);
+        let key_under = |prefix: &[u8]| Key::new(prefix).with(operator.as_bytes()).with(member);
         Keys {
-            authorization: under(AUTHORIZATION).with(number),
-            history: under(HISTORY).with(number),
-            time_line: under(TIME_LINE).with(number),
+            authorization: key_under(AUTHORIZATION).with(number),
+            history: key_under(HISTORY).with(number),
+            time_line: key_under(TIME_LINE).with(number),
             pending: pending(member, operator, number),
         }
     }
@@ -53,7 +53,7 @@ pub(crate) fn history(operator: &Hash, member: &str, number: &str) -> Key {
     Key::new(HISTORY).with(operator.as_bytes()).with(member).with(number)
 }
 
-/// Prefix of the numbers a member has used.
+/// Prefix of the authorization numbers that a member has used.
 pub(crate) fn numbers(member: &str) -> Key {
     Key::new(NUMBER).with(member)
 }
@@ -88,7 +88,7 @@ pub(crate) fn aliases_of(operator: &Hash) -> Key {
     Key::new(ALIAS_OF).with(operator.as_bytes())
 }
 
-/// A declaration in the index by operator.
+/// One entry in the index of aliases by operator.
 pub(crate) fn alias_of(operator: &Hash, member: &str, alias: &Hash) -> Key {
     aliases_of(operator).with(member).with(alias.as_bytes())
 }
@@ -112,17 +112,19 @@ pub(crate) fn withholdings() -> Key {
     Key::new(WITHHOLDINGS)
 }
 
-/// The marker (an empty value) that some party has withheld this operator's benefits at least once.
+/// A marker with an empty value. It exists if any party has ever withheld this operator's benefits.
 pub(crate) fn ever_withheld(operator: &Hash) -> Key {
     withholdings().with(operator.as_bytes())
 }
 
-/// Prefix of the index of the operators to which a party's open withholding was extended.
+/// Prefix of the index of a withholding's extensions. The index lists the operators to which
+/// `party` has extended its open withholding of `source`.
 pub(crate) fn extensions(source: &Hash, party: &str) -> Key {
     Key::new(b"x").with(source.as_bytes()).with(party)
 }
 
-/// The record log which marks that an alias joins an operator with a withheld one.
+/// A record log that serves as a marker. An entry means that an alias links `operator` to an
+/// operator whose benefits have been withheld.
 pub(crate) fn joined(operator: &Hash) -> Key {
     Key::new(HISTORY).with(operator.as_bytes()).with("-").with(JOINED)
 }

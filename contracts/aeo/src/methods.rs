@@ -9,8 +9,8 @@ use crate::{code, fields, keys, record};
 
 /// Maximum number of authorizations that one member may ever grant to one operator.
 ///
-/// The limit bounds the cost of a lookup, so no member can make an operator too costly to query.
-/// Two types, each granted again every three years, reach the limit in 24 years.
+/// The limit bounds the cost of a lookup, so no member can make an operator too costly to query. An
+/// operator who receives two new authorizations every three years reaches the limit in 24 years.
 pub const MAX_PER_OPERATOR: u32 = 16;
 
 /// `certify`: the author's member grants an authorization. It takes effect at the beginning (UTC)
@@ -32,8 +32,9 @@ pub(crate) fn certify(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             ),
         ));
     }
-    let granted = keys::of_operator(&operator).with(&member);
-    if host.scan(&granted, None, MAX_PER_OPERATOR).len() >= MAX_PER_OPERATOR as usize {
+    let authorizations_prefix = keys::of_operator(&operator).with(&member);
+    if host.scan(&authorizations_prefix, None, MAX_PER_OPERATOR).len() >= MAX_PER_OPERATOR as usize
+    {
         return Err(Rejection::new(
             code::TOO_MANY_AUTHORIZATIONS,
             "your administration has reached the limit of 16 authorizations for this operator",

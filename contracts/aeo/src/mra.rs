@@ -20,8 +20,8 @@ use crate::{code, fields, keys};
 /// Maximum number of parties to one arrangement: twice the size of the region's largest network.
 pub const MAX_PARTIES: usize = 16;
 
-/// Maximum number of pairs of parties with their own, later start date. Keeps the arrangement's
-/// event below the size limit.
+/// Maximum number of activations in one arrangement. An activation sets a later start date for one
+/// pair of parties. The limit keeps the arrangement small enough to fit into an event.
 pub const MAX_ACTIVATIONS: usize = 56;
 
 /// `propose-mra`: proposes an arrangement, which also accepts it for the author's member.
@@ -148,8 +148,8 @@ fn check_activations(terms: &MraTerms) -> Result<()> {
         if ![&activation.a, &activation.b].iter().all(|it| terms.parties.contains(it)) {
             return Err(bad_argument("activations", "`a` and `b` must be parties"));
         }
-        let ends = terms.valid_until.unwrap_or(precinto_protocol::aeo::Date::LAST);
-        if activation.from <= terms.valid_from || activation.from > ends {
+        let last_day = terms.valid_until.unwrap_or(precinto_protocol::aeo::Date::LAST);
+        if activation.from <= terms.valid_from || activation.from > last_day {
             return Err(bad_argument(
                 "activations",
                 "`from` must be after valid_from and not after valid_until",

@@ -18,20 +18,21 @@ use crate::{
 pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Result<Vec<u8>> {
     let (mut args, guard) = changes::arguments::<ChangeStatus>(args)?;
     fields::check_reference(&args.reference)?;
-    let present = record::load_own(host, &args.operator, &args.number)?;
-    let first_day = first_day(&changes::guarded_moments_for_status(host, &present, &guard)?);
+    let current = record::load_own(host, &args.operator, &args.number)?;
+    let first_day = first_day(&changes::guarded_moments_for_status(host, &current, &guard)?);
     let context = host.context();
     let now_ms = context.time_ms;
-    record::next_status(&present, action, now_ms, args.effective_ms)?;
+    record::next_status(&current, action, now_ms, args.effective_ms)?;
     let effective_ms = match action {
         Action::Annul => *args.effective_ms.insert(first_day.start_ms()),
-        // If the proposal states no effective time, the approval sets the final one.
+        // If the proposal states no effective time, this value is provisional. The real time is set
+        // on approval.
         _ => fields::effective(now_ms, first_day, args.effective_ms)?,
     };
-    record::check_end(&present, effective_ms)?;
-    let key = keys::pending(&present.member, &args.operator, &args.number);
-    let waiting: Option<PendingAction> = host.read(&key)?;
-    if waiting.is_some_and(|waiting| !has_expired(&waiting, now_ms)) {
+    record::check_end(&current, effective_ms)?;
+    let key = keys::pending(&current.member, &args.operator, &args.number);
+    let existing: Option<PendingAction> = host.read(&key)?;
+    if existing.is_some_and(|existing| !has_expired(&existing, now_ms)) {
         return Err(Rejection::new(
             code::PENDING_EXISTS,
             "a proposal for this authorization is pending: approve or decline it first",
@@ -45,7 +46,7 @@ pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Resul
     }
     let pending = PendingAction {
         operator: args.operator,
-        member: present.member,
+        member: current.member,
         number: args.number,
         action,
         effective_ms: args.effective_ms,
@@ -64,8 +65,8 @@ pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Resul
 /// `approve`: a second person of the member approves a proposal, which applies its action.
 pub(crate) fn approve(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let args: Decide = decode_args(args)?;
-    let present = record::load_own_by_number(host, &args.number)?;
-    let pending = load_proposal(host, &present, &args)?;
+    let current = record::load_own_by_number(host, &args.number)?;
+    let pending = load_proposal(host, &current, &args)?;
     let context = host.context();
     if has_expired(&pending, context.time_ms) {
         return Err(Rejection::new(
@@ -80,8 +81,8 @@ pub(crate) fn approve(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         ));
     }
     let status =
-        record::next_status(&present, pending.action, context.time_ms, pending.effective_ms)?;
-    let approved_ms = context.time_ms.max(first_day(&record::moments(host, &present)?).start_ms());
+        record::next_status(&current, pending.action, context.time_ms, pending.effective_ms)?;
+    let approved_ms = context.time_ms.max(first_day(&record::moments(host, &current)?).start_ms());
     let change = Change {
         action: pending.action,
         effective_ms: pending.effective_ms.unwrap_or(approved_ms),
@@ -90,24 +91,28 @@ pub(crate) fn approve(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         proposed_by: Some(pending.proposed_by),
         by: None,
     };
-    record::end(host, &present, change, status)
+    record::end(host, &current, change, status)
 }
 
 /// `decline`: discards a proposal, even an expired one. The proposer may also decline.
 pub(crate) fn decline(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let args: Decide = decode_args(args)?;
-    let present = record::load_own_by_number(host, &args.number)?;
-    let pending = load_proposal(host, &present, &args)?;
-    host.remove(&keys::pending(&present.member, &present.operator, &present.number));
+    let current = record::load_own_by_number(host, &args.number)?;
+    let pending = load_proposal(host, &current, &args)?;
+    host.remove(&keys::pending(&current.member, &current.operator, &current.number));
     host.publish("aeo.declined", &pending);
     encode_result(&())
 }
 
-/// Loads the proposal that `args` names, or rejects the call if that proposal is not pending.
-fn load_proposal(host: &dyn Host, present: &Authorization, args: &Decide) -> Result<PendingAction> {
-    let key = keys::pending(&present.member, &present.operator, &present.number);
-    let waiting: Option<PendingAction> = host.read(&key)?;
-    waiting.filter(|waiting| waiting.proposal == args.proposal).ok_or_else(|| {
+/// Loads the proposal specified in `args`. Rejects the call if that proposal is not pending.
+fn load_proposal(
+    host: &dyn Host,
+    authorization: &Authorization,
+    args: &Decide,
+) -> Result<PendingAction> {
+    let key = keys::pending(&authorization.member, &authorization.operator, &authorization.number);
+    let pending: Option<PendingAction> = host.read(&key)?;
+    pending.filter(|pending| pending.proposal == args.proposal).ok_or_else(|| {
         Rejection::new(
             code::UNKNOWN_PROPOSAL,
             "no such proposal is pending: it was decided or replaced, or is for another authorization",

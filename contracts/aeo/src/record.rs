@@ -43,7 +43,7 @@ impl From<Transition> for Change {
     }
 }
 
-/// The authorization of this number that the author's member granted to this operator.
+/// Loads an authorization that the author's member granted, by operator and authorization number.
 pub(crate) fn load_own(host: &dyn Host, operator: &Hash, number: &str) -> Result<Authorization> {
     let context = host.context();
     let member = &author(&context)?.member;
@@ -56,7 +56,7 @@ pub(crate) fn load_own(host: &dyn Host, operator: &Hash, number: &str) -> Result
     })
 }
 
-/// The authorization of this number that the author's member granted to anyone.
+/// Like [`load_own`], but finds the operator from the authorization number.
 pub(crate) fn load_own_by_number(host: &dyn Host, number: &str) -> Result<Authorization> {
     check_number("number", number)?;
     let member = author(&host.context())?.member.clone();
@@ -66,38 +66,38 @@ pub(crate) fn load_own_by_number(host: &dyn Host, number: &str) -> Result<Author
 }
 
 /// Refuses any change once the authorization is revoked, withdrawn or annulled.
-pub(crate) fn check_open(present: &Authorization, now_ms: u64) -> Result<()> {
-    if present.status.is_terminal() && present.effective_ms <= now_ms {
+pub(crate) fn check_open(current: &Authorization, now_ms: u64) -> Result<()> {
+    if current.status.is_terminal() && current.effective_ms <= now_ms {
         let message = format!(
             "the authorization is {}, which is final: issue a new one with a new number",
-            present.status
+            current.status
         );
         return Err(Rejection::new(code::TERMINAL_STATUS, message));
     }
     Ok(())
 }
 
-/// Returns the status that `action` gives the stored authorization at ledger time `now_ms`.
+/// Returns the status that the authorization has after `action`, at ledger time `now_ms`.
 ///
-/// An expired authorization allows only an annulment, or a change whose `stated_ms` is on or before
-/// its last day.
+/// If the authorization has expired, the action must be an annulment, or its effective time
+/// `stated_ms` must be on or before the last day of validity.
 pub(crate) fn next_status(
-    present: &Authorization,
+    current: &Authorization,
     action: Action,
     now_ms: u64,
     stated_ms: Option<u64>,
 ) -> Result<AeoStatus> {
     use AeoStatus::{Annulled, Revoked, Suspended, Valid, Withdrawn};
     let refuse = |code, message: &str| Err(Rejection::new(code, message));
-    check_open(present, now_ms)?;
+    check_open(current, now_ms)?;
     let at_ms = stated_ms.unwrap_or(now_ms).min(now_ms);
-    let ended = present.terms.valid_until.filter(|last| last.end_ms() <= at_ms);
-    if let (Some(last), false) = (ended, action == Action::Annul) {
+    let expired_after = current.terms.valid_until.filter(|last| last.end_ms() <= at_ms);
+    if let (Some(last), false) = (expired_after, action == Action::Annul) {
         return refuse(code::EXPIRED, &format!("the authorization expired after {last}"));
     }
     match action {
         Action::Certify => refuse(code::NUMBER_TAKEN, "the number is already in use"),
-        Action::Amend => Ok(present.status),
+        Action::Amend => Ok(current.status),
         Action::Suspend => Ok(Suspended),
         Action::Reinstate => Ok(Valid),
         Action::Revoke => Ok(Revoked),
@@ -107,9 +107,9 @@ pub(crate) fn next_status(
 }
 
 /// Refuses a change that would take effect at or after a scheduled end.
-pub(crate) fn check_end(present: &Authorization, effective_ms: u64) -> Result<()> {
-    if present.status.is_terminal() && effective_ms >= present.effective_ms {
-        let message = format!("the authorization is already {} at that time", present.status);
+pub(crate) fn check_end(current: &Authorization, effective_ms: u64) -> Result<()> {
+    if current.status.is_terminal() && effective_ms >= current.effective_ms {
+        let message = format!("the authorization is already {} at that time", current.status);
         return Err(Rejection::new(code::TERMINAL_STATUS, message));
     }
     Ok(())
@@ -129,7 +129,7 @@ pub(crate) fn grant(host: &mut dyn Host, authorization: Authorization) -> Result
     write(host, &keys, change, authorization)
 }
 
-/// Refuses a new transition if a history with `transitions` entries is full.
+/// Refuses a new transition if the history is full. `transitions` is the history's current length.
 pub(crate) fn check_history_limit(transitions: usize) -> Result<()> {
     if transitions < MAX_TRANSITIONS {
         return Ok(());
@@ -140,33 +140,33 @@ pub(crate) fn check_history_limit(transitions: usize) -> Result<()> {
     ))
 }
 
-/// Records the end of `present`, and removes its pending proposal.
+/// Records that `current` is revoked, withdrawn or annulled, and removes its pending proposal.
 pub(crate) fn end(
     host: &mut dyn Host,
-    present: &Authorization,
+    current: &Authorization,
     end: Change,
     status: AeoStatus,
 ) -> Result<Vec<u8>> {
-    check_end(present, end.effective_ms)?;
+    check_end(current, end.effective_ms)?;
     // Replacing a scheduled end counts against the history limit, because the end could otherwise
     // be moved a little earlier endlessly.
-    if present.status.is_terminal() {
-        check_history_limit(moments(host, present)?.len())?;
+    if current.status.is_terminal() {
+        check_history_limit(moments(host, current)?.len())?;
     }
-    host.remove(&Keys::of(present).pending);
-    change(host, present, end, Authorization { status, ..present.clone() })?;
+    host.remove(&Keys::of(current).pending);
+    change(host, current, end, Authorization { status, ..current.clone() })?;
     encode_result(&())
 }
 
-/// Records the change from `present` to `changed`, and returns the stored authorization.
+/// Records the change from `current` to `changed`, and returns the stored authorization.
 pub(crate) fn change(
     host: &mut dyn Host,
-    present: &Authorization,
+    current: &Authorization,
     change: Change,
     mut changed: Authorization,
 ) -> Result<Authorization> {
-    let keys = Keys::of(present);
-    let mut moments = time_line(host, &keys, present)?;
+    let keys = Keys::of(current);
+    let mut moments = time_line(host, &keys, current)?;
     let recorded_ms = host.context().time_ms;
     let effective_ms = change.effective_ms;
     let status = (change.action != Action::Amend).then_some(changed.status);
@@ -218,48 +218,48 @@ fn topic(action: Action) -> &'static str {
 /// Returns the authorization and its status at `as_of`, or `None` if it was not yet recorded.
 pub(crate) fn status_at(
     host: &dyn Host,
-    present: Authorization,
+    current: Authorization,
     as_of: AsOf,
 ) -> Result<Option<StandingAuthorization>> {
-    if present.is_settled(as_of) {
-        return Ok(Some(present.stand(as_of.effective_ms)));
+    if current.is_settled(as_of) {
+        return Ok(Some(current.stand(as_of.effective_ms)));
     }
-    let keys = Keys::of(&present);
-    let moments = time_line(host, &keys, &present)?;
+    let keys = Keys::of(&current);
+    let moments = time_line(host, &keys, &current)?;
     let Some(deciding) = Deciding::of(&moments, as_of) else { return Ok(None) };
     let entry = host.log_read(&keys.history, deciding.terms as u64);
     let transition = entry.map(|entry| decode_stored::<Transition>(&entry.payload)).transpose()?;
     transition
         .and_then(|recorded| deciding.authorization(&moments, recorded.authorization))
         .map(|authorization| Some(authorization.stand(as_of.effective_ms)))
-        .ok_or_else(inconsistent)
+        .ok_or_else(inconsistent_history_error)
 }
 
 /// Returns a transition by its index in the time line.
 pub(crate) fn transition(
     host: &dyn Host,
-    present: &Authorization,
+    current: &Authorization,
     index: usize,
 ) -> Result<Transition> {
-    let key = keys::history(&present.operator, &present.member, &present.number);
-    let entry = host.log_read(&key, index as u64).ok_or_else(inconsistent)?;
+    let key = keys::history(&current.operator, &current.member, &current.number);
+    let entry = host.log_read(&key, index as u64).ok_or_else(inconsistent_history_error)?;
     decode_stored(&entry.payload)
 }
 
-fn inconsistent() -> Rejection {
+fn inconsistent_history_error() -> Rejection {
     Rejection::new(Rejection::CORRUPT_STATE, "timeline and history differ")
 }
 
 /// Returns one moment for each transition of an authorization.
-pub(crate) fn moments(host: &dyn Host, present: &Authorization) -> Result<Vec<Moment>> {
-    time_line(host, &Keys::of(present), present)
+pub(crate) fn moments(host: &dyn Host, current: &Authorization) -> Result<Vec<Moment>> {
+    time_line(host, &Keys::of(current), current)
 }
 
 /// Loads the time line of an authorization. No time line is stored before the first change, so the
-/// grant's moment is then derived from `present`.
-fn time_line(host: &dyn Host, keys: &Keys, present: &Authorization) -> Result<Vec<Moment>> {
+/// grant's moment is then derived from `current`.
+fn time_line(host: &dyn Host, keys: &Keys, current: &Authorization) -> Result<Vec<Moment>> {
     let Some(line) = host.get(&keys.time_line) else {
-        let Authorization { recorded_ms, effective_ms, status, .. } = *present;
+        let Authorization { recorded_ms, effective_ms, status, .. } = *current;
         return Ok(vec![Moment { recorded_ms, effective_ms, status: Some(status) }]);
     };
     Moment::decode_line(&line)

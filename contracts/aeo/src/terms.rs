@@ -26,7 +26,8 @@ struct Version {
     terms: Terms,
 }
 
-/// Computes the versions that an amendment records, from the authorization's state before it.
+/// Computes the versions that an amendment must record. Holds the authorization's state from before
+/// the amendment.
 struct AmendmentPlanner<'a> {
     host: &'a dyn Host,
     present: &'a Authorization,
@@ -39,16 +40,16 @@ pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let (Amend { operator, number, effective_ms, terms }, guard) = changes::arguments(args)?;
     let mut present = record::load_own(host, &operator, &number)?;
     let moments = changes::guarded_moments(host, &present, &guard)?;
-    let old = AmendmentPlanner {
+    let planner = AmendmentPlanner {
         host,
         present: &present,
         moments: &moments,
         now_ms: host.context().time_ms,
     };
     let versions = match (guard.renews_from, guard.corrected_from, effective_ms) {
-        (None, None, _) => old.amended(terms, effective_ms, &guard)?,
-        (Some(day), None, None) => old.renewed(day, &terms)?,
-        (None, Some(day), None) => old.corrected(day, terms)?,
+        (None, None, _) => planner.amended(terms, effective_ms, &guard)?,
+        (Some(day), None, None) => planner.renewed(day, &terms)?,
+        (None, Some(day), None) => planner.corrected(day, terms)?,
         _ => {
             return Err(bad_argument(
                 "guard",
@@ -61,7 +62,7 @@ pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if !matches!(&versions[..], [only] if only_withdraws_consent(&present.terms, &only.terms)) {
         record::check_history_limit(moments.len() + versions.len() - 1)?;
     }
-    let resumed_ms = old.resumption(&versions)?;
+    let resumed_ms = planner.resumption(&versions)?;
     if resumed_ms.is_some() {
         record::check_history_limit(moments.len() + versions.len())?;
     }
@@ -139,9 +140,9 @@ impl AmendmentPlanner<'_> {
         Ok(versions)
     }
 
-    /// Returns the end of the gap that a late extension leaves within a period. A reinstatement
-    /// marks that time, so that the authorization is valid "since" then, and not since its first
-    /// day.
+    /// Returns the time at which validity resumes, if the authorization was extended too late to
+    /// avoid a gap within its period. The caller records a reinstatement at that time, so that the
+    /// authorization is reported as valid since then, and not since its first day.
     fn resumption(&self, versions: &[Version]) -> Result<Option<u64>> {
         let Some(Version { effective_ms: from_ms, valid_from, terms }) = versions.first() else {
             return Ok(None);
@@ -150,9 +151,9 @@ impl AmendmentPlanner<'_> {
         let has_gap = before.valid_from == *valid_from
             && end_ms(&before.terms) < *from_ms
             && *from_ms < end_ms(terms);
-        let is_undisturbed =
+        let has_valid_status =
             self.present.status == AeoStatus::Valid && self.present.effective_ms < *from_ms;
-        Ok(Some(*from_ms).filter(|it| has_gap && is_undisturbed && *it <= self.now_ms))
+        Ok(Some(*from_ms).filter(|it| has_gap && has_valid_status && *it <= self.now_ms))
     }
 
     /// Refuses a new first day if the authorization has ended or an amendment is scheduled.
@@ -166,7 +167,8 @@ impl AmendmentPlanner<'_> {
         scheduled.first().map_or(Ok(()), |it| Err(later_amendment(it)))
     }
 
-    /// Begins a new period. The days before it keep their terms, so a gap stays a gap.
+    /// Returns the versions for a renewal, which begins a new period on `day`. Earlier days keep
+    /// their terms, so the renewal does not fill a gap in validity.
     fn renewed(&self, day: Date, terms: &Terms) -> Result<Vec<Version>> {
         self.check_first_day(day, terms)?;
         if day <= self.present.valid_from {
@@ -185,24 +187,26 @@ impl AmendmentPlanner<'_> {
         let now_ms = self.now_ms.max(first_day(self.moments).start_ms());
         let old = self.at(now_ms)?.terms;
         if old.consent && !terms.consent {
-            let meanwhile =
+            let interim_versions =
                 self.restated(now_ms, &old, &Terms { consent: false, ..old.clone() })?;
-            versions
-                .splice(..0, meanwhile.into_iter().filter(|it| it.effective_ms < day.start_ms()));
+            versions.splice(
+                ..0,
+                interim_versions.into_iter().filter(|it| it.effective_ms < day.start_ms()),
+            );
         }
         Ok(versions)
     }
 
-    /// Moves the start of the last period. A changed last day holds for the whole period, and other
-    /// terms from now on.
+    /// Returns the versions for a correction, which moves the start of the last period to `day`. A
+    /// changed last day applies to the whole period. Other changed terms apply from now on.
     fn corrected(&self, day: Date, terms: Terms) -> Result<Vec<Version>> {
         self.check_first_day(day, &terms)?;
-        let Authorization { valid_from: wrong, terms: old, .. } = self.present;
-        if day == *wrong && terms != *old {
+        let Authorization { valid_from: old_first_day, terms: old, .. } = self.present;
+        if day == *old_first_day && terms != *old {
             let rule = format!("the first day is {day} already; amend the other terms without it");
             return Err(bad_argument("correct_from", &rule));
         }
-        if day == *wrong {
+        if day == *old_first_day {
             return Err(Rejection::new(
                 code::NOTHING_TO_AMEND,
                 format!("the first day is {day} already"),
@@ -210,13 +214,16 @@ impl AmendmentPlanner<'_> {
         }
         let first_ms = self.moments.iter().map(|it| it.effective_ms).min().unwrap_or(0);
         let mut earlier = self.restated(first_ms, old, old)?;
-        let begins = earlier.iter().rposition(|it| it.valid_from != *wrong).map_or(0, |at| at + 1);
-        let mut period = earlier.split_off(begins);
-        let begun_ms = period[0].effective_ms;
+        let period_start_index = earlier
+            .iter()
+            .rposition(|it| it.valid_from != *old_first_day)
+            .map_or(0, |index| index + 1);
+        let mut period = earlier.split_off(period_start_index);
+        let period_start_ms = period[0].effective_ms;
         let mut from_ms = day.start_ms();
         let mut versions = Vec::new();
         match earlier.pop() {
-            None => from_ms = from_ms.min(begun_ms).min(self.now_ms),
+            None => from_ms = from_ms.min(period_start_ms).min(self.now_ms),
             Some(previous) if day <= previous.valid_from => {
                 let rule = format!(
                     "must be after {}, the first day of the previous period",
@@ -224,20 +231,22 @@ impl AmendmentPlanner<'_> {
                 );
                 return Err(bad_argument("correct_from", &rule));
             }
-            // The officer may mean the running period, whose past days would get the terms of the
-            // renewal.
+            // Refuse to move a scheduled renewal into the past of the current period, because those
+            // days would get the renewal's terms. The officer may have meant to correct the current
+            // period.
             Some(previous)
-                if begun_ms > self.now_ms
+                if period_start_ms > self.now_ms
                     && day.end_ms() <= self.now_ms.min(end_ms(&previous.terms)) =>
             {
                 let rule = format!(
-                    "a renewal is scheduled from {wrong}: cancel it first to correct the first day of the period before it"
+                    "a renewal is scheduled from {old_first_day}: cancel it first to correct the first day of the period before it"
                 );
                 return Err(Rejection::new(code::LATER_AMENDMENT, rule));
             }
             Some(previous) => {
                 versions.extend(
-                    (begun_ms < from_ms).then_some(Version { effective_ms: begun_ms, ..previous }),
+                    (period_start_ms < from_ms)
+                        .then_some(Version { effective_ms: period_start_ms, ..previous }),
                 );
             }
         }
@@ -259,42 +268,47 @@ impl AmendmentPlanner<'_> {
         Ok(versions)
     }
 
-    /// Changes the terms within a period.
+    /// Returns the versions for an amendment that changes the terms within a period.
     fn amended(&self, terms: Terms, stated_ms: Option<u64>, guard: &Guard) -> Result<Vec<Version>> {
         let present = self.present;
         let now_ms = self.now_ms;
         let effective = || fields::effective(now_ms, first_day(self.moments), stated_ms);
-        let then_ms = stated_ms.unwrap_or(0).max(now_ms);
-        let then = self.at(then_ms.max(first_day(self.moments).start_ms()))?;
-        let open = record::next_status(present, Action::Amend, now_ms, None);
-        if (open.is_err() || record::check_end(present, then_ms).is_err())
-            && only_withdraws_consent(&then.terms, &terms)
+        let base_ms = stated_ms.unwrap_or(0).max(now_ms);
+        let base_version = self.at(base_ms.max(first_day(self.moments).start_ms()))?;
+        let status_check = record::next_status(present, Action::Amend, now_ms, None);
+        if (status_check.is_err() || record::check_end(present, base_ms).is_err())
+            && only_withdraws_consent(&base_version.terms, &terms)
         {
-            return self.restated(effective()?, &then.terms, &terms);
+            return self.restated(effective()?, &base_version.terms, &terms);
         }
         record::check_open(present, now_ms)?;
-        let has_expired = open.is_err();
+        let has_expired = status_check.is_err();
         if end_ms(&terms) <= end_ms(&present.terms) {
-            open?;
+            status_check?;
         }
         let mut effective_ms = effective()?;
         // If the last day changes and the old or the new last day has passed, the change is
         // backdated to cover the days between them.
-        let passed_ms = end_ms(&terms).min(end_ms(&then.terms));
-        let moves_passed_day = passed_ms <= now_ms && terms.valid_until != then.terms.valid_until;
+        let earlier_end_ms = end_ms(&terms).min(end_ms(&base_version.terms));
+        let moves_passed_day =
+            earlier_end_ms <= now_ms && terms.valid_until != base_version.terms.valid_until;
         let is_backdated = moves_passed_day && stated_ms.is_none();
-        let reached_ms = passed_ms.max(now_ms.saturating_sub(MAX_EFFECTIVE_DISTANCE_MS));
+        let backdated_ms = earlier_end_ms.max(now_ms.saturating_sub(MAX_EFFECTIVE_DISTANCE_MS));
         if has_expired || (is_backdated && self.after(now_ms)?.is_empty()) {
-            let from_ms = stated_ms.unwrap_or(reached_ms);
-            fields::check_terms(then.valid_from, &terms)?;
+            let from_ms = stated_ms.unwrap_or(backdated_ms);
+            fields::check_terms(base_version.valid_from, &terms)?;
             record::check_end(present, from_ms)?;
-            return self.restated(from_ms.max(then.valid_from.start_ms()), &then.terms, &terms);
+            return self.restated(
+                from_ms.max(base_version.valid_from.start_ms()),
+                &base_version.terms,
+                &terms,
+            );
         }
 
         let before = self.at(effective_ms)?;
-        let continuing = self.at(effective_ms.saturating_sub(1))?;
-        let cancels = guard.cancels && terms == continuing.terms;
-        let valid_from = if cancels { continuing.valid_from } else { before.valid_from };
+        let preceding_version = self.at(effective_ms.saturating_sub(1))?;
+        let cancels = guard.cancels && terms == preceding_version.terms;
+        let valid_from = if cancels { preceding_version.valid_from } else { before.valid_from };
         fields::check_terms(valid_from, &terms)?;
         record::check_end(present, effective_ms)?;
         let mut later = self.after(effective_ms)?;
@@ -302,34 +316,41 @@ impl AmendmentPlanner<'_> {
             later.split_off(later.partition_point(|it| it.valid_from == before.valid_from));
         let is_unchanged = match renewals.is_empty() {
             true => {
-                terms == present.terms && terms == then.terms && valid_from == present.valid_from
+                terms == present.terms
+                    && terms == base_version.terms
+                    && valid_from == present.valid_from
             }
             false => terms == before.terms && later.is_empty() && !cancels,
         };
         if is_unchanged {
             return Err(nothing_to_amend());
         }
-        for it in &later {
+        for version in &later {
             guard
-                .check_amendment(&before.terms, &terms, (&it.terms, it.effective_ms))
+                .check_amendment(&before.terms, &terms, (&version.terms, version.effective_ms))
                 .map_err(|it| Rejection::new(code::LATER_AMENDMENT, it))?;
         }
         if let Some(it) = later.first().filter(|_| valid_from != before.valid_from) {
             return Err(later_amendment(it));
         }
         if cancels {
-            effective_ms = effective_ms.min(continuing.effective_ms);
+            effective_ms = effective_ms.min(preceding_version.effective_ms);
         }
         // The change of a past last day is backdated even if other amendments are scheduled.
         let mut versions = Vec::new();
         if is_backdated {
-            versions = self.restated(reached_ms.max(valid_from.start_ms()), &then.terms, &terms)?;
+            versions = self.restated(
+                backdated_ms.max(valid_from.start_ms()),
+                &base_version.terms,
+                &terms,
+            )?;
             versions.retain(|it| it.effective_ms < effective_ms);
         }
         if versions.last().is_none_or(|it| it.terms != terms) {
             versions.push(Version { effective_ms, valid_from, terms: terms.clone() });
         }
-        // A later period keeps its last day, and the terms that it changed itself.
+        // Apply the new terms to later periods too. Each of them keeps its last day, and every term
+        // that its renewal changed.
         for mut version in renewals {
             for term in Term::ALL.iter().filter(|it| **it != Term::ValidUntil) {
                 if !term.differs(&before.terms, &version.terms) {

@@ -1,8 +1,12 @@
 //! The methods `withhold`, `extend` and `lift`: a party stops a partner operator's benefits at its
 //! own border, or restores them.
 //!
-//! In an operator's log, the last entry that applies decides, so a lifting ends every period before
-//! it. A lifting of one withholding therefore repeats the periods of the others.
+//! An *extension* applies a supervisor's withholding (its *source*) to a linked operator. A
+//! *lifting* ends a withholding, and a *release* ends the extension for one operator.
+//!
+//! An operator's status is decided by the last applicable entry of its log, so a lifting ends every
+//! withholding recorded before it. To lift only one, the contract appends the others again after
+//! the lifting.
 
 use alloc::{collections::BTreeSet, format, vec::Vec};
 use core::cmp::Reverse;
@@ -23,7 +27,7 @@ use precinto_protocol::{
 
 use crate::{code, fields, keys, mra};
 
-/// Records a decision of the author's member.
+/// `withhold` and `lift`: records a decision of the author's member.
 pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Result<Vec<u8>> {
     let ChangeWithholding { operator, mra, effective_ms, class, reference, result, follows } =
         decode_args(args)?;
@@ -39,7 +43,7 @@ pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Res
     }
     let party = signer.member.clone();
     let by = Person::of(signer);
-    check_follows(host, &operator, &party, follows)?;
+    check_log_length(host, &operator, &party, follows)?;
     let decision =
         Withholding { operator, party, is_withheld, effective_ms, class, reference, result, by };
     match is_withheld {
@@ -49,8 +53,8 @@ pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Res
     encode_result(&())
 }
 
-/// A supervisor may also withhold an operator that an extension covers, so that it stays withheld
-/// when the extension ends.
+/// Records a new withholding. A supervisor may do this even if an extension already covers the
+/// operator. The benefits then stay withheld when the extension ends.
 fn withhold(host: &mut dyn Host, decision: &Withholding, mra: Option<&str>) -> Result<()> {
     let open = open(host, &decision.operator, &decision.party)?;
     if let Some(last) = open.first().filter(|it| !it.is_automatic() || decision.is_automatic()) {
@@ -80,12 +84,13 @@ fn lift(host: &mut dyn Host, mut decision: Withholding, is_dated: bool) -> Resul
     let mut others = periods_after(host, &decision)?;
     others.retain(|it| !it.is_of(last));
     record(host, &decision)?;
-    repeat(host, others)?;
+    append_again(host, others)?;
     lift_extensions(host, last, &decision)
 }
 
-/// Repeats the ended extension that a release concerns, and returns it. Readers recognize a release
-/// by the extension that directly precedes it in the log.
+/// Finds the already ended extension to which `release` applies, appends it to the log again, and
+/// returns it. This is needed because a lifting is recognized as a release only if it comes
+/// directly after an extension.
 fn reopen_extension(host: &mut dyn Host, release: &Withholding) -> Result<Withholding> {
     let starts = periods_after(host, release)?.into_iter().map(|period| period.start);
     let extension = starts.filter(Withholding::is_automatic).max_by_key(precedence);
@@ -94,7 +99,8 @@ fn reopen_extension(host: &mut dyn Host, release: &Withholding) -> Result<Withho
     Ok(extension)
 }
 
-/// Ends the extensions of a lifted withholding, also those whose release takes effect only later.
+/// Ends the extensions of a lifted withholding. This includes extensions that were already
+/// released, if the release takes effect after `lifting`.
 fn lift_extensions(host: &mut dyn Host, lifted: &Withholding, lifting: &Withholding) -> Result<()> {
     for (key, _) in scan::all(host, &keys::extensions(&lifting.operator, &lifting.party)) {
         host.remove(&key);
@@ -104,10 +110,11 @@ fn lift_extensions(host: &mut dyn Host, lifted: &Withholding, lifting: &Withhold
     Ok(())
 }
 
-/// Records `end` for an operator's extension of `decided`, unless the extension has ended by then.
-fn end_extension(host: &mut dyn Host, decided: &Withholding, end: &Withholding) -> Result<()> {
+/// Ends one operator's extension of `withholding` by recording the lifting `end`. Does nothing if
+/// the extension has already ended by that time.
+fn end_extension(host: &mut dyn Host, withholding: &Withholding, end: &Withholding) -> Result<()> {
     let (ended, others): (Vec<_>, Vec<_>) =
-        periods_after(host, end)?.into_iter().partition(|period| period.is_of(decided));
+        periods_after(host, end)?.into_iter().partition(|period| period.is_of(withholding));
     if ended.is_empty() {
         return Ok(());
     }
@@ -116,18 +123,20 @@ fn end_extension(host: &mut dyn Host, decided: &Withholding, end: &Withholding) 
         true => record(host, end)?,
         false => append(host, end),
     }
-    repeat(host, others)
+    append_again(host, others)
 }
 
-/// Appends the periods that a lifting has ended too. Their order keeps each one whole, and the
-/// deciding one last.
-fn repeat(host: &mut dyn Host, mut periods: Vec<Period>) -> Result<()> {
+/// Appends `periods` again, because the preceding lifting would otherwise end them too. They are
+/// sorted by end time, so that the end of one period does not shorten another. The open period with
+/// the highest [`precedence`] comes last.
+fn append_again(host: &mut dyn Host, mut periods: Vec<Period>) -> Result<()> {
     periods.sort_by_key(|period| (period.end_ms(), precedence(&period.start)));
     let deciding = periods.pop_if(|it| it.is_open());
     for Period { start, end } in periods {
         append(host, &start);
         match (end, start.source()) {
-            // A repeated release would also count against the source's later withholdings.
+            // Append the end as a lifting of the source. If it were appended as a release again, it
+            // would also apply to the source's later withholdings.
             (Some(end), Some(source)) => {
                 append(host, &Withholding { operator: source, ..end }.extended_to(start.operator));
             }
@@ -138,36 +147,37 @@ fn repeat(host: &mut dyn Host, mut periods: Vec<Period>) -> Result<()> {
     deciding.map_or(Ok(()), |it| record(host, &it.start))
 }
 
-/// Orders an operator's open withholdings. The greatest decides: a supervisor's own, or else the
-/// earliest extension.
+/// Returns the sort key for an operator's open withholdings. The one with the greatest key decides
+/// the status. A supervisor's direct withholding ranks highest, followed by the earliest extension.
 fn precedence(withholding: &Withholding) -> (bool, Reverse<u64>) {
     (!withholding.is_automatic(), Reverse(withholding.effective_ms))
 }
 
-/// Records that a supervisor's withholding covers a linked operator. The contract cannot see the
-/// link: the party's node finds it, also in private records.
+/// `extend`: records that a supervisor's withholding also covers a linked operator. The contract
+/// cannot verify the link, because the party's node may have found it in private records.
 pub(crate) fn extend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let ExtendWithholding { operator, source, mra, follows, ended } = decode_args(args)?;
     let context = host.context();
     let signer = author(&context)?;
     let party = &signer.member;
-    check_follows(host, &operator, party, Some(follows))?;
-    let decided = decided_period(host, &source, party, ended.map(|it| it.since_ms))?;
+    check_log_length(host, &operator, party, Some(follows))?;
+    let source_period = supervisor_period(host, &source, party, ended.map(|it| it.since_ms))?;
     let until_ms = ended.map_or(u64::MAX, |it| it.until_ms);
-    let decided =
-        decided.filter(|it| until_ms <= it.end_ms()).ok_or_else(|| not_withheld(party))?;
+    let source_period =
+        source_period.filter(|it| until_ms <= it.end_ms()).ok_or_else(|| not_withheld(party))?;
     if operator == source {
-        return Err(already_withheld(&decided.start));
+        return Err(already_withheld(&source_period.start));
     }
     check_partner(host, party, &operator, Some(&mra))?;
     let extensions = keys::extensions(&source, party);
-    if decided.is_open() && scan::all(host, &extensions).len() < MAX_LIFTED_TOGETHER {
+    if source_period.is_open() && scan::all(host, &extensions).len() < MAX_LIFTED_TOGETHER {
         host.set(&extensions.with(operator.as_bytes()), &[]);
     }
-    let extension = Withholding { by: Person::of(signer), ..decided.start.extended_to(operator) };
+    let extension =
+        Withholding { by: Person::of(signer), ..source_period.start.extended_to(operator) };
     match ended {
         None => extend_open(host, &extension)?,
-        Some(ended) => extend_ended(host, &extension, ended, decided.end_ms())?,
+        Some(ended) => extend_ended(host, &extension, ended, source_period.end_ms())?,
     }
     encode_result(&())
 }
@@ -196,7 +206,7 @@ fn extend_ended(
 ) -> Result<()> {
     let end = Withholding { is_withheld: false, effective_ms: until_ms, ..extension.clone() };
     if periods_after(host, &end)?.iter().any(|period| period.is_of(extension)) {
-        // Only a supervisor may end an extension before its source.
+        // Only a supervisor may end an extension earlier than its source ends.
         if until_ms < source_end_ms {
             return Err(already_withheld(extension));
         }
@@ -211,7 +221,7 @@ fn extend_ended(
 
 /// Returns the period of a supervisor's last withholding of an operator. With `since_ms`, only the
 /// withholdings that took effect at that time count.
-fn decided_period(
+fn supervisor_period(
     host: &dyn Host,
     operator: &Hash,
     party: &str,
@@ -251,14 +261,15 @@ fn last_tag(key: &Key) -> Option<Hash> {
     key.components().last()?.try_into().ok().map(Hash)
 }
 
-/// Returns an operator's own tag, and those that were ever declared as its aliases.
+/// Returns the operator's lookup tag, and the tags of all aliases that were ever declared for the
+/// operator.
 fn identifiers(host: &dyn Host, operator: Hash) -> BTreeSet<Hash> {
     let declared = scan::all(host, &keys::aliases_of(&operator));
     declared.iter().filter_map(|it| last_tag(&it.0)).chain([operator]).collect()
 }
 
-/// Marks each operator to which an identifier leads, if the identifier also leads to another one
-/// that was ever withheld.
+/// Marks the operators that `identifier` links to a withheld operator. An operator is marked if the
+/// identifier refers both to it and to another operator whose benefits were ever withheld.
 pub(crate) fn mark_joined(host: &mut dyn Host, identifier: Hash) -> Result<()> {
     let mut operators = BTreeSet::from([identifier]);
     for (_, value) in scan::all(host, &keys::meanings(&identifier)) {
@@ -294,8 +305,8 @@ pub(crate) fn decisions<'a>(
     })
 }
 
-/// Returns the withholdings after the last lifting in a party's log of an operator, the newest
-/// first.
+/// Returns the party's open withholdings of an operator, newest first. These are the log entries
+/// after the last lifting.
 fn open(host: &dyn Host, operator: &Hash, party: &str) -> Result<Vec<Withholding>> {
     let mut open = Vec::new();
     for entry in decisions(host, operator, party).rev() {
@@ -337,7 +348,7 @@ impl Period {
     }
 }
 
-/// Returns the periods that a lifting would shorten, each once.
+/// Returns the periods that `lifting` would shorten, without duplicates.
 fn periods_after(host: &dyn Host, lifting: &Withholding) -> Result<Vec<Period>> {
     let mut periods: Vec<Period> = Vec::new();
     let mut end: Option<Withholding> = None;
@@ -359,15 +370,22 @@ fn periods_after(host: &dyn Host, lifting: &Withholding) -> Result<Vec<Period>> 
     Ok(periods)
 }
 
-fn check_follows(host: &dyn Host, operator: &Hash, party: &str, seen: Option<u32>) -> Result<()> {
-    if seen.is_some_and(|it| u64::from(it) != host.log_len(&keys::withheld(operator, party))) {
+fn check_log_length(
+    host: &dyn Host,
+    operator: &Hash,
+    party: &str,
+    expected_len: Option<u32>,
+) -> Result<()> {
+    if expected_len
+        .is_some_and(|it| u64::from(it) != host.log_len(&keys::withheld(operator, party)))
+    {
         let message = format!("{party} has made another decision on this operator meanwhile");
         return Err(Rejection::new(code::NOT_NEWEST, message));
     }
     Ok(())
 }
 
-/// Refuses a member that has not accepted the arrangement, or whose partners in it have not
+/// Checks that `party` has accepted the arrangement, and that another party to the arrangement has
 /// authorized the operator.
 fn check_partner(host: &dyn Host, party: &str, operator: &Hash, mra: Option<&str>) -> Result<()> {
     if let Some(mra) = mra.map(|id| mra::existing(host, id)).transpose()? {

@@ -21,6 +21,6 @@ pub const NOT_SUSPENDED: &str = "not-suspended";
 pub const ALREADY_LEFT: &str = "already-left";
 /// The last day of the agreement has passed.
 pub const AGREEMENT_ENDED: &str = "agreement-ended";
-/// The period of an access report ends in the future, or not after the node's previous report was
-/// notarized.
+/// The period of an access report is invalid. It must end after the node's previous report was
+/// notarized, and must not end in the future.
 pub const WRONG_PERIOD: &str = "wrong-period";

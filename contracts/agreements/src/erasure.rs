@@ -1,5 +1,5 @@
-//! Orders to erase replaced versions or received copies. The contract cannot see records, so the
-//! nodes apply the orders.
+//! Erasure orders, which apply either to a record's replaced versions or to copies received from
+//! another member. The contract cannot see records, so the nodes carry out the orders.
 
 use alloc::vec::Vec;
 
@@ -10,8 +10,9 @@ use precinto_protocol::agreements::{EraseCopies, EraseReplaced, ReplacedDestroye
 
 use crate::{code, keys};
 
-/// `erase-replaced`: orders the erasure of the replaced versions of a record that the author's
-/// member owns. Has no effect unless `before` is higher than in the previous order.
+/// `erase-replaced`: orders the nodes to erase a record's replaced versions. The author's member
+/// must own the record. Has no effect unless the version bound `before` is higher than in the
+/// previous order.
 pub(crate) fn replaced(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut order: EraseReplaced = decode_args(args)?;
     let context = host.context();
@@ -19,7 +20,10 @@ pub(crate) fn replaced(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if order.record.owner != author.member {
         return Err(bad_argument("record.owner", "must be the author's member"));
     }
-    if order.approved_by.is_some_and(|it| author.pseudonym.is_none_or(|first| first == it)) {
+    if order
+        .approved_by
+        .is_some_and(|approver| author.pseudonym.is_none_or(|pseudonym| pseudonym == approver))
+    {
         let message = "another person in your administration must approve the erasure";
         return Err(Rejection::new(code::SAME_PERSON, message));
     }
@@ -35,18 +39,20 @@ pub(crate) fn replaced(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// `destroyed-replaced`: declares that a node of the author's member has carried out an
 /// `erase-replaced` order.
 pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let mut declared: ReplacedDestroyed = decode_args(args)?;
+    let mut report: ReplacedDestroyed = decode_args(args)?;
     let context = host.context();
-    let it = &mut declared.declaration;
-    check_member("record.owner", &it.record.owner)?;
-    if it.holder != author(&context)?.member {
+    let declaration = &mut report.declaration;
+    check_member("record.owner", &declaration.record.owner)?;
+    if declaration.holder != author(&context)?.member {
         return Err(bad_argument("holder", "must be the author's member"));
     }
-    it.declared_ms = context.time_ms;
-    let key = keys::replaced_destructions(&it.record).with(&it.holder).with_u64(it.node);
-    if host.read::<ReplacedDestroyed>(&key)?.is_none_or(|last| last.before < declared.before) {
-        host.write(&key, &declared);
-        host.publish(ReplacedDestroyed::TOPIC, &declared);
+    declaration.declared_ms = context.time_ms;
+    let key = keys::replaced_destructions(&declaration.record)
+        .with(&declaration.holder)
+        .with_u64(declaration.node);
+    if host.read::<ReplacedDestroyed>(&key)?.is_none_or(|last| last.before < report.before) {
+        host.write(&key, &report);
+        host.publish(ReplacedDestroyed::TOPIC, &report);
     }
     encode_result(&())
 }

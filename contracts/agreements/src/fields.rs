@@ -15,15 +15,15 @@ use precinto_protocol::{
 /// Maximum number of parties to one agreement: twice the size of the region's largest network.
 pub const MAX_PARTIES: usize = 16;
 
-/// Maximum number of withheld fields per record type. Parties that need more should select other
-/// records to share.
+/// Maximum number of withheld fields per record type. Parties that need to withhold more should
+/// reconsider which records they share.
 pub const MAX_WITHHELD: usize = 64;
 
 /// Maximum size of the encoded terms, in bytes. The agreement with the status of all its parties
 /// must fit into an event; otherwise a party could not suspend or leave it.
 pub const MAX_TERMS_BYTES: usize = 3 * 1024;
 
-/// The longest time for which received records are kept, in days: a century.
+/// Maximum retention period for received records, in days (100 years).
 const MAX_KEEP_DAYS: u32 = 36_525;
 
 pub(crate) fn check_id(field: &str, id: &str) -> Result<()> {

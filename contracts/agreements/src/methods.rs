@@ -26,7 +26,7 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         ));
     }
     if let Some(replaced) = &terms.replaces {
-        let replaced = existing(host, replaced)?;
+        let replaced = load_agreement(host, replaced)?;
         if replaced.party(&author(&context)?.member).is_none() {
             return Err(bad_argument(
                 "terms.replaces",
@@ -40,9 +40,10 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     write(host, "proposed", &agreement)
 }
 
-/// `sign`: the author's member is bound from now on, or once a second person has signed.
+/// `sign`: signs an agreement for the author's member. If the terms require four-eyes approval, the
+/// member is bound only after a second person has signed.
 pub(crate) fn sign(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let mut agreement = changeable(host, args)?;
+    let mut agreement = load_for_change(host, args)?;
     let event = sign_or_initial(host, &mut agreement)?;
     write(host, event, &agreement)
 }
@@ -53,25 +54,25 @@ fn sign_or_initial(host: &mut dyn Host, agreement: &mut Agreement) -> Result<&'s
     let context = host.context();
     let author = author(&context)?;
     let now_ms = context.time_ms;
-    let initials = keys::initials(&agreement.id, &author.member);
-    let needs_two = agreement.terms.two_persons == Some(true);
+    let initials_key = keys::initials(&agreement.id, &author.member);
+    let needs_four_eyes = agreement.terms.two_persons == Some(true);
     let party = party_mut(agreement, &author.member)?;
     check(
         party.signed_ms.is_none(),
         code::ALREADY_SIGNED,
         "your administration has already signed this agreement",
     )?;
-    if needs_two {
+    if needs_four_eyes {
         let is_pending =
             party.initialled_ms.is_some_and(|it| now_ms < it.saturating_add(PENDING_FOR_MS));
-        let Some(first) = host.read::<Person>(&initials)?.filter(|_| is_pending) else {
-            host.write(&initials, &Person::of(author));
+        let Some(first_signer) = host.read::<Person>(&initials_key)?.filter(|_| is_pending) else {
+            host.write(&initials_key, &Person::of(author));
             party.initialled_ms = Some(now_ms);
             return Ok("initialled");
         };
         let message =
             "you initialled this agreement: another person in your administration must sign it";
-        check(Person::of(author).is_other_than(&first), code::SAME_PERSON, message)?;
+        check(Person::of(author).is_other_than(&first_signer), code::SAME_PERSON, message)?;
     }
     party.initialled_ms = None;
     party.signed_ms = Some(now_ms);
@@ -105,7 +106,7 @@ pub(crate) fn resume(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     })
 }
 
-/// `leave`: the author's member is no longer bound.
+/// `leave`: the author's member leaves the agreement permanently.
 pub(crate) fn leave(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     change(host, "left", args, |party, now_ms| {
         check_signed(party)?;
@@ -114,25 +115,26 @@ pub(crate) fn leave(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     })
 }
 
-/// Changes the status of the author's member in an agreement that the member has not left.
+/// Changes the status of the author's member in an agreement. Fails if the member has left the
+/// agreement.
 fn change(
     host: &mut dyn Host,
     event: &str,
     args: &[u8],
     change: impl FnOnce(&mut Party, u64) -> Result<()>,
 ) -> Result<Vec<u8>> {
-    let mut agreement = changeable(host, args)?;
+    let mut agreement = load_for_change(host, args)?;
     let context = host.context();
     change(party_mut(&mut agreement, &author(&context)?.member)?, context.time_ms)?;
     write(host, event, &agreement)
 }
 
-/// Loads the agreement that `args` names. Rejects the call if the agreement has expired or the
+/// Loads the agreement specified in `args`. Rejects the call if the agreement has expired or the
 /// author's member has left it.
-fn changeable(host: &dyn Host, args: &[u8]) -> Result<Agreement> {
+fn load_for_change(host: &dyn Host, args: &[u8]) -> Result<Agreement> {
     let Change { id } = decode_args(args)?;
     let context = host.context();
-    let mut agreement = existing(host, &id)?;
+    let mut agreement = load_agreement(host, &id)?;
     let ended = agreement.terms.valid_until.is_some_and(|last| last.end_ms() <= context.time_ms);
     check(!ended, code::AGREEMENT_ENDED, "the agreement has expired")?;
     let party = party_mut(&mut agreement, &author(&context)?.member)?;
@@ -157,7 +159,7 @@ fn check_signed(party: &Party) -> Result<()> {
 }
 
 /// Loads an agreement, or rejects the call if the id is unknown.
-fn existing(host: &dyn Host, id: &str) -> Result<Agreement> {
+fn load_agreement(host: &dyn Host, id: &str) -> Result<Agreement> {
     fields::check_id("id", id)?;
     let agreement: Option<Agreement> = host.read(&keys::agreement(id))?;
     agreement.ok_or_else(|| {

@@ -7,8 +7,8 @@ use precinto_protocol::agreements::Reading;
 
 use crate::{code, keys};
 
-/// `reading`: notarizes the access reports of a node of the author's member for one period. Emits
-/// no event, because the records' owners poll for reports.
+/// `reading`: notarizes one node's access reports for one period. The entry is stored under the
+/// author's member. Emits no event, because the records' owners poll for reports.
 pub(crate) fn notarize(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let reading: Reading = decode_args(args)?;
     let context = host.context();

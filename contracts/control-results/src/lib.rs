@@ -39,9 +39,10 @@ impl Kind for ControlResults {
 
     fn check(facts: &ControlFacts, context: &CallContext) -> Result<()> {
         let ControlFacts { month, finding, chapter, categories } = facts;
-        // Ledger time is UTC: in the east, the month begins up to fourteen hours earlier.
-        let last = Month::of(Date::of_ms(context.time_ms + DAY_MS));
-        if !(Month::FIRST..=last).contains(month) {
+        // Allow one extra day. Ledger time is UTC, and in eastern time zones a month begins up to
+        // fourteen hours earlier.
+        let latest_month = Month::of(Date::of_ms(context.time_ms + DAY_MS));
+        if !(Month::FIRST..=latest_month).contains(month) {
             return Err(bad_argument("facts.month", "must not be before 1990 or in the future"));
         }
         if *chapter > LAST_CHAPTER || *chapter == RESERVED_CHAPTER {

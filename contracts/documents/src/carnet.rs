@@ -38,8 +38,8 @@ pub(crate) fn open(host: &mut dyn Host, issuer: &str, issue: &Issue) -> Result<(
 }
 
 /// Transfers the goods of a replaced carnet to its replacement. The goods keep their locations.
-pub(crate) fn carry_over(host: &mut dyn Host, replaced: &Hash, by: &Issue) -> Result<()> {
-    if !by.items.is_empty() {
+pub(crate) fn carry_over(host: &mut dyn Host, replaced: &Hash, replacement: &Issue) -> Result<()> {
+    if !replacement.items.is_empty() {
         return Err(bad_argument(
             "items",
             "must be empty: the goods are carried over from the replaced carnet",
@@ -47,20 +47,21 @@ pub(crate) fn carry_over(host: &mut dyn Host, replaced: &Hash, by: &Issue) -> Re
     }
     for (key, stock) in scan::all(host, &keys::stocks(replaced)) {
         let place = key.components().last().unwrap_or_default();
-        host.set(&keys::stocks(&by.digest).with(place), &stock);
+        host.set(&keys::stocks(&replacement.digest).with(place), &stock);
         host.remove(&key);
     }
     // Copy the daily changes too: vouchers for earlier days may still be recorded under the new
     // carnet.
     for (key, change) in scan::all(host, &keys::changes(replaced)) {
         let place_and_day = key.components().skip(2);
-        let carried = place_and_day.fold(keys::changes(&by.digest), |key, next| key.with(next));
-        host.set(&carried, &change);
+        let new_key =
+            place_and_day.fold(keys::changes(&replacement.digest), |key, next| key.with(next));
+        host.set(&new_key, &change);
     }
     Ok(())
 }
 
-/// `move`: goods crossed the border of the author's member.
+/// `move`: records that goods crossed the border of the author's member.
 pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let (args, voucher) = decode_args::<MoveWithVoucher>(args)?.into_parts();
     let member = author(&host.context())?.member.clone();
@@ -89,8 +90,8 @@ pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
-/// `cancel-movement`: returns the goods of a movement of the author's member, as of that movement's
-/// day.
+/// `cancel-movement`: undoes a movement that the author's member recorded. The goods go back to
+/// their previous place, with effect from the day of the movement.
 pub(crate) fn cancel(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let CancelMovement { carnet, number, .. } = decode_args(args)?;
     let mut newest = record::existing(host, &carnet)?;
@@ -111,9 +112,10 @@ pub(crate) fn cancel(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let (from, to) = route(&moved);
     let goods = Move { carnet: newest.digest, ..moved.movement.clone() };
     move_pieces(host, to, from, &goods, |_, item, pieces, present| {
-        let gone = pieces - present;
-        let message =
-            format!("item {item}: later movements depend on {gone} of the {pieces} piece(s)");
+        let missing_pieces = pieces - present;
+        let message = format!(
+            "item {item}: later movements depend on {missing_pieces} of the {pieces} piece(s)"
+        );
         Rejection::new(code::MOVEMENT_NOT_CANCELLABLE, message)
     })?;
     host.append(&keys::notes(&carnet), &MovementNote::Cancelled(number));
@@ -143,46 +145,49 @@ fn notes(host: &dyn Host, carnet: &Hash) -> Result<Vec<MovementNote>> {
     log.iter().map(|entry| decode_stored(&entry.payload)).collect()
 }
 
-/// Refuses a voucher that the member has used for this kind of movement, and a crossing that equals
-/// an earlier one unless it names another voucher. Cancelled movements do not count.
+/// Refuses a duplicate movement. With a voucher number, a movement is a duplicate if the member has
+/// already used that voucher for the same kind of movement. Without one, it is a duplicate if it
+/// equals an earlier movement. Cancelled movements are ignored.
 fn check_repetition(
     host: &dyn Host,
     carnet: &Document,
-    new: &Moved,
+    moved: &Moved,
     voucher: Option<u32>,
 ) -> Result<()> {
-    let Move { movement, day, .. } = new.movement;
+    let Move { movement, day, .. } = moved.movement;
     // A member's first crossing of a day cannot be a duplicate, so skip the scan of the logs.
-    if voucher.is_none() && host.get(&keys::change(&carnet.digest, &new.member, day)).is_none() {
+    if voucher.is_none() && host.get(&keys::change(&carnet.digest, &moved.member, day)).is_none() {
         return Ok(());
     }
-    let mut same = new.clone();
+    let mut duplicate = moved.clone();
     let mut next = Some(carnet.digest);
     while let Some(digest) = next {
-        same.movement.carnet = digest;
+        duplicate.movement.carnet = digest;
         let log = keys::movements(&digest);
-        let payload = cbor::encode(&same);
+        let payload = cbor::encode(&duplicate);
         let notes = notes(host, &digest)?;
-        let with_voucher = |note: &MovementNote| match *note {
+        let movement_using_voucher = |note: &MovementNote| match *note {
             MovementNote::Voucher(number, used) if Some(used) == voucher => Some(number),
             _ => None,
         };
         let candidates: Vec<u64> = match voucher {
-            Some(_) => notes.iter().filter_map(with_voucher).collect(),
+            Some(_) => notes.iter().filter_map(movement_using_voucher).collect(),
             None => (1..=host.log_len(&log)).collect(),
         };
         for number in candidates {
-            // A replacement has its own voucher numbers.
-            let repeats = if voucher.is_some() && digest == carnet.digest {
+            // A replacement carnet has its own voucher numbers, so on a replaced carnet the whole
+            // movement must match.
+            let is_duplicate = if voucher.is_some() && digest == carnet.digest {
                 let old = load_movement(host, &digest, number)?;
-                old.member == new.member && old.movement.movement == movement
+                old.member == moved.member && old.movement.movement == movement
             } else {
                 host.log_read(&log, number - 1).is_some_and(|it| it.payload == payload)
             };
-            if repeats && !notes.contains(&MovementNote::Cancelled(number)) {
-                let of = if digest == carnet.digest { "" } else { " of a replaced carnet" };
-                let message =
-                    format!("this {movement} voucher is already recorded as movement {number}{of}");
+            if is_duplicate && !notes.contains(&MovementNote::Cancelled(number)) {
+                let suffix = if digest == carnet.digest { "" } else { " of a replaced carnet" };
+                let message = format!(
+                    "this {movement} voucher is already recorded as movement {number}{suffix}"
+                );
                 return Err(Rejection::new(code::MOVEMENT_REPEATED, message));
             }
         }
@@ -199,14 +204,14 @@ fn check(carnet: &Document, args: &Move, today: Date) -> Result<()> {
         return Err(Rejection::new(code::NOT_A_CARNET, message));
     }
     record::check_in_force(carnet)?;
-    // East of Greenwich the next day begins earlier.
+    // Allow one extra day, because the date in eastern time zones can be ahead of UTC.
     if args.day.0 > today.0 + 1 {
         return Err(bad_argument("day", "must not be in the future"));
     }
-    let last = carnet.valid_until.unwrap_or(Date::LAST);
-    let returns = matches!(args.movement, Movement::ReExport | Movement::ReImport);
-    if args.day < carnet.valid_from || (args.day > last && !returns) {
-        let message = format!("day: the carnet is valid from {} to {last}", carnet.valid_from);
+    let last_day = carnet.valid_until.unwrap_or(Date::LAST);
+    let is_return = matches!(args.movement, Movement::ReExport | Movement::ReImport);
+    if args.day < carnet.valid_from || (args.day > last_day && !is_return) {
+        let message = format!("day: the carnet is valid from {} to {last_day}", carnet.valid_from);
         return Err(Rejection::new(code::OUTSIDE_VALIDITY, message));
     }
     let sorted = args.goods.is_sorted_by(|one, next| one.item < next.item);
@@ -219,8 +224,8 @@ fn check(carnet: &Document, args: &Move, today: Date) -> Result<()> {
     Ok(())
 }
 
-/// Takes goods from one place to another. `shortage` builds the refusal from the item, the pieces
-/// to take and the pieces present.
+/// Moves goods from one place to another. If too few pieces are available, `shortage` builds the
+/// rejection from the movement, the item number, and the requested and available quantities.
 fn move_pieces(
     host: &mut dyn Host,
     from: &str,
@@ -231,17 +236,18 @@ fn move_pieces(
     let key = |place: &str| keys::stock(&args.carnet, place);
     let source = host.read::<Stock>(&key(from))?;
     let target = host.read::<Stock>(&key(to))?;
-    // Every movement starts or ends en route, and that stock exists from the carnet's issue on.
-    let items = source.as_ref().or(target.as_ref()).map_or(0, |stock| stock.pieces.len());
-    let mut source = source.unwrap_or_else(|| empty_stock(items));
-    let mut target = target.unwrap_or_else(|| empty_stock(items));
+    // At least one of the two stocks exists: every movement starts or ends en route, and the
+    // en-route stock is created with the carnet.
+    let item_count = source.as_ref().or(target.as_ref()).map_or(0, |stock| stock.pieces.len());
+    let mut source = source.unwrap_or_else(|| empty_stock(item_count));
+    let mut target = target.unwrap_or_else(|| empty_stock(item_count));
     let available = available_pieces(host, from, &source, args)?;
     for &ItemQuantity { item, pieces } in &args.goods {
         let index = (item as usize).wrapping_sub(1);
         let (Some(in_stock), Some(arrived)) =
             (source.pieces.get_mut(index), target.pieces.get_mut(index))
         else {
-            let message = format!("item {item}: the general list has items 1 to {items}");
+            let message = format!("item {item}: the general list has items 1 to {item_count}");
             return Err(Rejection::new(code::UNKNOWN_ITEM, message));
         };
         if pieces > available[index] {
@@ -253,19 +259,19 @@ fn move_pieces(
     target.since = target.since.min(args.day);
     host.write(&key(from), &source);
     host.write(&key(to), &target);
-    record_daily_change(host, from, items, args, u32::wrapping_sub)?;
-    record_daily_change(host, to, items, args, u32::wrapping_add)
+    record_daily_change(host, from, item_count, args, u32::wrapping_sub)?;
+    record_daily_change(host, to, item_count, args, u32::wrapping_add)
 }
 
 /// Returns, for each item, the pieces that may leave `place` on the movement's day: the minimum
 /// stock at the end of that day and of every later day.
 fn available_pieces(host: &dyn Host, place: &str, stock: &Stock, args: &Move) -> Result<Vec<u32>> {
-    let day = keys::change(&args.carnet, place, args.day);
+    let day_key = keys::change(&args.carnet, place, args.day);
     let changes = scan::all(host, &keys::changes(&args.carnet).with(place));
     let mut in_stock = stock.pieces.clone();
     let mut available = stock.pieces.clone();
     // Undo the daily changes, newest first.
-    for (_, change) in changes.iter().rev().take_while(|(later, _)| *later > day) {
+    for (_, change) in changes.iter().rev().take_while(|(later, _)| *later > day_key) {
         let change: Vec<u32> = decode_stored(change)?;
         for ((in_stock, available), change) in in_stock.iter_mut().zip(&mut available).zip(change) {
             *in_stock = in_stock.wrapping_sub(change);
@@ -280,26 +286,26 @@ fn available_pieces(host: &dyn Host, place: &str, stock: &Stock, args: &Move) ->
 fn record_daily_change(
     host: &mut dyn Host,
     place: &str,
-    items: usize,
+    item_count: usize,
     args: &Move,
     change: fn(u32, u32) -> u32,
 ) -> Result<()> {
     let key = keys::change(&args.carnet, place, args.day);
-    let mut changes = host.read::<Vec<u32>>(&key)?.unwrap_or_else(|| vec![0; items]);
+    let mut changes = host.read::<Vec<u32>>(&key)?.unwrap_or_else(|| vec![0; item_count]);
     for &ItemQuantity { item, pieces } in &args.goods {
-        let of_item = &mut changes[item as usize - 1];
-        *of_item = change(*of_item, pieces);
+        let item_change = &mut changes[item as usize - 1];
+        *item_change = change(*item_change, pieces);
     }
     host.write(&key, &changes);
     Ok(())
 }
 
 /// Returns the stock of a place that no goods have reached yet.
-fn empty_stock(items: usize) -> Stock {
-    Stock { since: Date::LAST, pieces: vec![0; items] }
+fn empty_stock(item_count: usize) -> Stock {
+    Stock { since: Date::LAST, pieces: vec![0; item_count] }
 }
 
-/// Builds the rejection of a movement that takes more `pieces` than are `present` at its source.
+/// Builds the rejection of a movement that needs more pieces than its source holds.
 fn shortage_rejection(args: &Move, item: u32, pieces: u32, present: u32) -> Rejection {
     let (code, place) = match (args.movement, present) {
         (Movement::Export, _) => (code::EXPORT_EXCEEDS_LIST, "in the home country"),

@@ -27,7 +27,7 @@ pub const TITLE_OUTSTANDING: &str = "title-outstanding";
 
 /// The document is not an ATA carnet, so no goods can move under it.
 pub const NOT_A_CARNET: &str = "not-a-carnet";
-/// The general list has no item of this number.
+/// The carnet's general list has no item with this number.
 pub const UNKNOWN_ITEM: &str = "unknown-item";
 /// The movement is before the carnet's first day, or it is an export or import after the last day.
 pub const OUTSIDE_VALIDITY: &str = "outside-validity";
@@ -50,7 +50,8 @@ pub const RE_IMPORT_BEFORE_EXPORT: &str = "re-import-before-export";
 pub const RE_IMPORT_EXCEEDS_EXPORT: &str = "re-import-exceeds-export";
 /// The member has already recorded this crossing or this voucher.
 pub const MOVEMENT_REPEATED: &str = "movement-repeated";
-/// The carnet has no movement of this number.
+/// The carnet has no movement with this number.
 pub const UNKNOWN_MOVEMENT: &str = "unknown-movement";
-/// The movement is another member's, is already cancelled, or its goods have moved on.
+/// The movement cannot be cancelled: another member recorded it, it is already cancelled, or later
+/// movements depend on it.
 pub const MOVEMENT_NOT_CANCELLABLE: &str = "movement-not-cancellable";

@@ -6,11 +6,11 @@ use precinto_protocol::documents::{DocumentKind, Issue};
 /// Validates the common fields of a new document, and the fields that depend on its kind.
 pub(crate) fn check_issue(issue: &Issue) -> Result<()> {
     check_validity("", issue.valid_from, issue.valid_until)?;
-    let carnet = issue.kind == DocumentKind::AtaCarnet;
-    if carnet && issue.valid_until.is_none() {
+    let is_carnet = issue.kind == DocumentKind::AtaCarnet;
+    if is_carnet && issue.valid_until.is_none() {
         return Err(bad_argument("valid_until", "required for an ATA carnet"));
     }
-    if !carnet && !issue.items.is_empty() {
+    if !is_carnet && !issue.items.is_empty() {
         return Err(bad_argument("items", "allowed only for an ATA carnet"));
     }
     let transferable = matches!(issue.kind, DocumentKind::BillOfLading | DocumentKind::Other);

@@ -1,4 +1,4 @@
-//! Methods of the member that issues a document.
+//! The methods with which a member issues, revokes and replaces its documents.
 
 use alloc::vec::Vec;
 
@@ -15,7 +15,8 @@ pub(crate) fn issue(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     add(host, decode_args(args)?, None)
 }
 
-/// `revoke`: ends a document of the author's member, whoever holds it.
+/// `revoke`: revokes a document that the author's member issued. The holder's consent is not
+/// needed.
 pub(crate) fn revoke(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Revoke { document, reason } = decode_args(args)?;
     let document = record::load_own(host, &document)?;
@@ -26,13 +27,13 @@ pub(crate) fn revoke(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 
 /// `replace`: issues a new document in place of one that the author's member issued.
 pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let Replace { document, by } = decode_args(args)?;
+    let Replace { document, by: replacement } = decode_args(args)?;
     let replaced = record::load_own(host, &document)?;
-    // The goods of a revoked carnet can return only under another one.
-    let revoked_carnet = replaced.kind == DocumentKind::AtaCarnet
+    // A revoked carnet may still be replaced, because its goods need a valid carnet to return home.
+    let is_revoked_carnet = replaced.kind == DocumentKind::AtaCarnet
         && replaced.status == DocumentStatus::Revoked
         && replaced.replaced_by.is_none();
-    if replaced.status != DocumentStatus::Surrendered && !revoked_carnet {
+    if replaced.status != DocumentStatus::Surrendered && !is_revoked_carnet {
         record::check_in_force(&replaced)?;
         if replaced.title.is_some() {
             return Err(Rejection::new(
@@ -41,12 +42,12 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             ));
         }
     }
-    if by.kind != replaced.kind {
+    if replacement.kind != replaced.kind {
         return Err(bad_argument("by.kind", "must be the kind of the replaced document"));
     }
-    let status = if revoked_carnet { replaced.status } else { DocumentStatus::Replaced };
-    let replaced = Document { status, replaced_by: Some(by.digest), ..replaced };
-    add(host, by, Some(replaced.digest))?;
+    let status = if is_revoked_carnet { replaced.status } else { DocumentStatus::Replaced };
+    let replaced = Document { status, replaced_by: Some(replacement.digest), ..replaced };
+    add(host, replacement, Some(replaced.digest))?;
     record::record(host, DocumentAction::Replace, replaced)
 }
 

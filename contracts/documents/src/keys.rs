@@ -29,7 +29,7 @@ pub(crate) fn issued(document: &Document) -> Key {
     issued_by(&document.issuer).with_u64(document.issued_ms).with(document.digest.as_bytes())
 }
 
-/// Prefix of the titles that one key holds.
+/// Prefix of the index entries for one holder's titles. `holder` is a public key.
 pub(crate) fn held_by(holder: &[u8; 32]) -> Key {
     Key::new(HELD).with(holder)
 }
@@ -39,7 +39,7 @@ pub(crate) fn held(holder: &[u8; 32], digest: &Hash) -> Key {
     held_by(holder).with(digest.as_bytes())
 }
 
-/// Prefix of the places where goods of a carnet are or were.
+/// Prefix of a carnet's stocks. There is one stock for each place where the goods are or have been.
 pub(crate) fn stocks(carnet: &Hash) -> Key {
     Key::new(STOCK).with(carnet.as_bytes())
 }

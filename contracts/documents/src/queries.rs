@@ -16,14 +16,15 @@ use precinto_protocol::{
 
 use crate::keys;
 
-/// `document`: the document with this digest and its status, now or at an earlier time.
+/// `document`: looks up a document by its digest. Returns the document and its status, now or at an
+/// earlier time.
 pub(crate) fn document(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let DocumentQuery { digest, as_of_ms } = decode_args(args)?;
     let now_ms = host.context().time_ms;
     let as_of_ms = as_of_ms.unwrap_or(now_ms).min(now_ms);
     let document = match as_of_ms == now_ms {
         true => host.read(&keys::document(&digest))?,
-        false => recorded_by(host, &digest, as_of_ms)?,
+        false => document_as_of(host, &digest, as_of_ms)?,
     };
     let answer = document.map(|document: Document| DocumentAnswer {
         as_of_ms,
@@ -34,20 +35,20 @@ pub(crate) fn document(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 }
 
 /// Returns the last state of a document that was recorded at or before `time_ms`.
-fn recorded_by(host: &dyn Host, digest: &Hash, time_ms: u64) -> Result<Option<Document>> {
+fn document_as_of(host: &dyn Host, digest: &Hash, time_ms: u64) -> Result<Option<Document>> {
     let history = keys::history(digest);
-    let mut known = 0;
+    let mut start = 0;
     let mut end = host.log_len(&history);
-    // Binary search. Entries before `known` were recorded by `time_ms`; entries from `end` on were
-    // recorded later.
-    while known < end {
-        let middle = known + (end - known) / 2;
+    // Binary search. Entries before `start` were recorded at or before `time_ms`. Entries from
+    // `end` onwards were recorded later.
+    while start < end {
+        let middle = start + (end - start) / 2;
         match host.log_read(&history, middle) {
-            Some(entry) if entry.time_ms <= time_ms => known = middle + 1,
+            Some(entry) if entry.time_ms <= time_ms => start = middle + 1,
             _ => end = middle,
         }
     }
-    let last = known.checked_sub(1).and_then(|index| host.log_read(&history, index));
+    let last = start.checked_sub(1).and_then(|index| host.log_read(&history, index));
     last.map(|it| Ok(decode_stored::<DocumentChange>(&it.payload)?.document)).transpose()
 }
 
@@ -62,17 +63,17 @@ pub(crate) fn log(host: &dyn Host, args: &[u8], key: fn(&Hash) -> Key) -> Result
 pub(crate) fn issued(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let IssuedQuery { issuer, after, limit } = decode_args(args)?;
     check_member("issuer", &issuer)?;
-    indexed(host, &keys::issued_by(&issuer), &after, limit)
+    page_from_index(host, &keys::issued_by(&issuer), &after, limit)
 }
 
-/// `held`: documents whose title one key holds.
+/// `held`: a page of the documents whose title belongs to one holder.
 pub(crate) fn held(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let HeldQuery { holder, after, limit } = decode_args(args)?;
-    indexed(host, &keys::held_by(&holder), &after, limit)
+    page_from_index(host, &keys::held_by(&holder), &after, limit)
 }
 
 /// Returns a page of documents from an index whose keys end with a document's digest.
-fn indexed(host: &dyn Host, index: &Key, after: &[u8], limit: u32) -> Result<Vec<u8>> {
+fn page_from_index(host: &dyn Host, index: &Key, after: &[u8], limit: u32) -> Result<Vec<u8>> {
     let (found, next) = scan::page(host, index, after, page_size(limit)?)?;
     let document = |(key, _): &(Key, Vec<u8>)| {
         let digest = key.components().last().and_then(|it| it.try_into().ok()).map(Hash);

@@ -10,14 +10,14 @@ use precinto_protocol::{
 
 use crate::{code, keys};
 
-/// The document with this digest.
+/// Loads a document, or rejects the call if the digest is unknown.
 pub(crate) fn existing(host: &dyn Host, digest: &Hash) -> Result<Document> {
     host.read(&keys::document(digest))?.ok_or_else(|| {
         Rejection::new(code::UNKNOWN_DOCUMENT, "no document with this digest was issued")
     })
 }
 
-/// The document with this digest, which the author's member issued.
+/// Loads a document, and checks that the author's member issued it.
 pub(crate) fn load_own(host: &dyn Host, digest: &Hash) -> Result<Document> {
     let author = author(&host.context())?.member.clone();
     let document = existing(host, digest)?;

@@ -1,5 +1,5 @@
-//! Transfer and surrender of titles. The traders' signatures authorize them, whichever member
-//! submits the call.
+//! Transfer and surrender of titles. Any member may submit these calls, because the traders'
+//! signatures authorize them.
 
 use alloc::{format, vec::Vec};
 
@@ -43,7 +43,8 @@ pub(crate) fn surrender(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     record::record(host, DocumentAction::Surrender, Document { title, status, ..document })
 }
 
-/// The next hand-over of a document's title, if its present holder signed it.
+/// Checks that the current holder signed this transfer, and that it is the next one in sequence.
+/// Returns the signed [`HandOver`].
 fn verify_transfer(
     host: &dyn Host,
     document: &Document,
@@ -73,7 +74,8 @@ fn verify_transfer(
     Ok(hand_over)
 }
 
-/// The next holder must have signed, too: a title that went to a mistyped key would be lost.
+/// Checks that the new holder has also signed the transfer. Without this check, a title sent to a
+/// mistyped key would be lost.
 fn check_accepted(host: &dyn Host, hand_over: &HandOver, acceptance: &[u8; 64]) -> Result<()> {
     match host.verify_signature(&hand_over.to, hand_over.message().as_bytes(), acceptance) {
         true => Ok(()),

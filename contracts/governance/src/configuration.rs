@@ -15,15 +15,15 @@ use crate::{identities, nodes};
 pub(crate) fn read(host: &dyn Host) -> Configuration {
     let Ok(configuration) = Configuration::read(|prefix| {
         let entries = precinto_contract::scan::all(host, &Key::from(prefix)).into_iter();
-        let named =
+        let named_entries =
             entries.map(|(key, value)| (key.components().last().unwrap_or_default(), value));
-        Ok::<_, Infallible>(named.collect())
+        Ok::<_, Infallible>(named_entries.collect())
     });
     configuration
 }
 
-/// Writes the difference between two configurations, with the events and identities of the nodes
-/// that changed.
+/// Writes the registry entries that differ between two configurations. Emits an event for each
+/// changed node, enrols the keys of new nodes, and revokes the keys of retired nodes.
 pub(crate) fn write(
     host: &mut dyn Host,
     before: &Configuration,

@@ -13,7 +13,7 @@ use precinto_protocol::{
 
 use crate::{methods::code, scan};
 
-/// Topic of every change of an identity.
+/// Topic of the event that is emitted when an identity changes.
 const TOPIC: &str = "governance.identity";
 
 /// The identity of a key, if it was ever enrolled.
@@ -24,7 +24,7 @@ pub(crate) fn read(host: &dyn Host, id: &KeyId) -> Result<Option<Identity>> {
 /// Stores a new identity, and adds it to its member's index.
 pub(crate) fn add(host: &mut dyn Host, identity: &Identity) -> Result<()> {
     let id = KeyId::of(&identity.public_key);
-    let index = member_key(RegistryKey::member_identity(&identity.member, &id))?;
+    let index = key_or_rejection(RegistryKey::member_identity(&identity.member, &id))?;
     host.write(&Key::from(&index), &identity.roles);
     change(host, identity, "enrol");
     Ok(())
@@ -46,8 +46,9 @@ pub(crate) fn index<'h>(
     member: &str,
     after: Option<&KeyId>,
 ) -> Result<impl Iterator<Item = Result<(KeyId, Vec<Role>)>> + use<'h>> {
-    let prefix = member_key(RegistryKey::member_identities(member))?;
-    let after = after.map(|id| member_key(RegistryKey::member_identity(member, id))).transpose()?;
+    let prefix = key_or_rejection(RegistryKey::member_identities(member))?;
+    let after =
+        after.map(|id| key_or_rejection(RegistryKey::member_identity(member, id))).transpose()?;
     let entries = scan::entries_after(host, &prefix, after.as_ref().map(Key::from));
     Ok(entries.map(|(key, roles)| Ok((key_id(&key)?, decode_stored(&roles)?))))
 }
@@ -84,8 +85,8 @@ fn key_id(key: &Key) -> Result<KeyId> {
     Ok(KeyId(Hash(bytes)))
 }
 
-/// Converts the failure to build a state key into a rejection. Only a member id that is too long to
-/// exist causes that failure.
-fn member_key<E>(key: core::result::Result<StateKey, E>) -> Result<StateKey> {
+/// Converts the failure to build a state key into a rejection. Building a key fails only if the
+/// member id is too long to be valid.
+fn key_or_rejection<E>(key: core::result::Result<StateKey, E>) -> Result<StateKey> {
     key.map_err(|_| Rejection::new(Rejection::BAD_ARGUMENTS, "member: too long for a member id"))
 }

@@ -26,10 +26,10 @@ pub(crate) fn report(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let nodes = scan::entries(host, &RegistryKey::nodes());
     let nodes: Vec<Node> = nodes.map(|(_, node)| decode_stored(&node)).collect::<Result<_>>()?;
     let channel = host.context().channel;
-    let check =
+    let verify_signature =
         |key: &_, message: &[u8], signature: &_| host.verify_signature(key, message, signature);
     let accused = evidence
-        .verify_with(&channel, &nodes, &check)
+        .verify_with(&channel, &nodes, &verify_signature)
         .map_err(|error| Rejection::new(code::BAD_EVIDENCE, error.to_string()))?;
     let accused = accused.ok_or_else(|| {
         Rejection::new(code::BAD_EVIDENCE, "the signing key belongs to no node of this channel")

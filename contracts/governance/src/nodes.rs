@@ -1,8 +1,8 @@
 //! Methods that change nodes of the author's member.
 //!
-//! These methods store the desired roles. The Raft group follows one step at a time, and execution
-//! stores the actual [`Membership`]. Only a proposal changes the number of voters: a voter's
-//! successor is `joining` until its member promotes it.
+//! These methods only store the desired roles. The Raft group then applies the changes one at a
+//! time, and block execution stores the resulting [`Membership`]. Only a proposal changes the
+//! number of voters. A voter's successor has the role `joining` until its member promotes it.
 
 use alloc::{format, vec::Vec};
 
@@ -27,7 +27,7 @@ use crate::{
     proposals, scan, signers,
 };
 
-/// Topic of every change of a node.
+/// Topic of the event that is emitted when a node changes.
 const TOPIC: &str = "governance.node";
 
 /// `replace-node`: retires a node of the author's member and registers its successor.
@@ -115,7 +115,7 @@ fn change(host: &mut dyn Host, node: &Node, change: &str) {
     announce(host, node, change);
 }
 
-/// Emits the event of a node's change.
+/// Emits the event that reports a change to `node`.
 pub(crate) fn announce(host: &mut dyn Host, node: &Node, change: &str) {
     let event = NodeEvent { node: node.id, member: node.member.clone(), change: change.into() };
     host.publish(TOPIC, &event);
@@ -133,25 +133,31 @@ pub(crate) fn revoke(host: &mut dyn Host, old: &Node, now_ms: u64) -> Result<()>
 }
 
 fn check_successor(nodes: &Nodes, successor: &Successor) -> Result<()> {
-    let taken =
-        |what: &str| Err(Rejection::new(code::ALREADY_REGISTERED, format!("{what}: already used")));
-    let highest = nodes.all.iter().map(|node| node.id).max().unwrap_or_default();
-    if successor.id <= highest {
-        let next = highest.saturating_add(1);
+    let already_used_error = |field: &str| {
+        Err(Rejection::new(code::ALREADY_REGISTERED, format!("{field}: already used")))
+    };
+    let highest_id = nodes.all.iter().map(|node| node.id).max().unwrap_or_default();
+    if successor.id <= highest_id {
+        let next = highest_id.saturating_add(1);
         let message = format!("id: node ids cannot be reused; the next id is {next}");
         return Err(Rejection::new(code::ALREADY_REGISTERED, message));
     }
-    if successor.id - highest > MAX_ID_STEP {
+    if successor.id - highest_id > MAX_ID_STEP {
         return Err(bad_argument("id", "must be at most 1000 above the highest node id"));
     }
     if nodes.all.iter().any(|node| node.storage_id == successor.storage_id) {
-        return taken("storage_id");
+        return already_used_error("storage_id");
     }
     let keys = successor.keys();
-    let of = |node: &Node| [node.identity_key, node.network_key, node.attestation_key];
-    let known = |key: &&[u8; 32]| nodes.all.iter().any(|node| of(node).contains(*key));
-    if keys.iter().any(known) || keys[0] == keys[1] || keys[1] == keys[2] || keys[0] == keys[2] {
-        return taken("keys");
+    let node_keys = |node: &Node| [node.identity_key, node.network_key, node.attestation_key];
+    let is_registered =
+        |key: &&[u8; 32]| nodes.all.iter().any(|node| node_keys(node).contains(*key));
+    if keys.iter().any(is_registered)
+        || keys[0] == keys[1]
+        || keys[1] == keys[2]
+        || keys[0] == keys[2]
+    {
+        return already_used_error("keys");
     }
     let is_valid = |address: &str| address_problem(address).is_none();
     let addresses = &successor.addresses;
@@ -192,8 +198,8 @@ impl Nodes {
     }
 
     fn own_active(&self, member: &str, id: NodeId) -> Result<Node> {
-        let own = |node: &&Node| node.id == id && node.member == member && node.is_active();
-        let node = self.all.iter().find(own).cloned();
+        let is_match = |node: &&Node| node.id == id && node.member == member && node.is_active();
+        let node = self.all.iter().find(is_match).cloned();
         node.ok_or_else(|| {
             let message = format!("node {id} is not an active node of your administration");
             Rejection::new(code::UNKNOWN_NODE, message)
@@ -203,32 +209,33 @@ impl Nodes {
     /// Allows one change at a time: refuses while a retired node is still in the Raft group, or a
     /// registered node has not been added. With a quorum, both steps finish quickly.
     ///
-    /// A pending promotion does not count. It depends on its node catching up, so one member could
-    /// block the others.
+    /// A pending promotion is ignored. A promotion must wait for its node to catch up, so one
+    /// member's slow node could otherwise block the other members.
     fn check_settled(&self) -> Result<()> {
-        let in_force = |node: &Node| self.in_force.contains(node.id);
-        if self.all.iter().all(|node| in_force(node) == node.is_active()) {
+        let is_in_group = |node: &Node| self.in_force.contains(node.id);
+        if self.all.iter().all(|node| is_in_group(node) == node.is_active()) {
             return Ok(());
         }
         Err(Rejection::new(code::CHANGE_PENDING, "the previous node change is not in force yet"))
     }
 
-    /// Checks that the current voters, without `leaving` and without those being demoted or
-    /// retired, fill a majority of the voter slots.
+    /// Checks that the remaining voters would fill a majority of the voter slots. The node
+    /// `leaving` is not counted, nor are voters that are being demoted or retired.
     fn check_quorum_without(&self, leaving: NodeId) -> Result<()> {
         let active = || self.all.iter().filter(|node| node.is_active());
-        let seats = active().filter(|node| node.role != NodeRole::Learner).count();
-        let votes = |node: &&Node| {
+        let voter_slots = active().filter(|node| node.role != NodeRole::Learner).count();
+        let remains_voter = |node: &&Node| {
             node.role == NodeRole::Voter
                 && self.in_force.voters.contains(&node.id)
                 && node.id != leaving
         };
-        let left = active().filter(votes).count();
-        if 2 * left > seats {
+        let remaining_voters = active().filter(remains_voter).count();
+        if 2 * remaining_voters > voter_slots {
             return Ok(());
         }
-        let message =
-            format!("only {left} of {seats} voters would remain: let other nodes join first");
+        let message = format!(
+            "only {remaining_voters} of {voter_slots} voters would remain: let other nodes join first"
+        );
         Err(Rejection::new(code::WOULD_LOSE_QUORUM, message))
     }
 }

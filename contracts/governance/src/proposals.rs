@@ -1,4 +1,4 @@
-//! Proposals and ballots. The rules are those of [`Proposal`]; this module stores the results.
+//! Proposals and ballots. [`Proposal`] implements the rules, and this module stores the results.
 
 use alloc::{collections::BTreeSet, format, string::String, vec::Vec};
 
@@ -35,18 +35,23 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     for target in terms.cancels() {
         terms.inherit_quorums(&read(host, target)?, context.time_ms).map_err(rejection)?;
     }
-    let count = Key::from(&RegistryKey::proposal_count());
-    let id = host.read::<ProposalId>(&count)?.unwrap_or(0) + 1;
-    let check =
+    let count_key = Key::from(&RegistryKey::proposal_count());
+    let id = host.read::<ProposalId>(&count_key)?.unwrap_or(0) + 1;
+    let verify_signature =
         |key: &_, message: &[u8], signature: &_| host.verify_signature(key, message, signature);
-    let at = (&context.channel, context.time_ms);
-    let proposal =
-        Proposal::new((id, member.clone()), terms, at, &configuration::read(host), &check);
+    let channel_and_time = (&context.channel, context.time_ms);
+    let proposal = Proposal::new(
+        (id, member.clone()),
+        terms,
+        channel_and_time,
+        &configuration::read(host),
+        &verify_signature,
+    );
     let proposal = proposal.map_err(rejection)?;
     check_keys_are_new(host, &proposal)?;
     pending.push((id, member));
     host.write(&Key::from(&RegistryKey::pending_proposals()), &pending);
-    host.write(&count, &id);
+    host.write(&count_key, &id);
     store(host, &proposal, "propose")?;
     encode_result(&id)
 }
@@ -74,7 +79,8 @@ pub(crate) fn vote(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     step(host, &mut proposal, &configuration, "vote")
 }
 
-/// `installed`: records the report of the calling node, in place of its earlier one.
+/// `installed`: records the calling node's installation report for a proposal. Replaces any earlier
+/// report from that node.
 pub(crate) fn installed(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Installed { proposal, problem } = decode_args(args)?;
     let context = host.context();
@@ -123,7 +129,8 @@ pub(crate) fn withdraw(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&proposal.status)
 }
 
-/// `advance`: takes a step that has become due without a ballot or a report, such as the expiry.
+/// `advance`: applies a status change that is due but that no ballot or installation report
+/// triggers, such as the proposal's expiry.
 pub(crate) fn advance(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut proposal = read(host, decode_args(args)?)?;
     let context = host.context();
@@ -137,7 +144,7 @@ pub(crate) fn advance(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     step(host, &mut proposal, &configuration, "advance")
 }
 
-/// Takes the steps that are due, stores the proposal, and returns its status.
+/// Applies the status changes that are due, stores the proposal, and returns its status.
 fn step(
     host: &mut dyn Host,
     proposal: &mut Proposal,
@@ -163,8 +170,11 @@ fn enact(
 ) -> Result<()> {
     let now_ms = host.context().time_ms;
     for action in &proposal.terms.actions {
-        if let Action::AddMember(it) = action {
-            identities::add(host, &permanent(it.admin_key, &it.member.id, Role::Admin, now_ms))?;
+        if let Action::AddMember(new_member) = action {
+            identities::add(
+                host,
+                &permanent(new_member.admin_key, &new_member.member.id, Role::Admin, now_ms),
+            )?;
         }
     }
     for target in proposal.terms.cancels() {
@@ -208,14 +218,15 @@ fn check_keys_are_new(host: &dyn Host, proposal: &Proposal) -> Result<()> {
 /// could make that proposal fail.
 pub(crate) fn check_unclaimed(host: &dyn Host, node: NodeId, addresses: &[String]) -> Result<()> {
     for (id, _) in pending(host)? {
-        for new in read(host, id)?.terms.actions.iter().flat_map(Action::new_nodes) {
-            let new = &new.request.successor;
-            let is_claimed =
-                |address: &String| new.addresses.iter().any(|it| it.eq_ignore_ascii_case(address));
-            if new.id == node || addresses.iter().any(is_claimed) {
+        for new_node in read(host, id)?.terms.actions.iter().flat_map(Action::new_nodes) {
+            let new_node = &new_node.request.successor;
+            let is_claimed = |address: &String| {
+                new_node.addresses.iter().any(|it| it.eq_ignore_ascii_case(address))
+            };
+            if new_node.id == node || addresses.iter().any(is_claimed) {
                 let message = format!(
                     "proposal {id} would register node {} with this id or address: choose another",
-                    new.id
+                    new_node.id
                 );
                 return Err(Rejection::new(methods::code::ALREADY_REGISTERED, message));
             }

@@ -17,8 +17,8 @@ use crate::{configuration, methods::code};
 /// by more than half of the current set's members.
 pub(crate) fn seal(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let seal: Seal = decode_args(args)?;
-    let in_force = Key::from(&RegistryKey::signer_set());
-    let current: Option<SignerSet> = host.read(&in_force)?;
+    let signer_set_key = Key::from(&RegistryKey::signer_set());
+    let current: Option<SignerSet> = host.read(&signer_set_key)?;
     let current = current.ok_or_else(|| {
         Rejection::new(Rejection::CORRUPT_STATE, "the registry has no signer set")
     })?;
@@ -28,13 +28,13 @@ pub(crate) fn seal(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         return Err(Rejection::new(code::NOT_TO_BE_SEALED, message));
     }
     let channel = host.context().channel;
-    let check =
+    let verify_signature =
         |key: &_, message: &[u8], signature: &_| host.verify_signature(key, message, signature);
-    seal.verify(&channel, &current, current.majority(), &check)
+    seal.verify(&channel, &current, current.majority(), &verify_signature)
         .map_err(|error| Rejection::new(code::BAD_SEAL, error.to_string()))?;
-    // Execution removes the pending set afterwards, because the set in force then matches the
-    // registry.
-    host.write(&in_force, &seal.next);
+    // The pending set need not be removed here. Block execution removes it once the current signer
+    // set matches the registry.
+    host.write(&signer_set_key, &seal.next);
     host.append(&Key::from(&RegistryKey::seals()), &seal);
     host.publish("governance.signers", &SignersEvent { version: seal.next.version });
     encode_result(&())
@@ -49,7 +49,8 @@ pub(crate) fn start(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
-/// Keeps each member that gets its first node outside the signer set, until that node runs.
+/// Adds each member that is getting its first node to the list of awaited members. An awaited
+/// member stays outside the signer set until its node runs.
 pub(crate) fn await_newcomers(
     host: &mut dyn Host,
     before: &Configuration,
@@ -76,16 +77,16 @@ fn change_awaited(host: &mut dyn Host, change: impl FnOnce(&mut Vec<MemberId>)) 
     Ok(())
 }
 
-/// Refuses to retire a node without which an earlier retirement could not be sealed. Members can
-/// always complete that seal first, with their root keys if necessary.
+/// Refuses to retire the node `leaving` if its signature is still needed to seal an earlier
+/// retirement. Members can always complete that seal first, with their root keys if necessary.
 pub(crate) fn check_sealable_without(host: &dyn Host, leaving: NodeId) -> Result<()> {
     let configuration = configuration::read(host);
     let signers = &configuration.signers;
-    let sealing = configuration.sealing_members(|_| true).len();
-    let left = configuration.sealing_members(|node| node != leaving).len();
-    let is_needed = left < sealing && left < signers.majority();
+    let sealing_count = configuration.sealing_members(|_| true).len();
+    let remaining_count = configuration.sealing_members(|node| node != leaving).len();
+    let is_needed = remaining_count < sealing_count && remaining_count < signers.majority();
     let has_root_keys = signers.nodes().count() < signers.signers.len();
-    if has_root_keys && sealing < signers.members() && is_needed {
+    if has_root_keys && sealing_count < signers.members() && is_needed {
         let message = "the previous change of signers is not sealed yet, and its seal needs this node: see `precinto status`";
         return Err(Rejection::new(code::CHANGE_PENDING, message));
     }

@@ -50,7 +50,7 @@ use precinto_protocol::{
 /// Rejection code: the model's status does not allow the change.
 pub const WRONG_STATUS: &str = "wrong-model-status";
 
-/// First component of the keys of the reasons for activations.
+/// First component of the keys that store the reason for an activation or approval.
 const REASON: &[u8] = b"n";
 
 /// Size limit of an encrypted reason: 500 characters of UTF-8, with padding, nonce and tag.
@@ -99,42 +99,43 @@ fn register(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     Ok(output)
 }
 
-/// Records a second person's decision to use a model, which then has `status`.
+/// `activate` and `approve`: records a second person's decision to use a model, and sets the
+/// model's status to `status`.
 fn decide(host: &mut dyn Host, args: &[u8], status: ModelStatus) -> Result<Vec<u8>> {
     let (id, reason) = match cbor::decode::<(RecordId, ByteVec)>(args) {
         Ok((id, reason)) => (id, Some(reason)),
         Err(_) => (decode_args::<ChangeStatus>(args)?.id, None),
     };
     let id = &id;
-    let activates = status == ModelStatus::Active;
+    let is_activation = status == ModelStatus::Active;
     if reason.as_ref().is_some_and(|it| it.len() > MAX_REASON_BYTES) {
         return Err(bad_argument("reason", "must have at most 2100 bytes"));
     }
     let context = host.context();
     let approver = Person::of(author(&context)?);
-    let active = active_key(&context)?;
+    let active_model_key = active_key(&context)?;
     let trainer = host.read::<Person>(&author_key(&context, id)?)?;
     if trainer.is_some_and(|trainer| !approver.is_other_than(&trainer)) {
         let message =
             "the author of a model cannot activate or approve it; another supervisor must";
         return Err(Rejection::new(SAME_PERSON, message));
     }
-    match host.read::<RecordId>(&active)? {
+    match host.read::<RecordId>(&active_model_key)? {
         Some(previous) if previous == *id => {
             return Err(Rejection::new(WRONG_STATUS, "the model is already active"));
         }
-        Some(previous) if activates => drop(retire(host, &previous)?),
+        Some(previous) if is_activation => drop(retire(host, &previous)?),
         _ => {}
     }
-    if activates {
-        host.write(&active, id);
+    if is_activation {
+        host.write(&active_model_key, id);
     }
-    let event = if activates { "activated" } else { "approved" };
+    let event = if is_activation { "activated" } else { "approved" };
     let mut number = 0;
     let output = notary::restate::<Models>(host, id, event, |version| {
-        // `version` already has the new number. A candidate that had more than one version before
-        // must have been approved.
-        if !activates && version.facts.status == status && version.number > 2 {
+        // `version.number` is already incremented. If it is above 2, the candidate has changed
+        // since its registration, and that change can only be an approval.
+        if !is_activation && version.facts.status == status && version.number > 2 {
             return Err(Rejection::new(WRONG_STATUS, "the model is already approved"));
         }
         version.facts.status = status;
@@ -148,7 +149,7 @@ fn decide(host: &mut dyn Host, args: &[u8], status: ModelStatus) -> Result<Vec<u
     Ok(output)
 }
 
-/// Returns the reason of the decision that wrote a version, if there is one.
+/// `reason`: returns the encrypted reason that was stored with a version of a model, if any.
 fn reason(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let (RecordQuery { member, id }, number) = decode_args(args)?;
     check_member("member", &member)?;
@@ -156,9 +157,9 @@ fn reason(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 }
 
 fn retire(host: &mut dyn Host, id: &RecordId) -> Result<Vec<u8>> {
-    let active = active_key(&host.context())?;
-    if host.read::<RecordId>(&active)? == Some(*id) {
-        host.remove(&active);
+    let active_model_key = active_key(&host.context())?;
+    if host.read::<RecordId>(&active_model_key)? == Some(*id) {
+        host.remove(&active_model_key);
     }
     notary::restate::<Models>(host, id, "retired", |version| {
         match core::mem::replace(&mut version.facts.status, ModelStatus::Retired) {

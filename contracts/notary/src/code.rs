@@ -3,9 +3,9 @@
 
 /// The record's newest version already has this commitment, so the call is a repetition.
 pub const ALREADY_NOTARIZED: &str = "already-notarized";
-/// The member has another record of this id.
+/// The member already has a different record with this id.
 pub const RECORD_EXISTS: &str = "record-exists";
-/// The author's member has no record of this id.
+/// The author's member has no record with this id.
 pub const UNKNOWN_RECORD: &str = "unknown-record";
 /// The call refers to a version that is not the newest.
 pub const NOT_NEWEST: &str = "not-newest";

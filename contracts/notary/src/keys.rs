@@ -9,7 +9,7 @@ use precinto_protocol::{
 
 /// Prefix of all records, or of one member's.
 pub(crate) fn records(member: Option<&MemberId>) -> Key {
-    under(Key::new(RECORD), member)
+    with_member(Key::new(RECORD), member)
 }
 
 /// The newest version of a record.
@@ -24,7 +24,7 @@ pub(crate) fn history(member: &str, id: &RecordId) -> Key {
 
 /// Prefix of the index entries for a tag, optionally only those of one member.
 pub(crate) fn tagged(tag: &Hash, member: Option<&MemberId>) -> Key {
-    under(Key::new(TAG).with(tag.as_bytes()), member)
+    with_member(Key::new(TAG).with(tag.as_bytes()), member)
 }
 
 /// A record in the index by tag.
@@ -33,12 +33,12 @@ pub(crate) fn tag(tag: &Hash, member: &str, id: &RecordId) -> Key {
 }
 
 /// Converts a key of the tag index into the key of the record's newest version.
-pub(crate) fn record_of(tag: &Key) -> Key {
+pub(crate) fn record_of(index_key: &Key) -> Key {
     // Skip the index prefix and the tag; the member and the record id remain.
-    tag.components().skip(2).fold(Key::new(RECORD), |key, component| key.with(component))
+    index_key.components().skip(2).fold(Key::new(RECORD), |key, component| key.with(component))
 }
 
-fn under(prefix: Key, member: Option<&MemberId>) -> Key {
+fn with_member(prefix: Key, member: Option<&MemberId>) -> Key {
     match member {
         Some(member) => prefix.with(member),
         None => prefix,

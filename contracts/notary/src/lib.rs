@@ -6,8 +6,8 @@
 //! a private document and its public facts. The newest version determines the record's status:
 //!
 //! ```text
-//!            notarize           correct (the newest version, named by its number)
-//! (absent) ------------> stands ----.
+//!            notarize           correct (supersedes the newest version)
+//! (absent) ------------> active ----.
 //!                          |  ^-----'
 //!                          |  withdraw
 //!                          v

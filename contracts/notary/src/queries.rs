@@ -1,4 +1,4 @@
-//! The read-only queries that all contracts of records share.
+//! The read-only queries that all notary contracts share.
 
 use alloc::vec::Vec;
 
@@ -15,7 +15,7 @@ use precinto_protocol::{
 
 use crate::{Kind, keys};
 
-/// Answers a query of a contract of notarized records.
+/// Dispatches a query by its method name.
 ///
 /// # Errors
 /// [`Rejection::UNKNOWN_METHOD`], [`Rejection::BAD_ARGUMENTS`].

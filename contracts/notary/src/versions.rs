@@ -115,8 +115,8 @@ pub fn agree<K: Kind>(
     let Agree { member, id, commitment } = decode_args(args)?;
     check_member("member", &member)?;
     let context = host.context();
-    let agreeing = &author(&context)?.member;
-    if *agreeing == member {
+    let agreeing_member = &author(&context)?.member;
+    if *agreeing_member == member {
         let message = "only a member other than the owner can agree with a record";
         return Err(Rejection::new(code::OWN_RECORD, message));
     }
@@ -127,21 +127,21 @@ pub fn agree<K: Kind>(
         let message = "the record was corrected: review the latest version before you agree";
         return Err(Rejection::new(code::NOT_NEWEST, message));
     }
-    let Err(index) = version.endorsed_by.binary_search(agreeing) else {
+    let Err(index) = version.endorsed_by.binary_search(agreeing_member) else {
         return Err(Rejection::new(
             code::ALREADY_AGREED,
             "your administration has already agreed with this record",
         ));
     };
     mark(&mut version.facts)?;
-    version.endorsed_by.insert(index, agreeing.clone());
+    version.endorsed_by.insert(index, agreeing_member.clone());
     version.number += 1;
     version.recorded_ms = context.time_ms;
     write::<K>(host, Change::Agreed, &version)
 }
 
-/// Adds a version with the same commitment to a record of the author's member, and emits the event
-/// `<contract>.<event>`. `edit` changes the facts.
+/// Adds a version that keeps the record's commitment but has new facts, which `edit` sets. The
+/// author's member must own the record. Emits the event `<contract>.<event>`.
 ///
 /// # Errors
 /// [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`], or the error of `edit`.
@@ -164,27 +164,27 @@ pub fn restate<K: Kind>(
     write::<K>(host, Change::Restated(event), &version)
 }
 
-/// `withdraw`: withdraws a record permanently. A record that was withdrawn for another reason can
-/// be withdrawn again for [`WithdrawalReason::Rights`].
+/// `withdraw`: withdraws a record permanently. A withdrawn record can be withdrawn again only to
+/// change the reason to [`WithdrawalReason::Rights`].
 ///
 /// # Errors
 /// [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`], [`code::NOT_NEWEST`],
 /// [`code::SAME_PERSON`].
 fn withdraw<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let (Withdraw { id, reason, approved_by }, follows) = decode_withdrawal(args)?;
+    let (Withdraw { id, reason, approved_by }, expected_version) = decode_withdrawal(args)?;
     let context = host.context();
     check_approval(&context, approved_by)?;
     let key = keys::record(&author(&context)?.member, &id);
     let present = match host.read::<Version<K::Facts>>(&key)? {
         Some(present)
             if reason == WithdrawalReason::Rights
-                && present.withdrawn.is_some_and(|before| before != reason) =>
+                && present.withdrawn.is_some_and(|old_reason| old_reason != reason) =>
         {
             present
         }
         _ => existing::<K>(host, &context, &id)?,
     };
-    if follows.is_some_and(|number| number != present.number) {
+    if expected_version.is_some_and(|number| number != present.number) {
         let message = "the record has changed: review the latest version before you withdraw it";
         return Err(Rejection::new(code::NOT_NEWEST, message));
     }
@@ -266,15 +266,16 @@ fn add<K: Kind>(
     host: &mut dyn Host,
     context: &CallContext,
     change: Change,
-    stated: Notarize<K::Facts>,
-    before: Option<Version<K::Facts>>,
+    args: Notarize<K::Facts>,
+    previous: Option<Version<K::Facts>>,
 ) -> Result<Vec<u8>> {
-    let Notarize { id, commitment, schema, tags, facts, approved_by } = stated;
+    let Notarize { id, commitment, schema, tags, facts, approved_by } = args;
     check_tags(&tags)?;
     check_approval(context, approved_by)?;
     K::check(&facts, context)?;
     let member = &author(context)?.member;
-    let (number, old_tags) = before.map_or((0, Vec::new()), |before| (before.number, before.tags));
+    let (number, old_tags) =
+        previous.map_or((0, Vec::new()), |previous| (previous.number, previous.tags));
     for tag in old_tags.iter().filter(|tag| !tags.contains(tag)) {
         host.remove(&keys::tag(tag, member, &id));
     }
@@ -297,7 +298,7 @@ fn add<K: Kind>(
     write::<K>(host, change, &version)
 }
 
-/// The members other than the author's whose people signed the call.
+/// Returns the members whose keys signed the call, except the author's member.
 fn endorsing_members(context: &CallContext) -> Vec<MemberId> {
     let author = context.author().map(|author| &author.member);
     let members = context.signers.iter().map(|signer| &signer.member);
@@ -324,7 +325,7 @@ fn check_approval(context: &CallContext, approved_by: Option<[u8; 16]>) -> Resul
     let Some(approver) = approved_by else { return Ok(()) };
     match author(context)?.pseudonym {
         None => Err(bad_argument("approved_by", "allowed only when a node signs for an officer")),
-        Some(first) if first == approver => {
+        Some(pseudonym) if pseudonym == approver => {
             let message = "you cannot approve your own request: another person in your administration must approve it";
             Err(Rejection::new(code::SAME_PERSON, message))
         }

@@ -33,7 +33,7 @@ impl Contract for Probe {
                 host.remove(&Key::new(&*key));
                 encode_result(&())
             }
-            // (key, payload) -> entries
+            // (key, payload) -> number of log entries
             "append" => {
                 let (key, payload): (ByteVec, ByteVec) = decode_args(args)?;
                 encode_result(&host.log_append(&Key::new(&*key), &payload))
@@ -62,7 +62,7 @@ impl Contract for Probe {
                 let (depth,): (u32,) = decode_args(args)?;
                 encode_result(&recurse(depth))
             }
-            // (bytes) -> sum of that many bytes of memory
+            // (bytes) -> sum: allocates that many bytes, sets each to 1, and adds them up
             "allocate" => {
                 let (bytes,): (u32,) = decode_args(args)?;
                 let memory = black_box(vec![1_u8; bytes as usize]);
@@ -97,7 +97,7 @@ impl Contract for Probe {
                 let (key, index): (ByteVec, u64) = decode_args(args)?;
                 encode_result(&host.log_read(&Key::new(&*key), index))
             }
-            // (key) -> entries
+            // (key) -> number of log entries
             "len" => {
                 let (key,): (ByteVec,) = decode_args(args)?;
                 encode_result(&host.log_len(&Key::new(&*key)))

@@ -5,9 +5,9 @@
 pub const KIND_DIFFERS: &str = "kind-differs";
 /// The same edition is already published with the same first day.
 pub const ALREADY_PUBLISHED: &str = "already-published";
-/// The owner's table has no version of this number.
+/// The table has no version with this number.
 pub const UNKNOWN_VERSION: &str = "unknown-version";
-/// The version was withdrawn before.
+/// The version is already withdrawn.
 pub const ALREADY_WITHDRAWN: &str = "already-withdrawn";
 /// The query had to skip too many versions that were withdrawn or not yet published at the
 /// requested recorded time. A query for an earlier day can succeed.

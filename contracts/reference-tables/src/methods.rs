@@ -1,4 +1,5 @@
-//! Publishing and withdrawing the versions of a table. The calling code determines the owner.
+//! Publishing and withdrawing the versions of a table. The dispatcher in `lib.rs` passes in the
+//! table's owner.
 
 use alloc::{format, vec::Vec};
 
@@ -17,14 +18,14 @@ pub(crate) fn publish(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Resu
     fields::check_name(&name)?;
     fields::check_edition(&edition, now_ms)?;
     let table: Option<Table> = host.read(&keys::table(&owner, &name))?;
-    if let Some(other) = table.map(|table| table.kind).filter(|it| *it != kind) {
-        let message = format!("kind: the table's kind is {other} and cannot be changed");
+    if let Some(stored_kind) = table.map(|table| table.kind).filter(|it| *it != kind) {
+        let message = format!("kind: the table's kind is {stored_kind} and cannot be changed");
         return Err(Rejection::new(code::KIND_DIFFERS, message));
     }
     // Refuse a duplicate of the newest version for that day, so that a nightly job publishes an
     // unchanged edition only once.
-    let of_day = keys::versions_of(&owner, &name, edition.effective);
-    if let Some((_, newest)) = host.scan(&of_day, None, 1).first() {
+    let day_prefix = keys::versions_of(&owner, &name, edition.effective);
+    if let Some((_, newest)) = host.scan(&day_prefix, None, 1).first() {
         let newest: TableVersion = decode_stored(newest)?;
         if newest.withdrawn.is_none() && newest.edition == edition {
             let message = format!(
@@ -35,8 +36,8 @@ pub(crate) fn publish(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Resu
         }
     }
     let number = host.log_len(&keys::history(&owner, &name));
-    let index = keys::tables_with(&edition.digest).with(&owner).with(&name);
-    host.write(&index, &(edition.effective, number));
+    let index_key = keys::tables_with(&edition.digest).with(&owner).with(&name);
+    host.write(&index_key, &(edition.effective, number));
     let version =
         TableVersion { owner, name, number, edition, published_ms: now_ms, withdrawn: None };
     record(host, kind, "reference-tables.published", version);
@@ -70,8 +71,8 @@ fn load_version(
 ) -> Result<Option<TableVersion>> {
     let Some(entry) = host.log_read(&keys::history(owner, name), number) else { return Ok(None) };
     let entry: TableVersion = decode_stored(&entry.payload)?;
-    // Withdrawals also take an index in the log. No version is stored under such an index, so the
-    // result is then `None`.
+    // A version's number is its index in the history log, which also contains withdrawals. If
+    // `number` is the index of a withdrawal, this read returns `None`.
     host.read(&keys::version(owner, name, entry.edition.effective, number))
 }
 

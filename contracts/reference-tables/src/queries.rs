@@ -19,8 +19,8 @@ use crate::{code, fields, keys};
 /// two thirds of a call's fuel.
 ///
 /// The scan skips only versions that were withdrawn or not yet published at the requested recorded
-/// time. For a daily table, that time can therefore be more than two years before the requested
-/// day.
+/// time. Even if a table gets a new version every day, the limit allows more than two years of
+/// versions to be skipped.
 pub const MAX_LOOKED_AT: usize = 1_000;
 
 /// Number of versions per scan. Small, because each requested entry costs fuel and the first nearly
@@ -68,17 +68,17 @@ pub(crate) fn digest(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let DigestQuery { digest, after, limit } = decode_args(args)?;
     let tables = keys::tables_with(&digest);
     let (found, next) = scan::page(host, &tables, &after, page_size(limit)?)?;
-    let corrupt =
+    let corrupt_index_error =
         || Rejection::new(Rejection::CORRUPT_STATE, "the index refers to an unknown version");
     let mut items = Vec::new();
     for (key, value) in found {
         let (day, number): (Date, u64) = decode_stored(&value)?;
-        let mut table = key.components().skip(2).map(String::from_utf8);
-        let (Some(Ok(owner)), Some(Ok(name))) = (table.next(), table.next()) else {
-            return Err(corrupt());
+        let mut components = key.components().skip(2).map(String::from_utf8);
+        let (Some(Ok(owner)), Some(Ok(name))) = (components.next(), components.next()) else {
+            return Err(corrupt_index_error());
         };
         let version = host.read(&keys::version(&owner, &name, day, number))?;
-        items.push(version.ok_or_else(corrupt)?);
+        items.push(version.ok_or_else(corrupt_index_error)?);
     }
     encode_result(&VersionPage { items, next })
 }
@@ -90,7 +90,7 @@ pub(crate) fn history(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&scan::log_page(host, &keys::history(&owner, &name), from, MAX_PAGE))
 }
 
-/// `list`: tables by owner and name.
+/// `list`: a page of tables, sorted by owner and name.
 pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let ListQuery { owner, after, limit } = decode_args(args)?;
     let tables = match owner {

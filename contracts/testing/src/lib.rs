@@ -24,19 +24,21 @@ use precinto_protocol::{
 };
 use precinto_vm::{CallResult, Engine, Host, HostError, Module, admit};
 
-/// Runs `test` on a ledger of the native contract `C` and on one of the module `name`.
+/// Runs `test` twice: with the native contract `C`, and with the WebAssembly module `name`.
 ///
 /// # Panics
-/// If the module has not been built (`scripts/build-contracts.sh`), or breaks a rule of admission.
+/// If the module has not been built (`scripts/build-contracts.sh`), or fails the engine's admission
+/// checks.
 pub fn on_both<C: Contract + 'static>(name: &'static str, test: impl Fn(MockLedger)) {
     test(MockLedger::native::<C>());
     test(MockLedger::new(Built(name)));
 }
 
-/// Creates two tests from each named function of a ledger: one on `native()`, and one on `wasm()`.
+/// Generates two tests for each listed function, which must take a ledger. One test passes it the
+/// ledger from `native()`, and the other the ledger from `wasm()`.
 ///
-/// The list starts with `in crate::module;`, the module that defines these two functions. The
-/// default is the crate's root.
+/// Start the list with `in crate::module;` to specify the module that defines `native` and `wasm`.
+/// The default is the crate's root.
 #[macro_export]
 #[allow(clippy::crate_in_macro_def, reason = "the two functions are the calling crate's")]
 macro_rules! native_and_wasm {
@@ -60,14 +62,15 @@ macro_rules! native_and_wasm {
 /// # Panics
 /// If it does not, or the manifest lists none.
 pub fn check_manifest<C: Contract + 'static>(manifest: &str) {
-    let listed = manifest.lines().filter_map(|line| line.strip_prefix("[methods."));
-    let methods: Vec<&str> = listed.map(|rest| rest.trim_end_matches(']')).collect();
+    let headings = manifest.lines().filter_map(|line| line.strip_prefix("[methods."));
+    let methods: Vec<&str> = headings.map(|rest| rest.trim_end_matches(']')).collect();
     assert!(!methods.is_empty(), "the manifest lists no methods");
     for method in methods {
-        // No method accepts this argument, so every call fails and only the code differs.
+        // No method accepts this argument, so every call fails. The rejection code shows whether
+        // the method exists.
         let result = MockLedger::native::<C>().call(&[signer("uy-dna", &[])], method, &0_u8);
-        let refused = result.expect_err(method);
-        assert_ne!(refused.code, Rejection::UNKNOWN_METHOD, "{method}");
+        let rejection = result.expect_err(method);
+        assert_ne!(rejection.code, Rejection::UNKNOWN_METHOD, "{method}");
     }
 }
 
@@ -92,9 +95,9 @@ fn target_dir() -> PathBuf {
     test.ancestors().nth(3).expect("a test runs in <target>/<profile>/deps").into()
 }
 
-/// Runs the built module of this name, which is compiled once for all tests of a process.
+/// Runs the WebAssembly module with the given name. The module is compiled once per test process.
 ///
-/// Running panics if the module has not been built, or breaks a rule of admission.
+/// A call panics if the module has not been built, or fails the engine's admission checks.
 pub struct Built(pub &'static str);
 
 impl ContractRunner for Built {
@@ -120,8 +123,8 @@ impl Built {
     /// # Panics
     /// If the query fails.
     pub fn query_fuel(&self, ledger: &mut MockLedger, input: &ContractInput) -> u64 {
-        let called = ledger.host().call_context().clone();
-        let context = CallContext { transaction: None, signers: Vec::new(), ..called };
+        let last_context = ledger.host().call_context().clone();
+        let context = CallContext { transaction: None, signers: Vec::new(), ..last_context };
         self.fuel(ledger.host().next_call(context, true), precinto_vm::Entry::Query, input)
     }
 
@@ -136,8 +139,8 @@ impl Built {
         signers: &[Signer],
         input: &ContractInput,
     ) -> u64 {
-        let called = ledger.host().call_context().clone();
-        let context = CallContext { signers: signers.into(), ..called };
+        let last_context = ledger.host().call_context().clone();
+        let context = CallContext { signers: signers.into(), ..last_context };
         self.fuel(ledger.host().next_call(context, false), precinto_vm::Entry::Call, input)
     }
 
@@ -155,10 +158,10 @@ pub struct WasmRunner {
 }
 
 impl WasmRunner {
-    /// A runner of the built module `name`.
+    /// Compiles the built module `name` and returns its runner.
     ///
     /// # Panics
-    /// As [`on_both`].
+    /// In the same cases as [`on_both`].
     pub fn of(name: &str) -> WasmRunner {
         let engine = Engine::new().expect("the machine runs the engine");
         let admitted = admit(&module(name)).expect("a contract of ours is admitted");

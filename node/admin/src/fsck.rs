@@ -145,12 +145,12 @@ impl StoppedNode {
             return Ok(result);
         }
         let rebuild = self.execute(examination, height)?;
-        let reached = rebuild.ledger().head().map_or(0, |head| head.block.height);
-        if reached == height {
+        let rebuilt_height = rebuild.ledger().head().map_or(0, |head| head.block.height);
+        if rebuilt_height == height {
             (result.rows, result.count, result.findings) =
                 differences(&stored, &rebuild.ledger().view())?;
         } else {
-            result.unchecked = Some(format!("block {} is missing", reached + 1));
+            result.unchecked = Some(format!("block {} is missing", rebuilt_height + 1));
         }
         rebuild.discard()?;
         result.took = started.elapsed();
@@ -170,7 +170,8 @@ impl StoppedNode {
             let height = replay.height() + 1;
             let block = examination.next_block(height, replay.entry().index, &replay.content())?;
             let Some(block) = block else { break };
-            // An unreadable or stale summary leads to the same result as a missing summary.
+            // Treat an unreadable summary as missing. A stale summary also gives the same result as
+            // a missing one.
             let summary = examination.ledger().and_then(|view| view.summary(height).ok().flatten());
             let failure_context = || format!("cannot re-execute block {height}");
             let prepared =
@@ -217,11 +218,11 @@ impl StoppedNode {
         // with the membership changes between them.
         let height = examination.height().or_else(|| examination.ends_at()).unwrap_or(0);
         let rebuild = self.execute(&examination, height)?;
-        let reached = rebuild.ledger().head().map_or(0, |head| head.block.height);
+        let rebuilt_height = rebuild.ledger().head().map_or(0, |head| head.block.height);
         drop(examination);
-        if reached < height {
+        if rebuilt_height < height {
             rebuild.discard()?;
-            bail!("neither the ledger nor the Raft log has block {}", reached + 1);
+            bail!("neither the ledger nor the Raft log has block {}", rebuilt_height + 1);
         }
         Ok(rebuild.activate()?)
     }

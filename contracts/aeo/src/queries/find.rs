@@ -18,7 +18,7 @@ use precinto_protocol::{
 use super::resolved;
 use crate::{keys, mra, record, withholding};
 
-/// `find`: the authorizations that an identifier leads to, directly and by aliases.
+/// `find`: returns the authorizations that match an identifier, directly or through aliases.
 pub(crate) fn find(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let FindQuery { tag, viewer, as_of } = decode_args(args)?;
     if let Some(viewer) = &viewer {
@@ -28,7 +28,8 @@ pub(crate) fn find(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&FindAnswer { as_of: lookup.as_of, operators: lookup.operators(host)? })
 }
 
-/// `benefit`: whether a benefit is due, and why.
+/// `benefit`: returns whether an operator is eligible for benefits under an arrangement, and the
+/// reason.
 pub(crate) fn benefit(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let query: BenefitQuery = decode_args(args)?;
     mra::check_id(&query.mra)?;
@@ -65,8 +66,8 @@ struct Lookup {
 }
 
 impl Lookup {
-    /// Returns the operators with authorizations: first the direct match of the tag, then the
-    /// matches through aliases, sorted by tag.
+    /// Returns the matching operators that have at least one authorization. The direct match comes
+    /// first. Matches through aliases follow, sorted by tag.
     fn operators(&self, host: &dyn Host) -> Result<Vec<FoundOperator>> {
         let direct = self.authorizations(host, &self.tag, self.granting.as_deref())?;
         let mut found =
@@ -78,7 +79,8 @@ impl Lookup {
         Ok(found)
     }
 
-    /// Returns the tag's alias declarations that were in force, grouped by operator.
+    /// Returns the tag's alias declarations that were in force at `self.as_of`, grouped by
+    /// operator.
     fn declarations(&self, host: &dyn Host) -> Result<BTreeMap<Hash, Vec<(Alias, AliasMode)>>> {
         let mut by_operator: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (_, value) in scan::all(host, &keys::meanings(&self.tag)) {
@@ -97,19 +99,19 @@ impl Lookup {
         operator: Hash,
         declarations: &[(Alias, AliasMode)],
     ) -> Result<FoundOperator> {
-        let leads = |(alias, mode): &&(Alias, AliasMode), granting: &str| {
+        let leads_to = |(alias, mode): &&(Alias, AliasMode), granting: &str| {
             alias.leads(*mode, self.viewer.as_deref(), granting)
         };
         let mut authorizations = Vec::new();
         // The viewer's own `Receiver` alias leads to all members' authorizations. Any other alias
         // leads only to the authorizations that its declaring member granted.
-        let all = declarations
+        let has_receiver_alias = declarations
             .iter()
             .any(|it| it.1 == AliasMode::Receiver && self.viewer.as_ref() == Some(&it.0.member));
-        if all {
+        if has_receiver_alias {
             authorizations = self.authorizations(host, &operator, self.granting.as_deref())?;
         } else {
-            for (alias, _) in declarations.iter().filter(|it| leads(it, &it.0.member)) {
+            for (alias, _) in declarations.iter().filter(|it| leads_to(it, &it.0.member)) {
                 if self.granting.as_ref().is_none_or(|granting| granting == &alias.member) {
                     authorizations.extend(self.authorizations(
                         host,
@@ -120,7 +122,7 @@ impl Lookup {
             }
         }
         let was_used = |it: &&(Alias, AliasMode)| {
-            authorizations.iter().any(|found| leads(it, &found.authorization.member))
+            authorizations.iter().any(|found| leads_to(it, &found.authorization.member))
         };
         let via = declarations.iter().filter(was_used);
         let via = via.map(|(alias, mode)| Via { member: alias.member.clone(), mode: *mode });

@@ -1,4 +1,5 @@
-//! Authorizations by number and by filter.
+//! Queries that look up one authorization by its number, or list the authorizations that match a
+//! filter.
 
 use alloc::vec::Vec;
 
@@ -21,7 +22,7 @@ use crate::{keys, mra, record};
 /// authorization must be rebuilt from a long history.
 const MAX_SCANNED_KEYS: usize = 100;
 
-/// `number`: the authorization of this number.
+/// `number`: looks up a member's authorization by its number.
 pub(crate) fn number(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let NumberQuery { member, number, as_of } = decode_args(args)?;
     check_member("member", &member)?;
@@ -36,7 +37,8 @@ pub(crate) fn number(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&entry.flatten())
 }
 
-/// `list`: a page of authorizations in key order, or sorted by number if the filter names a member.
+/// `list`: returns a page of authorizations in key order. If the filter specifies a member, the
+/// page is sorted by authorization number.
 pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let ListQuery { filter, as_of, after, limit } = decode_args(args)?;
     let limit = page_size(limit)?;
@@ -47,7 +49,7 @@ pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut items = Vec::new();
     for (index, (key, authorization)) in scanned.iter().enumerate() {
         let entry = record::status_at(host, decode_stored(authorization)?, as_of)?;
-        items.extend(entry.filter(|entry| meets(&filter, mra.as_ref(), entry)));
+        items.extend(entry.filter(|entry| matches_filter(&filter, mra.as_ref(), entry)));
         if items.len() == limit && index + 1 < scanned.len() {
             next = key.as_bytes().to_vec();
             break;
@@ -56,8 +58,8 @@ pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&ListPage { as_of, items, next })
 }
 
-/// Returns the unfiltered authorizations for one page, each with the key that serves as its cursor,
-/// and the cursor that follows the last one.
+/// Returns the unfiltered authorizations for one page, and the cursor of the next page. Each
+/// authorization is paired with its key, which can also serve as a cursor.
 fn candidates(host: &dyn Host, filter: &ListFilter, after: &[u8]) -> Result<(Found, Vec<u8>)> {
     let Some(member) = &filter.member else {
         return scan::page(host, &keys::authorizations(), after, MAX_SCANNED_KEYS);
@@ -68,8 +70,8 @@ fn candidates(host: &dyn Host, filter: &ListFilter, after: &[u8]) -> Result<(Fou
     for (key, operator) in numbers {
         let number = key.components().last().unwrap_or_default();
         let operator: Hash = decode_stored(&operator)?;
-        let authorization = keys::of_operator(&operator).with(member).with(number);
-        if let Some(value) = host.get(&authorization) {
+        let authorization_key = keys::of_operator(&operator).with(member).with(number);
+        if let Some(value) = host.get(&authorization_key) {
             found.push((key, value));
         }
     }
@@ -77,7 +79,11 @@ fn candidates(host: &dyn Host, filter: &ListFilter, after: &[u8]) -> Result<(Fou
 }
 
 /// Whether an authorization meets every condition that the filter sets.
-fn meets(filter: &ListFilter, mra: Option<&MraTerms>, entry: &StandingAuthorization) -> bool {
+fn matches_filter(
+    filter: &ListFilter,
+    mra: Option<&MraTerms>,
+    entry: &StandingAuthorization,
+) -> bool {
     let authorization = &entry.authorization;
     let terms = &authorization.terms;
     filter.member.as_ref().is_none_or(|member| member == &authorization.member)

@@ -12,12 +12,13 @@ pub(crate) use pages::{aliases, history, mra, mras, pending};
 use precinto_contract::Host;
 use precinto_protocol::aeo::AsOf;
 
-/// Resolves the times of a query; the default is now. The recorded time is capped at ledger time,
-/// so pages with the same resolved `as_of` always stay consistent.
+/// Returns the effective time and the recorded time of a query. Both default to now. The recorded
+/// time is capped at ledger time, so that pages requested with the returned value are consistent
+/// with each other.
 fn resolved(host: &dyn Host, as_of: Option<AsOf>) -> AsOf {
     let now_ms = host.context().time_ms;
     match as_of {
         None => AsOf { effective_ms: now_ms, recorded_ms: now_ms },
-        Some(asked) => AsOf { recorded_ms: asked.recorded_ms.min(now_ms), ..asked },
+        Some(requested) => AsOf { recorded_ms: requested.recorded_ms.min(now_ms), ..requested },
     }
 }

@@ -32,10 +32,10 @@ pub(crate) fn history(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&scan::log_page(host, &key, from, MAX_PAGE))
 }
 
-/// `aliases`: the declarations about one operator, by member and alias.
+/// `aliases`: the alias declarations for one operator, sorted by member and alias.
 pub(crate) fn aliases(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let AliasesQuery { operator } = decode_args(args)?;
-    let mut declared: Vec<Alias> = Vec::new();
+    let mut declarations: Vec<Alias> = Vec::new();
     for (key, _) in scan::all(host, &keys::aliases_of(&operator)) {
         let mut components = key.components().skip(2);
         let member = components.next();
@@ -47,9 +47,9 @@ pub(crate) fn aliases(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         let alias = alias.and_then(|key| host.get(&key)).ok_or_else(|| {
             Rejection::new(Rejection::CORRUPT_STATE, "the alias index refers to an unknown alias")
         })?;
-        declared.push(decode_stored(&alias)?);
+        declarations.push(decode_stored(&alias)?);
     }
-    encode_result(&declared)
+    encode_result(&declarations)
 }
 
 /// `pending`: a page of a member's actions that await four-eyes approval.
@@ -68,7 +68,7 @@ pub(crate) fn mra(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&host.read::<Mra>(&keys::mra(&id))?)
 }
 
-/// `mras`: arrangements by id.
+/// `mras`: a page of arrangements, sorted by id.
 pub(crate) fn mras(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let MrasQuery { after, limit } = decode_args(args)?;
     let after = match after.as_str() {

@@ -84,20 +84,25 @@ pub struct Auditor {
 }
 
 impl Auditor {
-    /// Starts an audit in the directory `to`, or resumes the audit that is stored there.
+    /// Starts an audit in the directory `directory`, or resumes the audit that is stored there.
     ///
     /// # Errors
     /// If the directory belongs to another network, or is in use.
-    pub fn open(to: &Path, genesis: &Genesis, source: Arc<dyn Source>) -> anyhow::Result<Auditor> {
-        let code = CodeDirectory(to.join(CODE_DIRECTORY));
-        let data = to.join(DATA_DIRECTORY);
-        fs::create_dir_all(&code.0).with_context(|| format!("cannot write to {}", to.display()))?;
+    pub fn open(
+        directory: &Path,
+        genesis: &Genesis,
+        source: Arc<dyn Source>,
+    ) -> anyhow::Result<Auditor> {
+        let code = CodeDirectory(directory.join(CODE_DIRECTORY));
+        let data = directory.join(DATA_DIRECTORY);
+        fs::create_dir_all(&code.0)
+            .with_context(|| format!("cannot write to {}", directory.display()))?;
         let ledger = open_ledger(&data, genesis.hash())?;
-        // `root sign --against` opens the ledger with this file.
-        if !to.join(GENESIS_FILE).exists() {
-            replace(&to.join(GENESIS_FILE), &cbor::encode(genesis))?;
+        // Store the genesis, which `root sign --against` needs to open the ledger.
+        if !directory.join(GENESIS_FILE).exists() {
+            replace(&directory.join(GENESIS_FILE), &cbor::encode(genesis))?;
         }
-        let recoveries_file = to.join("recoveries.json");
+        let recoveries_file = directory.join("recoveries.json");
         let mut recoveries: Vec<Recovered> = Vec::new();
         if recoveries_file.exists() {
             recoveries = serde_json::from_slice(&files::read_small(&recoveries_file)?)
@@ -106,9 +111,10 @@ impl Auditor {
         let code = FetchingCodeSource { cache: code, source: source.clone() };
         let (tools, _) = boot::tools(Runtime::on_demand, Box::new(code), &data)?;
         let steps = Audit::open(ledger, genesis, &tools)?;
-        let findings = Findings::open(to.join("findings"))?;
+        let findings = Findings::open(directory.join("findings"))?;
         let network = genesis.name.clone();
-        // An interrupted audit may have recorded a recovery without storing the recovery's block.
+        // Drop any recovery that is ahead of the ledger. An interrupted audit may have recorded a
+        // recovery without storing its block.
         recoveries.retain(|it| it.epoch <= steps.replay().origin().epoch);
         let agreed = BTreeMap::new();
         Ok(Auditor { source, network, tools, steps, findings, agreed, recoveries, recoveries_file })
@@ -124,13 +130,14 @@ impl Auditor {
         let mut goal = None;
         let mut can_continue = self.agrees_with_source()?;
         while can_continue {
-            // Fetch a running node's checkpoints before its blocks, so that the blocks cover every
-            // checkpoint. Read a directory's checkpoints after its blocks, when the signers are
-            // known.
-            let early = self.source.is_live().then(|| self.checkpoints()).transpose()?;
+            // If the source is a running node, fetch the checkpoints first, so that the blocks
+            // fetched afterwards cover them all. If it is a directory, read the checkpoints last,
+            // when the signers are known.
+            let prefetched_checkpoints =
+                self.source.is_live().then(|| self.checkpoints()).transpose()?;
             can_continue = self.catch_up(u64::MAX, on_progress)?;
-            let cosigned = early.map_or_else(|| self.checkpoints(), Ok)?;
-            self.compare(&cosigned, can_continue)?;
+            let checkpoints = prefetched_checkpoints.map_or_else(|| self.checkpoints(), Ok)?;
+            self.compare(&checkpoints, can_continue)?;
             let (height, deadline) = *goal
                 .get_or_insert_with(|| (self.head().height, Instant::now() + CONFIRMATION_TIMEOUT));
             let should_wait = self.source.is_live() && self.findings.all().is_empty();
@@ -164,15 +171,15 @@ impl Auditor {
             let admitted = self.tools.runtime.admit(&module);
             admitted.with_context(|| format!("the proposed module of {name} fails admission"))?;
         }
-        let audited = self.head().height;
-        let to = self.source.blocks(audited + 1)?.newest;
+        let audited_height = self.head().height;
+        let to = self.source.blocks(audited_height + 1)?.newest;
         let start = to.saturating_sub(blocks);
         ensure!(
-            audited <= start,
-            "the audit directory is already at block {audited}, but the last {blocks} blocks start at block {}: use a \
+            audited_height <= start,
+            "the audit directory is already at block {audited_height}, but the last {blocks} blocks start at block {}: use a \
              separate directory for dry runs, or at most {} blocks",
             start + 1,
-            to.saturating_sub(audited)
+            to.saturating_sub(audited_height)
         );
         let valid = self.agrees_with_source()? && self.catch_up(start, on_progress)?;
         self.steps.ledger().sync()?;
@@ -187,10 +194,10 @@ impl Auditor {
         thread::scope(|scope| {
             let blocks = pipeline::start(scope, source, start + 1, keys)?;
             let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
-            let execute = thread.spawn_scoped(scope, move || {
+            let executor = thread.spawn_scoped(scope, move || {
                 self.compare_all(blocks, modules, report, on_progress)
             })?;
-            execute.join().expect("execution answers bad blocks with errors")
+            executor.join().expect("execution answers bad blocks with errors")
         })
     }
 
@@ -207,16 +214,17 @@ impl Auditor {
             let next =
                 blocks.recv().with_context(|| format!("the node did not send block {height}"))?;
             let FetchedBlock { block, raw, .. } = next?;
-            let failed = || format!("cannot execute block {height}");
-            let block = block.with_context(failed)?;
-            let real = self.steps.execute(&block, raw.state_root).with_context(failed)?;
+            let error_context = || format!("cannot execute block {height}");
+            let block = block.with_context(error_context)?;
+            let real = self.steps.execute(&block, raw.state_root).with_context(error_context)?;
             ensure!(
                 real.effects.state_root == raw.state_root,
                 "block {height} gives another state root than the node reports: run `precinto audit`"
             );
             let calls = Calls::of(block.block(), |name| modules.contains_key(name));
             if !calls.replaced.is_empty() {
-                let dry = self.steps.replay().dry_run(&block, modules).with_context(failed)?;
+                let dry =
+                    self.steps.replay().dry_run(&block, modules).with_context(error_context)?;
                 report.compare(&calls, &real.effects, &dry);
             }
             let writes = &real.effects.writes;
@@ -252,14 +260,14 @@ impl Auditor {
     /// another source. Records a finding and returns `false` if the source has a different block at
     /// that height.
     fn agrees_with_source(&mut self) -> anyhow::Result<bool> {
-        let own = self.head();
-        if own.height == 0 {
+        let audited_head = self.head();
+        if audited_head.height == 0 {
             return Ok(true);
         }
-        let range = self.source.blocks(own.height)?;
+        let range = self.source.blocks(audited_head.height)?;
         let Some(ExecutedBlock { block, .. }) = range.blocks.first() else { return Ok(true) };
         let header = Block::decode(block).ok().map(|block| block.header);
-        if header.is_some_and(|it| it.content == own.content) {
+        if header.is_some_and(|it| it.content == audited_head.content) {
             return Ok(true);
         }
         let detail = if header
@@ -271,7 +279,12 @@ impl Auditor {
             "this block differs from the one audited earlier in this directory: one of the two histories is false. Audit \
              a third member's node into a new directory"
         };
-        self.add_finding(own.height, "another-history", detail.into(), &Evidence::Block(block))?;
+        self.add_finding(
+            audited_head.height,
+            "another-history",
+            detail.into(),
+            &Evidence::Block(block),
+        )?;
         Ok(false)
     }
 
@@ -283,15 +296,15 @@ impl Auditor {
         let from = self.head().height + 1;
         thread::scope(|scope| {
             let blocks = pipeline::start(scope, source, from, keys)?;
-            let (executed, written) = pipeline::write(scope, self.steps.ledger().clone())?;
+            let (batch_sender, writer) = pipeline::write(scope, self.steps.ledger().clone())?;
             // Contracts run on this thread, and need a large native stack.
             let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
-            let execute = thread.spawn_scoped(scope, move || {
-                self.execute_all(blocks, last, &executed, on_progress)
+            let executor = thread.spawn_scoped(scope, move || {
+                self.execute_all(blocks, last, &batch_sender, on_progress)
             })?;
-            let more = execute.join().expect("execution answers bad blocks with errors");
-            written.join().expect("storage answers with errors")?;
-            more
+            let can_continue = executor.join().expect("execution answers bad blocks with errors");
+            writer.join().expect("storage answers with errors")?;
+            can_continue
         })
     }
 
@@ -299,7 +312,7 @@ impl Auditor {
         &mut self,
         blocks: mpsc::Receiver<anyhow::Result<FetchedBlock>>,
         last: u64,
-        executed: &mpsc::SyncSender<Arc<BlockBatch>>,
+        batch_sender: &mpsc::SyncSender<Arc<BlockBatch>>,
         on_progress: OnProgress<'_>,
     ) -> anyhow::Result<bool> {
         for (height, next) in (self.head().height + 1..=last).zip(blocks) {
@@ -313,8 +326,8 @@ impl Auditor {
                 Err(error) => return Err(error),
             };
             let newest = next.newest;
-            let Some(after) = self.execute(height, next)? else { return Ok(false) };
-            if executed.send(after).is_err() {
+            let Some(batch) = self.execute(height, next)? else { return Ok(false) };
+            if batch_sender.send(batch).is_err() {
                 // The writer thread has failed, and returns its error when it is joined.
                 return Ok(false);
             }
@@ -347,14 +360,14 @@ impl Auditor {
                     claimed_root,
                     &Evidence::Block(&bytes),
                 )?;
-                let before = self.steps.replay().origin().epoch;
-                let after = self.steps.advance(executed)?;
+                let previous_epoch = self.steps.replay().origin().epoch;
+                let batch = self.steps.advance(executed)?;
                 let epoch = self.steps.replay().origin().epoch;
-                if epoch != before {
+                if epoch != previous_epoch {
                     self.recoveries.push(Recovered { epoch, height });
                     replace(&self.recoveries_file, &serde_json::to_vec(&self.recoveries)?)?;
                 }
-                Ok(Some(after))
+                Ok(Some(batch))
             }
             Err(AuditError::Refused(refusal)) => {
                 let detail = format!("the block is not a valid next block: {refusal}");
@@ -375,20 +388,20 @@ impl Auditor {
         block: &Evidence<'_>,
     ) -> anyhow::Result<()> {
         let height = effects.height;
-        let found = effects.state_root;
-        if found != claimed_root {
+        let computed_root = effects.state_root;
+        if computed_root != claimed_root {
             let detail = format!(
-                "execution results in state root {found}, but the source has {claimed_root}"
+                "execution results in state root {computed_root}, but the source has {claimed_root}"
             );
             self.add_finding(height, "state-root", detail, block)?;
         }
         let mut blamed = effects.blamed();
         if let Some((index, reason)) = blamed.next() {
-            let more = blamed.count();
+            let other_count = blamed.count();
             let leader = self.steps.leader(&leader)?.map(|node| (node.id, node.member.clone()));
             let (node, member) = leader.unwrap_or_default();
             let detail = format!(
-                "node {node} of {member} ordered invalid items: item {index} ({}), and {more} more",
+                "node {node} of {member} ordered invalid items: item {index} ({}), and {other_count} more",
                 reason.code()
             );
             self.add_finding(height, "void-items", detail, block)?;
@@ -398,31 +411,31 @@ impl Auditor {
 
     /// Compares the source's checkpoints with the audited log. `complete` is true if all of the
     /// source's blocks were executed.
-    fn compare(&mut self, cosigned: &[NodeCheckpoint], complete: bool) -> anyhow::Result<()> {
+    fn compare(&mut self, checkpoints: &[NodeCheckpoint], complete: bool) -> anyhow::Result<()> {
         let signers = self.steps.signers()?;
         let head = self.head();
-        for NodeCheckpoint { node, note } in cosigned {
+        for NodeCheckpoint { node, note } in checkpoints {
             // A recently registered node is not a signer yet.
             let Some(signer) = signers.nodes().find(|it| it.node == *node) else { continue };
-            let who = format!("node {node} of {}", signer.member);
+            let signer_label = format!("node {node} of {}", signer.member);
             let (height, code, detail) = match self.steps.compare(note, *node, &signer.key)? {
                 CheckpointComparison::Ahead if !complete => continue,
                 CheckpointComparison::Ahead => {
                     let detail = format!(
-                        "{who} signed more than the {} leaves in the source's blocks",
+                        "{signer_label} signed more than the {} leaves in the source's blocks",
                         head.log_size
                     );
                     (head.height, "checkpoint", detail)
                 }
                 CheckpointComparison::Same(block) => {
-                    let agreed = self.agreed.entry(*node).or_default();
-                    *agreed = block.height.max(*agreed);
+                    let agreed_height = self.agreed.entry(*node).or_default();
+                    *agreed_height = block.height.max(*agreed_height);
                     continue;
                 }
                 CheckpointComparison::Differs { signed, block } => {
                     let root = block.as_ref().map(|block| block.log_root.to_hex());
                     let detail = format!(
-                        "{who} signed root {} for {} leaves, but the blocks have {}: that node computed a wrong root, or \
+                        "{signer_label} signed root {} for {} leaves, but the blocks have {}: that node computed a wrong root, or \
                          executed other blocks than the source has",
                         signed.root,
                         signed.size,
@@ -430,9 +443,11 @@ impl Auditor {
                     );
                     (block.map_or(head.height, |block| block.height), "checkpoint", detail)
                 }
-                CheckpointComparison::NotSigned => {
-                    (head.height, "bad-checkpoint", format!("{who} never signed this checkpoint"))
-                }
+                CheckpointComparison::NotSigned => (
+                    head.height,
+                    "bad-checkpoint",
+                    format!("{signer_label} never signed this checkpoint"),
+                ),
             };
             self.add_finding(height, code, detail, &Evidence::Note(note))?;
         }
@@ -504,7 +519,7 @@ impl Auditor {
             verdict,
             height: head.height,
             time_ms: head.time_ms,
-            transactions: transactions(self.steps.ledger())?,
+            transactions: count_transactions(self.steps.ledger())?,
             log_size: head.log_size,
             log_root: head.log_root.to_hex(),
             state_root: head.state_root.to_hex(),
@@ -530,7 +545,7 @@ fn open_ledger(data: &Path, genesis: Hash) -> Result<Ledger, StorageError> {
 }
 
 /// Counts the transactions that were executed since the genesis.
-fn transactions(ledger: &Ledger) -> Result<u64, StorageError> {
+fn count_transactions(ledger: &Ledger) -> Result<u64, StorageError> {
     let view = ledger.view();
     let mut count = 0;
     let mut from = 0;

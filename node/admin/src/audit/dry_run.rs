@@ -16,8 +16,7 @@ use serde::Serialize;
 
 /// Maximum number of differences that a report lists. The rest are only counted.
 const MAX_DIFFERENCES: usize = 1000;
-/// Maximum number of bytes that are shown of a value. A longer value is truncated, and its hash is
-/// added.
+/// Maximum number of bytes shown for one value. A longer value is truncated, and its hash is added.
 const SHOWN_BYTES: usize = 256;
 
 /// The result of a dry run.
@@ -44,7 +43,8 @@ pub struct DryRun {
 pub struct Difference {
     /// Height of the block.
     pub height: u64,
-    /// The transaction; absent for a state write in a block with several compared transactions.
+    /// The transaction's id. Absent if the difference is a state write that cannot be attributed to
+    /// a single transaction.
     pub transaction: Option<String>,
     /// The transaction's `contract.method`.
     pub method: Option<String>,
@@ -101,7 +101,7 @@ impl DryRun {
         };
         let sides = [real, dry].map(transactions);
         let mut compared = Vec::new();
-        let mut other_outcome = false;
+        let mut outcome_differs = false;
         for id in calls.methods.keys() {
             let before = sides[0].get(id);
             let after = sides[1].get(id);
@@ -110,9 +110,10 @@ impl DryRun {
                 self.fuel_before += before.map_or(0, |it| it.0.fuel);
                 self.fuel_after += after.map_or(0, |it| it.0.fuel);
             }
-            let outcomes = [before, after].map(|it| outcome(it.map(|it| &it.0.outcome)));
+            let outcomes =
+                [before, after].map(|it| outcome(it.map(|executed| &executed.0.outcome)));
             if outcomes[0] != outcomes[1] {
-                other_outcome = true;
+                outcome_differs = true;
                 self.add(difference(Some(id), "outcome", outcomes));
             } else if let (Some(before), Some(after)) = (before, after) {
                 if before.0.result != after.0.result {
@@ -132,10 +133,10 @@ impl DryRun {
             }
         }
         self.compared += compared.len() as u64;
-        let only = compared.first().copied().filter(|_| compared.len() == 1);
+        let sole_transaction = compared.first().copied().filter(|_| compared.len() == 1);
         // If only one transaction was compared and an outcome differs, the differing writes add no
         // information.
-        if only.is_some() && other_outcome {
+        if sole_transaction.is_some() && outcome_differs {
             return;
         }
         let sides = [real, dry].map(writes);
@@ -143,9 +144,10 @@ impl DryRun {
             sides.iter().flat_map(|side| side.keys().copied()).collect();
         // Skip the key of the Raft membership: execution writes it, but a dry run does not repeat
         // the membership changes between blocks.
-        let group = RegistryKey::membership();
-        for key in
-            keys.into_iter().filter(|key| key.contract() != SYSTEM_CONTRACT && **key != group)
+        let membership_key = RegistryKey::membership();
+        for key in keys
+            .into_iter()
+            .filter(|key| key.contract() != SYSTEM_CONTRACT && **key != membership_key)
         {
             let values = [0, 1].map(|side: usize| {
                 sides[side].get(key).cloned().unwrap_or_else(|| "not written".into())
@@ -153,7 +155,7 @@ impl DryRun {
             if values[0] != values[1] {
                 self.add(Difference {
                     key: Some(hex::encode(key.as_bytes())),
-                    ..difference(only, "state", values)
+                    ..difference(sole_transaction, "state", values)
                 });
             }
         }

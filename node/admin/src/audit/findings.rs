@@ -11,11 +11,11 @@ use precinto_protocol::hash::sha256;
 use precinto_server::files;
 use serde::{Deserialize, Serialize};
 
-/// Maximum number of stored findings. This many are enough to identify a node that misbehaves in
-/// every block, and keep the summary short.
+/// Maximum number of stored findings. The limit keeps the summary short if a node misbehaves in
+/// every block, and still leaves enough findings to identify that node.
 const MAX_FINDINGS: usize = 100;
 
-/// Characters of the evidence's hash in a file's name.
+/// Number of hex digits of the evidence's hash that are included in the file name.
 const NAME_CHARS: usize = 12;
 
 /// A discrepancy that an audit found.
@@ -24,7 +24,7 @@ const NAME_CHARS: usize = 12;
 pub struct Finding {
     /// Height of the affected block.
     pub height: u64,
-    /// Stable kebab-case kind.
+    /// The kind of finding, as a stable kebab-case code.
     pub code: String,
     /// Human-readable description.
     pub detail: String,
@@ -119,9 +119,9 @@ fn read(path: &Path) -> anyhow::Result<Finding> {
 /// Writes a finding's file atomically, because a resumed audit reads the file.
 fn write(directory: &Path, name: &str, text: &[u8]) -> io::Result<()> {
     fs::create_dir_all(directory)?;
-    let unfinished = directory.join(name).with_extension("tmp");
-    fs::write(&unfinished, text)?;
-    files::publish(&unfinished, &unfinished.with_extension("json"))
+    let temp_path = directory.join(name).with_extension("tmp");
+    fs::write(&temp_path, text)?;
+    files::publish(&temp_path, &temp_path.with_extension("json"))
 }
 
 #[cfg(test)]
@@ -136,21 +136,21 @@ mod tests {
     #[test]
     fn findings_survive_an_interruption_without_duplicates() {
         let directory = tempfile::tempdir().unwrap();
-        let place = directory.path().join("findings");
-        let mut findings = Findings::open(place.clone()).unwrap();
+        let findings_dir = directory.path().join("findings");
+        let mut findings = Findings::open(findings_dir.clone()).unwrap();
         findings.add(finding(7), &Evidence::Block(&[1, 2])).unwrap();
         findings.add(finding(3), &Evidence::Note("note")).unwrap();
         findings.add(finding(7), &Evidence::Block(&[1, 2])).unwrap();
-        // A partial file, as an interrupted write leaves it.
-        fs::write(place.join("0000000009-void-items-00.tmp"), "{").unwrap();
-        let mut again = Findings::open(place.clone()).unwrap();
-        again.add(finding(7), &Evidence::Block(&[1, 2])).unwrap();
-        assert_eq!(again.all(), [finding(3), finding(7)]);
-        let file = fs::read_dir(&place).unwrap().map(|entry| entry.unwrap().path());
+        // Simulate the partial file that an interrupted write leaves behind.
+        fs::write(findings_dir.join("0000000009-void-items-00.tmp"), "{").unwrap();
+        let mut reopened = Findings::open(findings_dir.clone()).unwrap();
+        reopened.add(finding(7), &Evidence::Block(&[1, 2])).unwrap();
+        assert_eq!(reopened.all(), [finding(3), finding(7)]);
+        let file = fs::read_dir(&findings_dir).unwrap().map(|entry| entry.unwrap().path());
         let file = file.into_iter().find(|path| path.to_string_lossy().contains("0000000007"));
         assert!(fs::read_to_string(file.unwrap()).unwrap().contains("\"block\": \"0102\""));
-        fs::write(place.join("x.json"), "{}").unwrap();
-        assert!(Findings::open(place).is_err());
+        fs::write(findings_dir.join("x.json"), "{}").unwrap();
+        assert!(Findings::open(findings_dir).is_err());
     }
 
     #[test]

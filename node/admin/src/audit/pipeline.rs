@@ -30,7 +30,7 @@ const MAX_PREPARED_BLOCKS: usize = 16;
 /// Capacity of the queue of executed blocks that wait to be written.
 const MAX_UNWRITTEN_BLOCKS: usize = 8;
 
-/// A block in which the signatures of all known keys have been checked.
+/// A fetched block. Its signatures have been checked wherever the signer's key is already known.
 pub(super) struct FetchedBlock {
     /// The decoded block, or the reason why the bytes are not a valid block.
     pub(super) block: Result<PreparedBlock, BlockError>,
@@ -51,12 +51,12 @@ pub(super) fn start<'scope>(
     from: u64,
     keys: Arc<KeyCache>,
 ) -> io::Result<Receiver<anyhow::Result<FetchedBlock>>> {
-    let (ranges, fetched) = sync_channel(MAX_QUEUED_RANGES);
-    let (blocks, prepared) = sync_channel(MAX_PREPARED_BLOCKS);
+    let (range_sender, range_receiver) = sync_channel(MAX_QUEUED_RANGES);
+    let (block_sender, block_receiver) = sync_channel(MAX_PREPARED_BLOCKS);
     let thread = |name: &str| Builder::new().name(name.into());
-    thread("fetch").spawn_scoped(scope, move || fetch(&*source, from, &ranges))?;
-    thread("prepare").spawn_scoped(scope, move || prepare(fetched, &keys, &blocks))?;
-    Ok(prepared)
+    thread("fetch").spawn_scoped(scope, move || fetch(&*source, from, &range_sender))?;
+    thread("prepare").spawn_scoped(scope, move || prepare(range_receiver, &keys, &block_sender))?;
+    Ok(block_receiver)
 }
 
 /// Starts the thread that writes executed blocks to `ledger`. The thread stops when the returned
@@ -65,9 +65,9 @@ pub(super) fn write<'scope>(
     scope: &'scope Scope<'scope, '_>,
     ledger: Ledger,
 ) -> io::Result<(SyncSender<Arc<BlockBatch>>, WriterHandle<'scope>)> {
-    let (executed, blocks) = sync_channel::<Arc<BlockBatch>>(MAX_UNWRITTEN_BLOCKS);
+    let (sender, blocks) = sync_channel::<Arc<BlockBatch>>(MAX_UNWRITTEN_BLOCKS);
     let write = move || blocks.into_iter().try_for_each(|block| ledger.commit_state(&block));
-    Ok((executed, Builder::new().name("write".into()).spawn_scoped(scope, write)?))
+    Ok((sender, Builder::new().name("write".into()).spawn_scoped(scope, write)?))
 }
 
 fn fetch(source: &dyn Source, mut from: u64, ranges: &SyncSender<anyhow::Result<BlockRange>>) {

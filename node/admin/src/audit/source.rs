@@ -21,7 +21,7 @@ use precinto_server::{node::boot::CodeDirectory, node_config::NodeConfig};
 use precinto_storage::{ChannelDirectory, LedgerView, MAX_READ_ITEMS, verify::Examination};
 use tokio::runtime::Handle;
 
-/// Time for which an audit retries an unreachable node. A node restarts in less time.
+/// Maximum time to keep retrying an unreachable node. Long enough for the node to restart.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Maximum size of the blocks that one read takes from a directory. A running node applies the same
@@ -67,8 +67,8 @@ pub trait Source: Send + Sync {
     /// If the blocks are unavailable.
     fn blocks(&self, from: u64) -> anyhow::Result<BlockRange>;
 
-    /// Returns the source's checkpoints of `signers`. The result may include checkpoints of other
-    /// nodes.
+    /// Returns the checkpoints that `signers` have signed. The result may also include checkpoints
+    /// from other nodes.
     ///
     /// # Errors
     /// If the checkpoints are unavailable.
@@ -127,11 +127,11 @@ impl Source for RunningNode {
 
     fn checkpoints(&self, _: &[Signer]) -> anyhow::Result<Vec<NodeCheckpoint>> {
         let response = self.with_retries(async |client| client.checkpoints().await)?;
-        let cosigned = |it: precinto_client::types::Checkpoint| NodeCheckpoint {
-            node: it.node,
-            note: it.note,
+        let to_node_checkpoint = |checkpoint: precinto_client::types::Checkpoint| NodeCheckpoint {
+            node: checkpoint.node,
+            note: checkpoint.note,
         };
-        Ok(response.checkpoints.into_iter().map(cosigned).collect())
+        Ok(response.checkpoints.into_iter().map(to_node_checkpoint).collect())
     }
 
     fn module(&self, hash: &Hash) -> anyhow::Result<Option<Vec<u8>>> {

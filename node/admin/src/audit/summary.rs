@@ -27,7 +27,8 @@ const ED25519: u8 = 0x01;
 pub enum Verdict {
     /// Every block is valid, and a majority of the members signed the resulting log.
     Clean,
-    /// There are no findings, but the source shows no majority of signatures for the newest blocks.
+    /// There are no findings, but the source does not show that a majority of the members signed
+    /// the newest blocks.
     Unconfirmed,
     /// There is at least one finding.
     Differs,
@@ -50,7 +51,7 @@ pub struct Summary {
     pub source: String,
     /// Name of the network.
     pub network: String,
-    /// Hash of its genesis.
+    /// Hash of the channel's genesis.
     pub channel: String,
     /// The verdict.
     pub verdict: Verdict,
@@ -70,7 +71,7 @@ pub struct Summary {
     pub confirmed: u64,
     /// Number of members that form a majority.
     pub majority: usize,
-    /// The nodes whose checkpoints count, with the height that each has confirmed.
+    /// The nodes in the signer set, each with the height that it has confirmed.
     pub signers: Vec<SignerProgress>,
     /// The findings, sorted by height.
     pub findings: Vec<Finding>,
@@ -126,7 +127,8 @@ impl Summary {
         PublicKey::from_bytes(&key).ok()
     }
 
-    /// Reads a signed summary, and verifies the signature with the key that the summary names.
+    /// Reads a signed summary, and verifies the signature with the public key in its `auditor`
+    /// field.
     ///
     /// # Errors
     /// If the file is unreadable, or is not a validly signed summary.
@@ -150,7 +152,7 @@ impl Summary {
         let key = summary.auditor_key().context("the summary has no valid auditor key")?;
         let name = signer_name(&summary.channel);
         let id = key_id(&name, &key);
-        let signed = note.signatures.iter().any(|line| {
+        let has_valid_signature = note.signatures.iter().any(|line| {
             (&line.name, line.key_id) == (&name, id)
                 && line
                     .signature
@@ -158,7 +160,7 @@ impl Summary {
                     .try_into()
                     .is_ok_and(|signature| key.verify(note.text.as_bytes(), signature))
         });
-        if !signed {
+        if !has_valid_signature {
             bail!("the auditor's signature does not match the content");
         }
         Ok(summary)

@@ -30,10 +30,10 @@ pub struct Options<'a> {
     pub identity: Option<PathBuf>,
     /// Vault keys to try before the key of the node or backup itself.
     pub keys: &'a VaultKeys,
-    /// A stopped node or a ledger archive. Its ledger of a channel is used if it is newer than the
-    /// source's ledger.
+    /// The directory of a stopped node or of a ledger archive. For each channel, the export uses
+    /// this directory's ledger if it is newer than the source's.
     pub ledger_from: Option<PathBuf>,
-    /// Whether a channel is exported although no ledger is available.
+    /// Whether to export a channel even if no ledger is available.
     pub unverified: bool,
 }
 
@@ -46,7 +46,7 @@ pub struct Report {
     pub complete: bool,
     /// The exported channels.
     pub channels: Vec<ChannelReport>,
-    /// The reason for each channel that was not exported, by name.
+    /// Maps the name of each channel that could not be exported to the error message.
     pub failed: BTreeMap<String, String>,
 }
 
@@ -63,7 +63,7 @@ pub struct ChannelReport {
     pub ledger: Option<AsOf>,
     /// Number of current or unverified records, by type.
     pub records: BTreeMap<&'static str, u64>,
-    /// Number of lines of the index, by status.
+    /// Number of lines in `index.jsonl`, by status.
     pub statuses: BTreeMap<&'static str, u64>,
     /// Number of files that were written.
     pub files: u64,
@@ -73,7 +73,7 @@ pub struct ChannelReport {
     pub problem_count: u64,
     /// The first few lines of `problems.txt`.
     pub problems: Vec<String>,
-    /// Limits of this export that the operator must know.
+    /// Warnings for the operator about the limitations of this export.
     pub warnings: Vec<String>,
 }
 
@@ -86,17 +86,18 @@ pub struct AsOf {
     pub time_ms: u64,
 }
 
-/// Exports the node directory or backup file `from` into the new directory `to`. The report names
-/// what could not be read.
+/// Exports the node directory or backup file `from` into the new directory `to`. The report lists
+/// any data that could not be read.
 ///
 /// # Errors
-/// If no channel can be opened, a ledger is damaged, or `to` cannot be written. Nothing is left
-/// behind then.
+/// If no channel can be opened, a ledger is damaged, or `to` cannot be written. A failed export
+/// leaves no files behind.
 pub fn export(from: &Path, to: &Path, options: &Options<'_>) -> anyhow::Result<Report> {
-    let real = from.canonicalize().with_context(|| format!("cannot read {}", from.display()))?;
+    let canonical_source =
+        from.canonicalize().with_context(|| format!("cannot read {}", from.display()))?;
     let parent = std::path::absolute(to)?.ancestors().find_map(|it| it.canonicalize().ok());
     ensure!(
-        !parent.is_some_and(|it| it.starts_with(&real)),
+        !parent.is_some_and(|it| it.starts_with(&canonical_source)),
         "{} is inside the node's directory, so backups would include the plaintext: specify another directory",
         to.display()
     );

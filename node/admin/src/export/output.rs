@@ -20,8 +20,8 @@ use sha2::{Digest, Sha256};
 use super::ChannelReport;
 use crate::setup::backup::create_below;
 
-/// Size at which a new file of documents is started, because `precinto record file` reads each file
-/// into memory.
+/// Size at which an output file is closed and the next one is started. Files are kept small because
+/// `precinto record file` reads each one into memory.
 const PART_BYTES: usize = 32 << 20;
 
 /// Maximum number of problems in the report. `problems.txt` lists all of them.
@@ -31,7 +31,7 @@ const INDEX: &str = "index.jsonl";
 const TABLES: &str = "tables.jsonl";
 const PROBLEMS: &str = "problems.txt";
 
-/// Status of a line of the index; docs/operating/RECOVERY.md defines each.
+/// The status of an entry in `index.jsonl`. docs/operating/RECOVERY.md defines the values.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Status {
     Current,
@@ -71,8 +71,8 @@ struct Part {
     bytes: usize,
 }
 
-/// Writer of one channel. Its methods fail if they cannot write, and record a problem if they
-/// cannot read.
+/// Writes the export of one channel. A write error fails the method, whereas a read error is only
+/// recorded as a problem.
 pub(super) struct Output {
     directory: PathBuf,
     open: BTreeMap<String, BufWriter<File>>,
@@ -91,8 +91,8 @@ impl Output {
         Ok(Output { directory, open, parts: BTreeMap::new(), report })
     }
 
-    /// Writes a document with its files. A document that is neither current nor unverified is
-    /// written only inside its line of the index, so that `precinto record file` cannot import it.
+    /// Writes a document and its attached files. A document that is neither current nor unverified
+    /// is only embedded in `index.jsonl`, so that `precinto record file` cannot import it.
     pub(super) fn document(
         &mut self,
         vault: &Vault,
@@ -101,7 +101,7 @@ impl Output {
         version: Option<&Version<()>>,
         status: Status,
     ) -> anyhow::Result<()> {
-        let is_listed = matches!(status, Status::Current | Status::Unverified);
+        let is_importable = matches!(status, Status::Current | Status::Unverified);
         let directory = match status {
             Status::Current if record_type == RecordType::Model => "models",
             Status::Current => "records",
@@ -114,16 +114,16 @@ impl Output {
         if let Opening::Secret(secret) = &entry.opening {
             line["secret"] = json!(hex::encode(secret));
         }
-        // Attaching a document's file is optional, and a node copies only the files of newest
-        // versions.
-        let is_required = is_listed && record_type != RecordType::Document;
-        let owner = format!("{record_type} {}", entry.id);
+        // A missing file is normal in two cases. For a trade document, attaching the file is
+        // optional. For an older version, nodes do not copy the files.
+        let is_required = is_importable && record_type != RecordType::Document;
+        let record_label = format!("{record_type} {}", entry.id);
         for digest in &entry.files {
             let path = format!("{directory}/files/{}", digest.to_hex());
             line["files"][digest.to_hex()] =
-                json!(self.file(Some(vault), digest, path, &owner, is_required)?);
+                json!(self.file(Some(vault), digest, path, &record_label, is_required)?);
         }
-        if is_listed {
+        if is_importable {
             let part = self.parts.entry(record_type).or_default();
             let path = format!("{directory}/{record_type}-{:04}.jsonl", part.finished + 1);
             part.lines = part.lines + 1;
@@ -157,7 +157,8 @@ impl Output {
         self.append(INDEX, &line.to_string())
     }
 
-    /// Writes a published version of a table, with the arguments of `precinto table publish`.
+    /// Writes the file of a published table version. Also adds a line to `tables.jsonl` with the
+    /// arguments that `precinto table publish` needs to publish it again.
     pub(super) fn table(
         &mut self,
         vault: Option<&Vault>,
@@ -226,41 +227,42 @@ impl Output {
         Ok(writeln!(file, "{line}")?)
     }
 
-    /// Decrypts a file to `path` and checks its digest. Returns the path at which the export has
-    /// the file.
+    /// Decrypts a file to `path` and checks its digest. Returns the file's path within the export,
+    /// or `None` if the file is missing or damaged.
     fn file(
         &mut self,
         vault: Option<&Vault>,
         digest: &Hash,
         path: String,
-        owner: &str,
+        label: &str,
         is_required: bool,
     ) -> anyhow::Result<Option<String>> {
-        // Earlier versions of a scan usually list the files of the current version.
-        for known in [format!("records/files/{}", digest.to_hex()), path.clone()] {
-            if self.directory.join(&known).exists() {
-                return Ok(Some(known));
+        // Reuse a copy that is already exported. Earlier versions of a record usually have the same
+        // files as the current version.
+        for candidate in [format!("records/files/{}", digest.to_hex()), path.clone()] {
+            if self.directory.join(&candidate).exists() {
+                return Ok(Some(candidate));
             }
         }
         let Some(vault) = vault.filter(|it| !matches!(it.file(digest), Ok(None))) else {
             if is_required {
                 self.problem(format!(
-                    "{owner}: the file {digest} is not among the member's files in the vault"
+                    "{label}: the file {digest} is not among the member's files in the vault"
                 ))?;
             }
             return Ok(None);
         };
         let mut file = create_below(&self.directory, &path)?;
-        let mut found = Sha256::new();
+        let mut hasher = Sha256::new();
         let mut index = 0;
         let error = loop {
             match vault.chunk(digest, index) {
                 Ok(Some(chunk)) => {
                     file.write_all(&chunk)?;
-                    found.update(&chunk);
+                    hasher.update(&chunk);
                     index += 1;
                 }
-                Ok(None) if Hash(found.clone().finalize().into()) == *digest => {
+                Ok(None) if Hash(hasher.clone().finalize().into()) == *digest => {
                     self.report.files += 1;
                     return Ok(Some(path));
                 }
@@ -269,7 +271,7 @@ impl Output {
             }
         };
         fs::remove_file(self.directory.join(path))?;
-        self.problem(format!("{owner}: {error}"))?;
+        self.problem(format!("{label}: {error}"))?;
         Ok(None)
     }
 }

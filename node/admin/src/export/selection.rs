@@ -1,4 +1,5 @@
-//! Selection of a channel's documents and tables, and their statuses.
+//! Selects the documents and tables to export from a channel, and determines the status of each
+//! document.
 
 use precinto_exchange::{Entry, Vault, VaultError};
 use precinto_protocol::{
@@ -15,7 +16,7 @@ use super::{
     source::Channel,
 };
 
-/// Writes everything of one channel that belongs to its member.
+/// Exports all of the member's records and tables from one channel.
 pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<ChannelReport> {
     let member = &channel.member;
     let vault = channel.vault.as_ref();
@@ -72,16 +73,17 @@ fn export_current(
         return Ok(());
     }
     let cause = match vault.map(|it| (it, it.0.get_verified(&newest.commitment))) {
-        // A member can notarize any commitment, including that of a partner's record.
-        Some(((vault, duplicates), Ok(Some(it))))
-            if (&it.member, it.id) == (&newest.member, newest.id) =>
+        // Check the entry's owner and id, because a member can notarize any commitment, including
+        // that of a partner's record.
+        Some(((vault, duplicates), Ok(Some(entry))))
+            if (&entry.member, entry.id) == (&newest.member, newest.id) =>
         {
-            let name = format!("{record_type} {}", it.id);
+            let name = format!("{record_type} {}", entry.id);
             let mut status = Status::Current;
-            match duplicates.of(record_type, &it) {
+            match duplicates.of(record_type, &entry) {
                 Ok(None) => {}
-                // An import would turn either record into a correction of the other, or undo an
-                // erasure.
+                // Keep a duplicate out of the importable files. Importing it would turn one record
+                // into a correction of the other, or undo an erasure.
                 Ok(Some(other)) => {
                     status = Status::Duplicate;
                     output.problem(format!("{name} {other}, and is only in index.jsonl"))?;
@@ -90,7 +92,7 @@ fn export_current(
                     output.problem(format!("{name}: cannot search for duplicates: {error}"))?
                 }
             }
-            return output.document(vault, record_type, &it, Some(newest), status);
+            return output.document(vault, record_type, &entry, Some(newest), status);
         }
         Some((_, Err(error))) => error.to_string(),
         _ => "the document is not in the vault".into(),
@@ -164,16 +166,16 @@ fn status_from_vault(
     has_ledger: bool,
 ) -> Result<Status, VaultError> {
     Ok(match vault.proposal(record.record_type, &record.id)? {
-        Some(it)
-            if it.record.commitment == entry.commitment
-                && it.files()
-                && it.approved_ms.is_none() =>
+        Some(proposal)
+            if proposal.record.commitment == entry.commitment
+                && proposal.files()
+                && proposal.approved_ms.is_none() =>
         {
             Status::Unapproved
         }
         _ if has_ledger => Status::NotNotarized,
-        Some(it) if it.withdrawal.is_some() => Status::Ambiguous,
-        // The vault does not store the order of a record's versions.
+        Some(proposal) if proposal.withdrawal.is_some() => Status::Ambiguous,
+        // With several versions, the current one is unknown: the vault does not store their order.
         _ if vault.versions(&entry.kind, &entry.member, &entry.id)? != [entry.commitment] => {
             Status::Ambiguous
         }
@@ -181,10 +183,10 @@ fn status_from_vault(
     })
 }
 
-/// Whether a published digest names a table's file. A member can publish any digest, including that
-/// of a partner's scan.
+/// Whether the digest in `version` really belongs to a table's file. The check is needed because a
+/// member can publish any digest, including that of a partner's scanned image.
 fn is_table_file(vault: &Vault, ledger: &OfflineLedger, version: &TableVersion) -> bool {
-    let describes = |entry: Entry| {
+    let describes_table = |entry: Entry| {
         record_of(&entry).is_ok_and(|record| {
             record.record_type == RecordType::ReferenceTable
                 && [COMMON, &record.owner].contains(&&*version.owner)
@@ -192,7 +194,8 @@ fn is_table_file(vault: &Vault, ledger: &OfflineLedger, version: &TableVersion) 
         })
     };
     let mut records = vault.referring(&version.edition.digest).peekable();
-    records.peek().is_none() || records.filter_map(|it| vault.get(&it.ok()?).ok()?).any(describes)
+    records.peek().is_none()
+        || records.filter_map(|it| vault.get(&it.ok()?).ok()?).any(describes_table)
 }
 
 fn is_erased(newest: &Version<()>) -> bool {

@@ -52,7 +52,8 @@ impl StoppedNode {
     fn open(dir: &Path) -> anyhow::Result<StoppedNode> {
         let mut channels = vec![(channel_name(dir), Ok(ChannelFiles::read(dir)?))];
         for (name, location) in list(&dir.join(CHANNELS_DIRECTORY))? {
-            // The records of a channel that the node has left are still the member's.
+            // Include channels that the node has left, because the member still owns its records
+            // there.
             if is_channel_name(name.strip_suffix(".left").unwrap_or(&name)) && location.is_dir() {
                 channels.push((name, ChannelFiles::read(&location)));
             }
@@ -137,9 +138,9 @@ impl Source {
             Origin::Backup(backup) => {
                 for (saved, location) in backup.channels() {
                     let name = saved.name.clone();
-                    let plain = name.strip_suffix(".left").unwrap_or(&name);
+                    let base_name = name.strip_suffix(".left").unwrap_or(&name);
                     ensure!(
-                        plain == MAIN_CHANNEL || is_channel_name(plain),
+                        base_name == MAIN_CHANNEL || is_channel_name(base_name),
                         "the backup has the invalid channel name {name:?}"
                     );
                     let channel = read_genesis(&location.join(GENESIS_FILE)).and_then(|genesis| {
@@ -166,23 +167,25 @@ impl Source {
     }
 
     /// Selects the newest ledger of a channel, and determines the node's member.
-    fn with_ledger(&self, found: ChannelData, unverified: bool) -> anyhow::Result<Channel> {
-        let genesis = found.genesis.hash();
-        let node = found.node;
+    fn with_ledger(&self, channel: ChannelData, unverified: bool) -> anyhow::Result<Channel> {
+        let genesis = channel.genesis.hash();
+        let node = channel.node;
         let mut warnings = Vec::new();
-        let other = self.other.as_ref().and_then(|it| it.data(&genesis));
-        let other = other.map(|data| newest_ledger(data, &genesis)).transpose()?.flatten();
-        if self.other.is_some() && other.is_none() {
+        let other_ledger = self.other.as_ref().and_then(|it| it.data(&genesis));
+        let other_ledger =
+            other_ledger.map(|data| newest_ledger(data, &genesis)).transpose()?.flatten();
+        if self.other.is_some() && other_ledger.is_none() {
             warnings.push("the directory of --ledger-from has no ledger of this channel".into());
         }
-        let own = match newest_ledger(&found.data, &genesis) {
-            Err(error) if other.is_some() || unverified => {
+        let source_ledger = match newest_ledger(&channel.data, &genesis) {
+            Err(error) if other_ledger.is_some() || unverified => {
                 warnings.push(format!("the source's own ledger cannot be read: {error}"));
                 None
             }
-            own => own.context("cannot read the ledger: pass another with --ledger-from DIR")?,
+            source_ledger => source_ledger
+                .context("cannot read the ledger: pass another with --ledger-from DIR")?,
         };
-        if let (None, Some((_, as_of))) = (&own, &other) {
+        if let (None, Some((_, as_of))) = (&source_ledger, &other_ledger) {
             let backup_ms = match &self.origin {
                 Origin::Backup(backup) => backup.description.created_ms,
                 Origin::Node(_) => None,
@@ -194,23 +197,26 @@ impl Source {
                 );
             }
         }
-        let ledger = own.into_iter().chain(other).max_by_key(|it| it.1.time_ms);
+        let ledger = source_ledger.into_iter().chain(other_ledger).max_by_key(|it| it.1.time_ms);
         ensure!(
-            ledger.is_some() || unverified || found.vault.is_none(),
+            ledger.is_some() || unverified || channel.vault.is_none(),
             "there is no ledger, and only a ledger shows which records are current, withdrawn or erased: pass any member's \
              stopped node or ledger archive with --ledger-from DIR, or pass --unverified"
         );
         let nodes = match &ledger {
             Some((view, _)) => Registry::new(&StatePort(view.clone())).nodes()?,
-            None => found.genesis.nodes,
+            None => channel.genesis.nodes,
         };
         let member = nodes.into_iter().find(|it| it.id == node).map(|it| it.member);
-        let member = member.or(found.member).with_context(|| {
+        let member = member.or(channel.member).with_context(|| {
             format!("cannot determine the member of node {node}: pass a ledger that lists the node with --ledger-from DIR")
         })?;
-        ensure!(ledger.is_some() || found.vault.is_some(), "there is neither a vault nor a ledger");
+        ensure!(
+            ledger.is_some() || channel.vault.is_some(),
+            "there is neither a vault nor a ledger"
+        );
         let ledger = ledger.map(|(view, as_of)| OfflineLedger::new(view).map(|it| (it, as_of)));
-        Ok(Channel { genesis, member, vault: found.vault, ledger: ledger.transpose()?, warnings })
+        Ok(Channel { genesis, member, vault: channel.vault, ledger: ledger.transpose()?, warnings })
     }
 }
 
@@ -228,7 +234,8 @@ fn open_node_channel(files: &ChannelFiles, options: &Options<'_>) -> anyhow::Res
     Ok(ChannelData { genesis, node: config.node, member, data: config.data.clone(), vault })
 }
 
-/// Opens the ledger in a data directory, or the ledger from a backup if that is newer.
+/// Opens the newest ledger in a data directory: either the node's live ledger, or the archived
+/// ledger that was restored from a backup.
 fn newest_ledger(data: &Path, genesis: &Hash) -> Result<Option<(LedgerView, AsOf)>, StorageError> {
     let mut ledgers = Vec::new();
     for location in [data.to_owned(), data.join(archive::DIRECTORY)] {

@@ -1,5 +1,5 @@
-//! Checks that the vault is consistent, and that it holds the member's records that the ledger
-//! lists.
+//! Checks that the vault is consistent, and that it holds every record that the ledger lists for
+//! this member.
 
 use std::time::Instant;
 
@@ -20,7 +20,7 @@ use precinto_storage::{
 use super::CheckResult;
 
 /// Maximum number of findings that a check lists. The limit is high, because an operator needs the
-/// ids of the missing records to file them again.
+/// ids of the missing records to submit them again.
 const MAX_FINDINGS: usize = 10_000;
 
 /// Runs the checks `vault` and `own-records`. If the vault cannot be opened for a reason other than
@@ -30,7 +30,7 @@ pub(super) fn check(
     ledger: Option<LedgerView>,
 ) -> ([CheckResult; 2], Option<String>) {
     let started = Instant::now();
-    let [mut rows, mut own] = ["vault", "own-records"].map(CheckResult::new);
+    let [mut vault_result, mut records_result] = ["vault", "own-records"].map(CheckResult::new);
     let vault = match config.vault_key.open_read_only(&config.vault) {
         Ok(vault) => vault,
         Err(error) => {
@@ -40,24 +40,32 @@ pub(super) fn check(
             if error.downcast_ref().is_some_and(is_damage) {
                 let problem = Problem::StoreUnreadable;
                 let severity = Severity::Vault;
-                rows.add(Finding { problem, severity, table: "vault", key: String::new(), detail });
+                vault_result.add(Finding {
+                    problem,
+                    severity,
+                    table: "vault",
+                    key: String::new(),
+                    detail,
+                });
             } else {
-                rows.unchecked = Some(detail);
+                vault_result.unchecked = Some(detail);
             }
-            own.unchecked = Some("cannot open the vault".into());
-            let unchecked = rows.unchecked.clone();
-            return ([rows, own], unchecked);
+            records_result.unchecked = Some("cannot open the vault".into());
+            let unchecked = vault_result.unchecked.clone();
+            return ([vault_result, records_result], unchecked);
         }
     };
     if let Some(vault) = &vault {
-        rows.rows = vault.check(|defect| rows.add(finding(defect)));
+        vault_result.rows = vault.check(|defect| vault_result.add(finding(defect)));
     }
-    rows.took = started.elapsed();
-    let compared = ledger.context("cannot open the ledger");
-    let compared = compared.and_then(|view| compare(vault.as_ref(), view, config.node, &mut own));
-    own.unchecked = compared.err().map(|error| format!("{error:#}")).or(own.unchecked);
-    own.took = started.elapsed() - rows.took;
-    ([rows, own], None)
+    vault_result.took = started.elapsed();
+    let comparison = ledger.context("cannot open the ledger");
+    let comparison =
+        comparison.and_then(|view| compare(vault.as_ref(), view, config.node, &mut records_result));
+    records_result.unchecked =
+        comparison.err().map(|error| format!("{error:#}")).or(records_result.unchecked);
+    records_result.took = started.elapsed() - vault_result.took;
+    ([vault_result, records_result], None)
 }
 
 fn finding(Defect { kind, table, key, detail }: Defect) -> Finding {
@@ -71,8 +79,8 @@ fn finding(Defect { kind, table, key, detail }: Defect) -> Finding {
     Finding { problem, severity: Severity::Vault, table, key: hex::encode(key), detail }
 }
 
-/// Reports each of the member's records whose newest version is missing or damaged in the vault, or
-/// whose reference exists twice.
+/// Compares the vault with the member's records on the ledger. Reports a record if its newest
+/// version is missing or damaged, or if another record has the same reference.
 fn compare(
     vault: Option<&Vault>,
     view: LedgerView,
@@ -80,8 +88,8 @@ fn compare(
     result: &mut CheckResult,
 ) -> anyhow::Result<()> {
     let nodes = Registry::new(&StatePort(view.clone())).nodes()?;
-    let own = nodes.iter().find(|it| it.id == node);
-    let member = &own.context("the ledger does not list this node yet")?.member;
+    let local_node = nodes.iter().find(|it| it.id == node);
+    let member = &local_node.context("the ledger does not list this node yet")?.member;
     let sibling = nodes.iter().find(|it| it.member == *member && it.id != node && it.is_active());
     let duplicates = vault.map(|it| Duplicates::new(view.clone(), it)).transpose()?;
     Ok(each_expected(view, member, |expected| {
@@ -97,7 +105,8 @@ fn compare(
                         let severity = Severity::Vault;
                         result.add(Finding { problem, severity, table: "records", key, detail });
                     }
-                    // A damaged index must not hide the missing records.
+                    // Record the error and continue, so that missing records are reported even if
+                    // the index is damaged.
                     Some(Err(error)) => result.unchecked = Some(format!("references: {error}")),
                     _ => {}
                 }

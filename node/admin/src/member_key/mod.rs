@@ -1,8 +1,8 @@
 //! A key that a person holds for a member, such as the root key or an admin key.
 //!
-//! A command names such a key by a file or by a PKCS#11 URI ([`token`]). A file is plaintext, or
-//! encrypted with a passphrase in the format of age. A file with only the public key stands for a
-//! key that is on another machine.
+//! On the command line, such a key is specified as a file path or a PKCS#11 URI (see [`token`]). A
+//! key file is either plaintext, or encrypted with a passphrase in the `age` format. If the secret
+//! key is on another machine, the file contains only the public key.
 
 mod token;
 
@@ -21,7 +21,7 @@ use zeroize::Zeroizing;
 use self::token::{TokenKey, Uri};
 use crate::{root::check_absent, setup::backup::create_private};
 
-/// Variable with the passphrase of key files, for scripts.
+/// Environment variable that supplies the passphrase of key files, for use in scripts.
 const PASSPHRASE_VARIABLE: &str = "PRECINTO_KEY_PASSPHRASE";
 
 const MIN_PASSPHRASE_CHARS: usize = 12;
@@ -29,14 +29,14 @@ const MIN_PASSPHRASE_CHARS: usize = 12;
 /// The cost of scrypt, as in the `age` program: 256 MiB and about a second.
 const WORK_FACTOR: u8 = 18;
 
-/// The highest cost that a file may ask for: 4 GiB.
+/// The highest scrypt cost that is accepted when a key file is decrypted. It needs 4 GiB of memory.
 const MAX_WORK_FACTOR: u8 = 22;
 
-const ENCRYPTED: &[u8] = b"age-encryption.org/";
+const AGE_HEADER: &[u8] = b"age-encryption.org/";
 
 /// Prefix of a public key's text. It distinguishes public from secret keys, so that a secret key is
 /// not published by mistake.
-const PUBLIC: &str = "ed25519-public:";
+const PUBLIC_KEY_PREFIX: &str = "ed25519-public:";
 
 /// A key that can sign.
 pub struct MemberKey {
@@ -84,7 +84,8 @@ impl MemberKey {
                 .with_context(|| format!("cannot create the key {}", display_name(name)))?
                 .into());
         }
-        // A mistyped URI must not become a plaintext file that its owner believes to be in a token.
+        // Refuse a name that looks like a mistyped URI. Otherwise the key would be written to a
+        // plaintext file, while its owner believes that it is in a token.
         ensure!(
             !name.as_os_str().as_encoded_bytes().contains(&b'='),
             "a key file's name must not contain `=`; the URI of a token begins with `pkcs11:`"
@@ -145,7 +146,7 @@ impl RootKey for MemberKey {
     }
 }
 
-/// The key of a command-line option that accepts either a secret key or a public key.
+/// The value of a command-line option that accepts either a secret key or a public key.
 pub enum KeyArgument {
     /// A key that can sign on this machine.
     Secret(MemberKey),
@@ -165,12 +166,12 @@ impl KeyArgument {
         let bytes =
             files::read_small(name).with_context(|| format!("cannot read the key file {file}"))?;
         let bytes = Zeroizing::new(bytes);
-        if bytes.starts_with(ENCRYPTED) {
+        if bytes.starts_with(AGE_HEADER) {
             let key = decrypt(&bytes, name)
                 .with_context(|| format!("cannot open the key file {file}"))?;
             return Ok(KeyArgument::Secret(MemberKey { is_protected: true, ..key.into() }));
         }
-        let Some(digits) = bytes.strip_prefix(PUBLIC.as_bytes()) else {
+        let Some(digits) = bytes.strip_prefix(PUBLIC_KEY_PREFIX.as_bytes()) else {
             return Ok(KeyArgument::Secret(keyfile::read_signing_key(name)?.into()));
         };
         let mut key = [0; 32];
@@ -193,7 +194,7 @@ impl KeyArgument {
 
 /// Returns the text of a public key's file.
 pub fn public_text(key: &[u8; 32]) -> String {
-    format!("{PUBLIC}{}", hex::encode(key))
+    format!("{PUBLIC_KEY_PREFIX}{}", hex::encode(key))
 }
 
 /// Whether `name` is the URI of a key in a hardware token.
@@ -212,7 +213,7 @@ pub fn display_name(name: &Path) -> String {
     }
 }
 
-/// Returns what follows the scheme of a PKCS#11 URI.
+/// Returns the text after `pkcs11:`, or `None` if `name` is not a PKCS#11 URI.
 fn uri(name: &Path) -> Option<&str> {
     name.to_str()?.strip_prefix("pkcs11:")
 }
@@ -229,19 +230,21 @@ fn decrypt(bytes: &[u8], file: &Path) -> anyhow::Result<SigningKey> {
 }
 
 fn new_passphrase(file: &Path) -> anyhow::Result<SecretString> {
-    let first = read_secret(&format!("New passphrase of {}", file.display()), PASSPHRASE_VARIABLE)?;
+    let passphrase =
+        read_secret(&format!("New passphrase of {}", file.display()), PASSPHRASE_VARIABLE)?;
     ensure!(
-        first.chars().count() >= MIN_PASSPHRASE_CHARS,
+        passphrase.chars().count() >= MIN_PASSPHRASE_CHARS,
         "a passphrase needs at least {MIN_PASSPHRASE_CHARS} characters"
     );
     ensure!(
-        read_secret("Repeat the passphrase", PASSPHRASE_VARIABLE)? == first,
+        read_secret("Repeat the passphrase", PASSPHRASE_VARIABLE)? == passphrase,
         "the passphrases do not match"
     );
-    Ok(first.as_str().into())
+    Ok(passphrase.as_str().into())
 }
 
-/// Reads a secret from a variable, or else from the terminal.
+/// Reads a secret from an environment variable, or prompts on the terminal if the variable is not
+/// set.
 fn read_secret(prompt: &str, variable: &str) -> anyhow::Result<Zeroizing<String>> {
     let secret =
         std::env::var(variable).or_else(|_| rpassword::prompt_password(format!("{prompt}: ")));

@@ -24,14 +24,16 @@ use precinto_protocol::keys::{PublicKey, Signature};
 use precinto_server::{files, keyfile};
 use zeroize::Zeroizing;
 
-/// Variable with the module's path, for a URI without `module-path`.
+/// Environment variable that supplies the path of the PKCS#11 module, if the URI has no
+/// `module-path`.
 const MODULE_VARIABLE: &str = "PRECINTO_PKCS11_MODULE";
 
-/// Variable with the PIN, for scripts.
+/// Environment variable that supplies the PIN, for use in scripts.
 const PIN_VARIABLE: &str = "PRECINTO_PKCS11_PIN";
 
-const IN_PATH: [&str; 7] = ["token", "serial", "manufacturer", "model", "object", "id", "type"];
-const IN_QUERY: [&str; 3] = ["module-path", "pin-source", "pin-value"];
+const PATH_ATTRIBUTES: [&str; 7] =
+    ["token", "serial", "manufacturer", "model", "object", "id", "type"];
+const QUERY_ATTRIBUTES: [&str; 3] = ["module-path", "pin-source", "pin-value"];
 
 /// The DER encoding of the object identifier of Ed25519 (RFC 8410).
 const ED25519: [u8; 5] = [0x06, 0x03, 0x2b, 0x65, 0x70];
@@ -58,19 +60,21 @@ impl TokenKey {
 pub(super) struct Uri(BTreeMap<&'static str, Vec<u8>>);
 
 impl Uri {
-    /// Parses what follows the scheme. An attribute that is not implemented is refused, because it
-    /// could select another key.
+    /// Parses the text after `pkcs11:`. Unsupported attributes are refused, because ignoring one
+    /// could select the wrong key.
     pub(super) fn parse(text: &str) -> anyhow::Result<Uri> {
         let (path, query) = text.split_once('?').unwrap_or((text, ""));
         let mut attributes = BTreeMap::new();
-        for (part, separator, known) in [(path, ';', &IN_PATH[..]), (query, '&', &IN_QUERY[..])] {
+        for (part, separator, known) in
+            [(path, ';', &PATH_ATTRIBUTES[..]), (query, '&', &QUERY_ATTRIBUTES[..])]
+        {
             for attribute in part.split(separator).filter(|it| !it.is_empty()) {
                 let (name, value) = attribute.split_once('=').context("an attribute has no `=`")?;
                 let name = known.iter().find(|it| **it == name).with_context(|| {
                     format!(
                         "the attribute {name:?} is not supported there: the path may have {}, and the query after `?` {}",
-                        IN_PATH.join(", "),
-                        IN_QUERY.join(", ")
+                        PATH_ATTRIBUTES.join(", "),
+                        QUERY_ATTRIBUTES.join(", ")
                     )
                 })?;
                 let earlier = attributes.insert(*name, percent_decode_str(value).collect());
@@ -86,7 +90,7 @@ impl Uri {
         Ok(uri)
     }
 
-    /// Opens the one key that the URI names.
+    /// Opens the key that matches the URI. Exactly one key must match.
     pub(super) fn open(&self) -> anyhow::Result<TokenKey> {
         self.key_in(self.log_in(false)?)
     }
@@ -100,7 +104,8 @@ impl Uri {
         );
         let mut common = self.names();
         if !self.0.contains_key("id") {
-            // Other tools pair the two objects by their id.
+            // Generate an id, because other tools use it to pair the public key with the private
+            // key.
             common.push(Attribute::Id(keyfile::random::<16>().into()));
         }
         common.push(Attribute::Token(true));
@@ -136,12 +141,14 @@ impl Uri {
     }
 
     fn key_in(&self, session: Session) -> anyhow::Result<TokenKey> {
-        let find = |class, what: &str| {
+        let find = |class, class_name: &str| {
             let kind = [Attribute::Class(class), Attribute::KeyType(KeyType::EC_EDWARDS)];
             match session.find_objects(&[&self.names()[..], &kind].concat())?[..] {
                 [object] => Ok(object),
-                [] => bail!("the token has no {what} Ed25519 key of this name"),
-                _ => bail!("the token has several {what} keys of this name: add `id` to the URI"),
+                [] => bail!("the token has no {class_name} Ed25519 key of this name"),
+                _ => bail!(
+                    "the token has several {class_name} keys of this name: add `id` to the URI"
+                ),
             }
         };
         let private = find(ObjectClass::PRIVATE_KEY, "private")?;
@@ -150,17 +157,21 @@ impl Uri {
         let [Attribute::EcPoint(point)] = &point[..] else {
             bail!("the token does not show the public key")
         };
-        // Tokens return the key as it is, or as a DER octet string.
-        let bare = point.strip_prefix(&[0x04, 0x20]).filter(|_| point.len() == 34).unwrap_or(point);
-        let public = bare.try_into().ok().filter(|it| PublicKey::from_bytes(it).is_ok());
+        // A token returns the key either as raw bytes or as a DER octet string.
+        let raw_key =
+            point.strip_prefix(&[0x04, 0x20]).filter(|_| point.len() == 34).unwrap_or(point);
+        let public = raw_key.try_into().ok().filter(|it| PublicKey::from_bytes(it).is_ok());
         Ok(TokenKey { public: public.context("the key is not an Ed25519 key")?, session, private })
     }
 
-    fn log_in(&self, writes: bool) -> anyhow::Result<Session> {
+    fn log_in(&self, read_write: bool) -> anyhow::Result<Session> {
         let module = self.module()?;
         let (slot, token) = self.token(&module)?;
-        let session =
-            if writes { module.open_rw_session(slot)? } else { module.open_ro_session(slot)? };
+        let session = if read_write {
+            module.open_rw_session(slot)?
+        } else {
+            module.open_ro_session(slot)?
+        };
         // All sessions of a process share one login.
         if matches!(
             session.get_session_info()?.session_state(),
@@ -185,20 +196,20 @@ impl Uri {
         let path = path.with_context(|| {
             format!("set {MODULE_VARIABLE} to the token's library, or add ?module-path=FILE")
         })?;
-        let real = Path::new(&path)
+        let canonical_path = Path::new(&path)
             .canonicalize()
             .with_context(|| format!("cannot find the module {path}"))?;
         let mut modules = MODULES.lock();
-        let module = match modules.entry(real.display().to_string()) {
+        let module = match modules.entry(canonical_path.display().to_string()) {
             Entry::Occupied(loaded) => loaded.into_mut(),
-            Entry::Vacant(place) => {
-                let module =
-                    Pkcs11::new(real).with_context(|| format!("cannot load the module {path}"))?;
+            Entry::Vacant(entry) => {
+                let module = Pkcs11::new(canonical_path)
+                    .with_context(|| format!("cannot load the module {path}"))?;
                 let arguments = CInitializeArgs::new(CInitializeFlags::OS_LOCKING_OK);
                 module
                     .initialize(arguments)
                     .with_context(|| format!("cannot start the module {path}"))?;
-                place.insert(module)
+                entry.insert(module)
             }
         };
         Ok(module.clone())
@@ -211,27 +222,27 @@ impl Uri {
         for slot in module.get_slots_with_initialized_token()? {
             tokens.push((slot, module.get_token_info(slot)?));
         }
-        let present = Vec::from_iter(tokens.iter().map(|it| it.1.label().to_owned()));
-        tokens.retain(|(_, it)| {
+        let labels = Vec::from_iter(tokens.iter().map(|it| it.1.label().to_owned()));
+        tokens.retain(|(_, info)| {
             let fields = [
-                ("token", it.label()),
-                ("serial", it.serial_number()),
-                ("manufacturer", it.manufacturer_id()),
-                ("model", it.model()),
+                ("token", info.label()),
+                ("serial", info.serial_number()),
+                ("manufacturer", info.manufacturer_id()),
+                ("model", info.model()),
             ];
             fields.iter().all(|(name, value)| self.text(name).is_none_or(|it| it == *value))
         });
         ensure!(
             tokens.len() <= 1,
-            "several tokens match: add `token` or `serial` to the URI. The tokens are {present:?}"
+            "several tokens match: add `token` or `serial` to the URI. The tokens are {labels:?}"
         );
-        tokens.pop().with_context(|| format!("no token matches; the tokens are {present:?}"))
+        tokens.pop().with_context(|| format!("no token matches; the tokens are {labels:?}"))
     }
 
     fn pin(&self, label: &str) -> anyhow::Result<Zeroizing<String>> {
         let Some(source) = self.text("pin-source") else {
-            let given = self.text("pin-value").map(Zeroizing::new);
-            return given.map_or_else(
+            let inline_pin = self.text("pin-value").map(Zeroizing::new);
+            return inline_pin.map_or_else(
                 || super::read_secret(&format!("PIN of the token {label}"), PIN_VARIABLE),
                 Ok,
             );

@@ -1,4 +1,7 @@
 //! Applying a recovery to the directory of a stopped node.
+//!
+//! A recovery continues the ledger from a checkpoint, called the *cut*. A *survivor* is an existing
+//! node that continues, and a *successor* is a new node that replaces a lost one.
 
 use std::path::Path;
 
@@ -37,7 +40,8 @@ pub enum Outcome {
     BeyondCut,
 }
 
-/// The result of [`apply`], and the content of the report of lost transactions.
+/// The result of [`apply`]. A survivor also writes it to a file, as its report of lost
+/// transactions.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct RecoveryReport {
     /// The node.
@@ -54,8 +58,8 @@ pub struct RecoveryReport {
     pub report: Option<String>,
 }
 
-/// Applies the recovery in `file` to the stopped survivor or the successor in `dir`. A successor
-/// that starts the new Raft group takes its ledger from `archive`.
+/// Applies the recovery in `file` to the stopped node in `dir`, which is a survivor or a successor.
+/// If the node is a successor that starts the new Raft group, it takes its ledger from `archive`.
 pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<RecoveryReport> {
     let file = read_statement(file)?;
     let statement = &file.signed.statement;
@@ -76,15 +80,16 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
     let node = storage.ledger.identity().node;
     let successor = recovery.successors.iter().find(|it| it.request.successor.id == node);
     let epoch = statement.checkpoint.epoch.saturating_add(1);
-    let joins = successor.is_some() && !recovery.survivors.contains(node);
-    // A survivor stores the statement first and restarts its Raft log last.
-    if is_stored(&file, dir)? && (joins || storage.raft_log.mark().index >= recovery.index) {
+    let joins_group = successor.is_some() && !recovery.survivors.contains(node);
+    // A survivor stores the statement first and restarts its Raft log last. Check both, so that an
+    // interrupted run can be repeated.
+    if is_stored(&file, dir)? && (joins_group || storage.raft_log.mark().index >= recovery.index) {
         return Err(invalid_statement(format!(
             "the statement was already applied to node {node}, and started epoch {epoch}"
         )));
     }
     let digest = statement.digest().to_hex();
-    let applied = RecoveryReport {
+    let report = RecoveryReport {
         node,
         outcome: Outcome::Successor,
         epoch,
@@ -99,8 +104,8 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
             "the statement registers another node {node} than the one in this directory"
         )));
     }
-    if joins {
-        return apply_to_successor(&file, dir, epoch).map(|()| applied);
+    if joins_group {
+        return apply_to_successor(&file, dir, epoch).map(|()| report);
     }
     if successor.is_some() {
         let archive = archive.ok_or_else(|| {
@@ -109,12 +114,13 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
             ))
         })?;
         AuditedArchive::of(archive, dir)?.import(&statement.checkpoint, &storage)?;
-        // Commands find a node that is not in the genesis by this list.
+        // Write the list of nodes. Commands need it to find a node that is not in the genesis.
         replace(&dir.join(CONTACTS_FILE), &cbor::encode(&effect(&file)?.nodes))?;
-        let record = |_: &[TransactionId]| replace(&dir.join(RECOVERY_FILE), &cbor::encode(&file));
-        return storage.execute(|node| node.apply(&file.signed, record)).map(|()| applied);
+        let store_statement =
+            |_: &[TransactionId]| replace(&dir.join(RECOVERY_FILE), &cbor::encode(&file));
+        return storage.execute(|node| node.apply(&file.signed, store_statement)).map(|()| report);
     }
-    apply_to_survivor(&file, &storage, dir, applied)
+    apply_to_survivor(&file, &storage, dir, report)
 }
 
 /// Returns whether the node has stored this statement. Fails if it has stored another one for the
@@ -132,14 +138,16 @@ fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
     }
     // Each file carries its own configuration. A member has therefore signed both statements only
     // if both files list the same root key for it.
-    let key = |file: &StatementFile, member: &str| {
+    let root_key = |file: &StatementFile, member: &str| {
         file.configuration.member(member).map(|it| it.root_key)
     };
-    let mut both = file.signed.signers();
-    let earlier = stored.signed.signers();
-    both.retain(|member| earlier.contains(member) && key(file, member) == key(&stored, member));
+    let mut common_signers = file.signed.signers();
+    let earlier_signers = stored.signed.signers();
+    common_signers.retain(|member| {
+        earlier_signers.contains(member) && root_key(file, member) == root_key(&stored, member)
+    });
     let epoch = new.checkpoint.epoch;
-    if both.is_empty() {
+    if common_signers.is_empty() {
         return Err(invalid_statement(format!(
             "this node has applied another statement that ends epoch {epoch}, which other root keys signed"
         )));
@@ -149,7 +157,7 @@ fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
     let message = format!(
         "evidence of misconduct: the root keys of {} signed two different statements that end epoch {epoch}. The \
          statements are kept in {} and {}",
-        both.join(", "),
+        common_signers.join(", "),
         stored_file.display(),
         evidence_file.display()
     );
@@ -168,11 +176,11 @@ fn apply_to_survivor(
     dir: &Path,
     applied: RecoveryReport,
 ) -> anyhow::Result<RecoveryReport> {
-    let stored_file = dir.join(format!("lost-epoch-{}.json", applied.epoch));
+    let report_file = dir.join(format!("lost-epoch-{}.json", applied.epoch));
     let report = |outcome: Outcome, lost: &[TransactionId]| -> anyhow::Result<RecoveryReport> {
         let lost = lost.iter().map(|id| id.0.to_hex()).collect();
         let digest = applied.digest.clone();
-        let report = Some(stored_file.display().to_string());
+        let report = Some(report_file.display().to_string());
         let applied = RecoveryReport {
             node: applied.node,
             outcome,
@@ -181,13 +189,13 @@ fn apply_to_survivor(
             lost,
             report,
         };
-        replace(&stored_file, &serde_json::to_vec_pretty(&applied)?)?;
+        replace(&report_file, &serde_json::to_vec_pretty(&applied)?)?;
         Ok(applied)
     };
-    let mut recorded = None;
+    let mut written_report = None;
     let result = storage.execute(|survivor| {
         survivor.apply(&file.signed, |lost| -> anyhow::Result<()> {
-            recorded = Some(report(Outcome::Survivor, lost)?);
+            written_report = Some(report(Outcome::Survivor, lost)?);
             replace(&dir.join(RECOVERY_FILE), &cbor::encode(file))
         })
     });
@@ -197,13 +205,13 @@ fn apply_to_survivor(
             _ => Err(error),
         };
     }
-    match recorded {
+    match written_report {
         Some(applied) => Ok(applied),
         // An earlier call, which was interrupted, has already written the report.
         None => {
             let context =
-                || format!("the recovery is applied, but {} cannot be read", stored_file.display());
-            serde_json::from_slice(&files::read_small(&stored_file).with_context(context)?)
+                || format!("the recovery is applied, but {} cannot be read", report_file.display());
+            serde_json::from_slice(&files::read_small(&report_file).with_context(context)?)
                 .with_context(context)
         }
     }

@@ -25,16 +25,16 @@ use super::{
 };
 use crate::audit::{Auditor, Source, StoppedNode, Summary, Verdict};
 
-/// Returns a warning if `dir` holds a node that was restored from a backup whose ledger continues
-/// beyond `cut`.
+/// Returns a warning if the node in `dir` was restored from a backup that contains blocks after the
+/// checkpoint `cut`.
 pub fn newer_backup(dir: &Path, cut: &Checkpoint) -> Option<String> {
     let config = NodeConfig::read(&dir.join(NODE_FILE)).ok()?;
-    let end =
+    let last_block =
         ChannelDirectory::new(&config.data).open_archive(&cut.genesis).ok()?.head().ok()??.block;
-    (end.log_size > cut.size).then(|| format!(
+    (last_block.log_size > cut.size).then(|| format!(
         "the backup of node {} continues beyond the cut, up to block {}. To keep those transactions, start no node, and \
          draft the recovery from the archive of that backup",
-        config.node, end.height
+        config.node, last_block.height
     ))
 }
 
@@ -70,7 +70,7 @@ impl AuditedArchive {
 
     /// Copies the archive's modules and ledger into a successor's storage. The ledger must end at
     /// `cut`. An interrupted call can be repeated.
-    pub(super) fn import(&self, cut: &Checkpoint, into: &Storage) -> anyhow::Result<()> {
+    pub(super) fn import(&self, cut: &Checkpoint, storage: &Storage) -> anyhow::Result<()> {
         let Summary { height, log_size, log_root, .. } = &self.summary;
         if (*log_size, log_root) != (cut.size, &cut.root.to_hex()) {
             return Err(invalid_statement(format!(
@@ -84,10 +84,10 @@ impl AuditedArchive {
             if let Some(hash) = hash
                 && let Some(module) = self.source.module(&hash)?.filter(|it| sha256(&[it]) == hash)
             {
-                replace(&CodeDirectory(into.code.clone()).file(&hash), &module)?;
+                replace(&CodeDirectory(storage.code.clone()).file(&hash), &module)?;
             }
         }
-        into.execute(|node| {
+        storage.execute(|node| {
             let mut replay = Replay::begin(node.ledger.clone(), node.genesis, node.tools)?;
             while replay.height() < *height {
                 for next in self.source.blocks(replay.height() + 1)?.blocks {

@@ -1,6 +1,8 @@
-//! Root calls. A call is valid in only one channel, so a change has one file per channel: `FILE`
-//! for the first channel, and `FILE.NAME` for each other channel. Separate files let a member hand
-//! the call of `main` to a partner that must not learn of the other channels.
+//! Root calls: changes that a member signs with its root key.
+//!
+//! A call is valid in only one channel, so a change has one file per channel: `FILE` for the first
+//! channel, and `FILE.NAME` for each other channel. A member can therefore give a partner the file
+//! for `main` without revealing the other channels.
 
 use std::{
     collections::BTreeMap,
@@ -46,7 +48,8 @@ pub struct NextKey {
 }
 
 impl NextKey {
-    /// Reads the existing key, or generates one for [`NextKey::store`].
+    /// Opens the existing key, or generates a new one. Call [`NextKey::store`] afterwards to save a
+    /// new key.
     pub(super) fn obtain(&self) -> anyhow::Result<MemberKey> {
         match &self.new_key {
             Some(name) => MemberKey::generate(name),
@@ -71,7 +74,7 @@ fn names(dir: &Path) -> anyhow::Result<Vec<String>> {
     Ok(names)
 }
 
-/// Returns the geneses of the additional channels in a node's directory.
+/// Returns the genesis of each additional channel in a node's directory.
 pub fn channels_of(node_dir: &Path) -> anyhow::Result<BTreeMap<Hash, Genesis>> {
     let dir = node_dir.join(CHANNELS_DIRECTORY);
     let names = names(&dir)?.into_iter().filter(|it| is_channel_name(it));
@@ -79,27 +82,28 @@ pub fn channels_of(node_dir: &Path) -> anyhow::Result<BTreeMap<Hash, Genesis>> {
     files.map(|file| read_genesis(&file).map(|it| (it.hash(), it))).collect()
 }
 
-/// Returns the channel and the output file of each call. The first of `geneses` gets the file `to`,
-/// and every other channel gets `to` with the channel's name appended. The other channels are the
-/// rest of `geneses`, and the channels of the member's nodes that are found beside the first
-/// genesis file.
+/// Returns the genesis hash and the output path for each channel that needs a call.
+///
+/// The first channel in `geneses` uses the path `to`. Every other channel uses `to` with its name
+/// appended. Channels that are not in `geneses` are discovered from the member's node directories
+/// next to the first genesis file.
 pub fn call_files(
     geneses: &[PathBuf],
     member: &str,
     to: &Path,
 ) -> anyhow::Result<Vec<(Hash, PathBuf)>> {
-    let (first, named) = geneses.split_first().context("a genesis is required")?;
+    let (first, other_geneses) = geneses.split_first().context("a genesis is required")?;
     let mut files = vec![(read_genesis(first)?.hash(), to.to_owned())];
     let mut others = BTreeMap::new();
-    let nodes = first.with_file_name("nodes");
-    // Discovery is a convenience: `root submit` reports every channel that gets no call.
-    let dirs = names(&nodes).unwrap_or_default().into_iter().map(|it| nodes.join(it));
+    let nodes_dir = first.with_file_name("nodes");
+    // Ignore errors during discovery, because `root submit` reports every channel that has no call.
+    let dirs = names(&nodes_dir).unwrap_or_default().into_iter().map(|it| nodes_dir.join(it));
     for dir in dirs.chain([first.with_file_name(".")]) {
-        if ChannelFiles::read(&dir).is_ok_and(|it| it.member().is_some_and(|it| it == member)) {
+        if ChannelFiles::read(&dir).is_ok_and(|it| it.member().is_some_and(|id| id == member)) {
             others.extend(channels_of(&dir).unwrap_or_default());
         }
     }
-    for file in named {
+    for file in other_geneses {
         let genesis = read_genesis(file)?;
         others.insert(genesis.hash(), genesis);
     }
@@ -127,11 +131,11 @@ pub fn call(
 ) -> anyhow::Result<Vec<RootCall>> {
     ensure!(is_member_id(member), "{member:?} is not a valid member id");
     files.iter().try_for_each(|(_, file)| check_absent(file))?;
-    let new = next.obtain()?;
-    let key = new.public();
+    let new_key = next.obtain()?;
+    let key = new_key.public();
     let expires_ms = now_ms()? + CALL_VALID_MS;
     // The key is stored first and removed last: a call without its key would lock the member out.
-    next.store(&new, root_key.is_protected())?;
+    next.store(&new_key, root_key.is_protected())?;
     let mut calls = Vec::new();
     for (channel, file) in files {
         let request =
@@ -139,7 +143,8 @@ pub fn call(
         let write = || {
             let digest = request.digest();
             let signature = root_key.sign(digest.as_bytes())?;
-            let call = RootCall { request, signature, possession: new.sign(digest.as_bytes())? };
+            let call =
+                RootCall { request, signature, possession: new_key.sign(digest.as_bytes())? };
             write_new(file, &cbor::encode(&call)).map(|()| call)
         };
         match write() {
@@ -154,8 +159,8 @@ pub fn call(
     Ok(calls)
 }
 
-/// Finds the calls beside `file` that make the same change as `first` in other channels. Returns
-/// each call with its channel's name.
+/// Searches the directory of `file` for calls that make the same change as `first`, but in other
+/// channels. Returns each call with its channel's name.
 pub fn calls_beside(file: &Path, first: &RootRequest) -> anyhow::Result<Vec<(String, RootCall)>> {
     let prefix = format!("{}.", file.file_name().unwrap_or_default().to_string_lossy());
     let mut found = Vec::new();

@@ -28,7 +28,7 @@ pub struct Decision {
     pub size: u64,
     /// Root of the log at that size.
     pub root: String,
-    /// Hash of the governance module that is installed.
+    /// Hash of the governance module that the statement installs.
     pub code_hash: Option<String>,
     /// The policy of each of that module's methods.
     pub policies: BTreeMap<String, String>,
@@ -38,9 +38,9 @@ pub struct Decision {
     pub retired: Vec<NodeSummary>,
     /// Nodes that a recovery or a seal adds.
     pub added: Vec<NodeSummary>,
-    /// Transactions beyond the cut, according to the drafting node.
+    /// Ids of the transactions that a recovery discards, according to the node that drafted it.
     pub cut_off: Vec<String>,
-    /// The ids of the root keys that are registered, by member.
+    /// Ids of the root keys that the statement registers, by member.
     pub root_keys: BTreeMap<MemberId, String>,
     /// The protocol version that the statement activates.
     pub activates: Option<u32>,
@@ -48,7 +48,7 @@ pub struct Decision {
     pub expires_ms: Option<u64>,
     /// Members with a valid signature.
     pub signed: Vec<MemberId>,
-    /// The other members.
+    /// Members without a valid signature.
     pub unsigned: Vec<MemberId>,
     /// Number of members that must sign.
     pub needed: usize,
@@ -90,7 +90,7 @@ impl NodeSummary {
     }
 }
 
-/// Returns the configuration after the statement, according to the file.
+/// Applies the statement to the configuration in its file, and returns the resulting configuration.
 pub(super) fn effect(file: &StatementFile) -> anyhow::Result<Configuration> {
     let time_ms = match &file.signed.seal {
         Some(seal) => seal.head.block.time_ms,

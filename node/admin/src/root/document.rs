@@ -17,7 +17,7 @@ pub enum Document {
     Statement(StatementFile),
     /// A change that one member makes alone.
     Call(RootCall),
-    /// A seal that nodes cannot complete.
+    /// A seal that needs root keys, because too few nodes can sign it.
     Seal(SealFile),
 }
 
@@ -74,13 +74,14 @@ pub fn write_new(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
 
 /// Creates or replaces a file atomically.
 pub(crate) fn replace(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
-    let draft = file.with_extension(hex::encode(keyfile::random::<8>()));
-    let written = fs::write(&draft, bytes).and_then(|()| files::publish(&draft, file));
-    if written.is_err() {
-        // The draft may not exist, and the first error is the cause.
-        let _ = fs::remove_file(&draft);
+    let temp_path = file.with_extension(hex::encode(keyfile::random::<8>()));
+    let result = fs::write(&temp_path, bytes).and_then(|()| files::publish(&temp_path, file));
+    if result.is_err() {
+        // Ignore a failed cleanup: the temporary file may not exist, and the write error is the one
+        // to report.
+        let _ = fs::remove_file(&temp_path);
     }
-    written.with_context(|| format!("cannot write {}", file.display()))
+    result.with_context(|| format!("cannot write {}", file.display()))
 }
 
 #[cfg(test)]
@@ -95,19 +96,22 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let [key, file, other] = ["new.key", "call.cbor", "other"].map(|it| dir.path().join(it));
         let root = SigningKey::from_seed(&[1; 32]).into();
-        let make = |key: &Path, to: &Path| {
+        let write_call = |key: &Path, to: &Path| {
             let next = NextKey { new_key: Some(key.into()), key: None };
             call(&[(Hash::ZERO, to.into())], "uy", RootChange::RotateRoot, &root, &next)
         };
-        let made = make(&key, &file).unwrap().remove(0);
-        assert!(matches!(Document::read(&file).unwrap(), Document::Call(it) if it == made));
+        let written_call = write_call(&key, &file).unwrap().remove(0);
+        assert!(matches!(Document::read(&file).unwrap(), Document::Call(it) if it == written_call));
         assert!(read_statement(&file).is_err());
 
         for (key, to) in [(&key, &other), (&other, &key), (&other, &file), (&other, &other)] {
-            assert!(make(key, to).is_err());
+            assert!(write_call(key, to).is_err());
             assert!(!other.exists());
         }
-        assert_eq!(keyfile::read_signing_key(&key).unwrap().public().to_bytes(), made.request.key);
+        assert_eq!(
+            keyfile::read_signing_key(&key).unwrap().public().to_bytes(),
+            written_call.request.key
+        );
         let refusal = Document::read(&key).err().unwrap();
         assert_eq!(refusal.downcast_ref::<Objection>().unwrap().code, code::BAD_ROOT_STATEMENT);
     }

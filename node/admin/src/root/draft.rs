@@ -43,13 +43,17 @@ pub(super) fn now_ms() -> anyhow::Result<u64> {
     Ok(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64)
 }
 
-/// Drafts the statement that enables governance with this version of the governance contract.
+/// Drafts the statement that enables governance. `installation` specifies the governance module to
+/// install.
 pub fn enable(
     configuration: Configuration,
     checkpoint: Checkpoint,
     installation: Installation,
 ) -> anyhow::Result<StatementFile> {
-    unsigned(configuration, RootStatement { checkpoint, action: RootAction::Enable(installation) })
+    unsigned_file(
+        configuration,
+        RootStatement { checkpoint, action: RootAction::Enable(installation) },
+    )
 }
 
 /// Drafts the statement that replaces the governance module.
@@ -60,7 +64,7 @@ pub fn repair(
 ) -> anyhow::Result<StatementFile> {
     let replaces = configuration.contract(CONTRACT).map_or(0, |it| it.version);
     let action = RootAction::Repair { module, replaces, expires_ms: now_ms()? + REPAIR_VALID_MS };
-    unsigned(configuration, RootStatement { checkpoint, action })
+    unsigned_file(configuration, RootStatement { checkpoint, action })
 }
 
 /// Drafts the statement that makes `next` the root key of `member`, signed with that key.
@@ -70,21 +74,21 @@ pub fn replace_root(
     member: MemberId,
     next: &NextKey,
 ) -> anyhow::Result<StatementFile> {
-    let new = next.obtain()?;
+    let new_key = next.obtain()?;
     let lost = configuration
         .member(&member)
         .ok_or_else(|| invalid_statement(format!("{member} is not a member")))?
         .root_key;
-    let key = new.public();
+    let key = new_key.public();
     let expires_ms = now_ms()? + REPAIR_VALID_MS;
     let action = RootAction::ReplaceRoot { member, lost, key, expires_ms };
-    let mut file = unsigned(configuration, RootStatement { checkpoint, action })?;
-    file.sign(&new)?;
-    next.store(&new, false)?;
+    let mut file = unsigned_file(configuration, RootStatement { checkpoint, action })?;
+    file.sign(&new_key)?;
+    next.store(&new_key, false)?;
     Ok(file)
 }
 
-fn unsigned(
+fn unsigned_file(
     configuration: Configuration,
     statement: RootStatement,
 ) -> anyhow::Result<StatementFile> {
@@ -93,9 +97,11 @@ fn unsigned(
     Ok(StatementFile { signed, configuration, cut_off: Vec::new() })
 }
 
-/// Drafts a recovery from the ledger of the stopped node in `dir`. `successors` are request files
-/// of replacement nodes. If that node does not survive, `dir` is an archive: it is audited within
-/// `scratch`, and the audit's summary is returned.
+/// Drafts a recovery from the ledger of the stopped node in `dir`. `successors` are the request
+/// files of the replacement nodes.
+///
+/// If the node in `dir` is not among `survivors`, `dir` is treated as an archive. It is then
+/// audited in a temporary directory under `scratch`, and the audit's summary is returned too.
 pub fn recover(
     dir: &Path,
     survivors: Membership,
@@ -113,27 +119,27 @@ pub fn recover(
         )));
     }
     let configuration = Registry::new(&StatePort(storage.ledger.view())).configuration()?;
-    let mut new: Vec<NewNode> = Vec::new();
+    let mut new_nodes: Vec<NewNode> = Vec::new();
     for file in successors {
-        let next = successor(file, &configuration, &survivors, &new);
-        new.push(next.with_context(|| format!("--successor {}", file.display()))?);
+        let next = read_successor(file, &configuration, &survivors, &new_nodes);
+        new_nodes.push(next.with_context(|| format!("--successor {}", file.display()))?);
     }
     // Node ids must rise in the order of registration.
-    new.sort_by_key(|it| it.request.successor.id);
-    let is_new = |id: &&u64| new.iter().any(|it| it.request.successor.id == **id);
-    let mut named = survivors.voters.iter().chain(&survivors.learners);
-    if let Some(survivor) = named.find(|id| archive.is_some() && !is_new(id)) {
+    new_nodes.sort_by_key(|it| it.request.successor.id);
+    let is_new = |id: &&u64| new_nodes.iter().any(|it| it.request.successor.id == **id);
+    let mut survivor_ids = survivors.voters.iter().chain(&survivors.learners);
+    if let Some(survivor) = survivor_ids.find(|id| archive.is_some() && !is_new(id)) {
         return Err(invalid_statement(format!(
             "node {node} drafts the recovery, so it must survive: name it with --voter or --learner. A recovery from an \
              archive names only successors, and node {survivor} is none"
         )));
     }
-    let file = storage.execute(|survivor| Ok(survivor.draft(survivors, new)?))?;
+    let file = storage.execute(|survivor| Ok(survivor.draft(survivors, new_nodes)?))?;
     Ok((file, archive.as_ref().map(|it| it.summary.clone())))
 }
 
 /// Reads the request of a successor, which inherits the member and the role of a lost node.
-fn successor(
+fn read_successor(
     file: &Path,
     configuration: &Configuration,
     survivors: &Membership,
@@ -157,9 +163,9 @@ fn successor(
     Ok(NewNode { member: old.member.clone(), role, request })
 }
 
-/// Adds a member's signature to a statement file. A recovery or a seal is first verified with the
-/// ledger in `against`, unless the signer accepts it `unverified`. Returns the member and the
-/// decision.
+/// Adds a member's signature to a statement file, and returns the member and the decision. A
+/// recovery or a seal is first verified against the ledger in the directory `against`. Without that
+/// directory, `unverified` must be true.
 pub fn sign(
     file: &Path,
     key: &crate::member_key::MemberKey,

@@ -18,24 +18,26 @@ use super::{
 };
 
 impl Decision {
-    /// Describes a seal, or refuses one whose parts do not belong together.
+    /// Describes a seal. Fails if the file is internally inconsistent.
     pub fn of_seal(file: &SealFile) -> anyhow::Result<Decision> {
-        let at = file.checkpoint()?;
+        let checkpoint = file.checkpoint()?;
         let before = &file.signers;
         let after = &file.seal.next;
         let key_id = |it: &Signer| KeyId::of(&it.key).0.to_hex();
-        let line = |it: &Signer| NodeSummary {
+        let summarize = |it: &Signer| NodeSummary {
             node: it.node,
             member: it.member.clone(),
             role: "signer".into(),
             addresses: Vec::new(),
             key_ids: [("attestation", key_id(it))].into(),
         };
-        let has = |set: &SignerSet, it: &Signer| {
+        let contains_signer = |set: &SignerSet, it: &Signer| {
             set.signers.iter().any(|known| (&known.member, known.key) == (&it.member, it.key))
         };
-        let new_roots =
-            after.signers.iter().filter(|it| it.node >= FIRST_ROOT_SIGNER && !has(before, it));
+        let new_roots = after
+            .signers
+            .iter()
+            .filter(|it| it.node >= FIRST_ROOT_SIGNER && !contains_signer(before, it));
         let signed = file.signed();
         let needed = before.majority();
         let members: BTreeSet<_> = before.signers.iter().map(|it| it.member.clone()).collect();
@@ -43,13 +45,17 @@ impl Decision {
         Ok(Decision {
             action: "seal",
             digest: after.digest().to_hex(),
-            channel: at.genesis.to_hex(),
-            epoch: at.epoch,
-            size: at.size,
-            root: at.root.to_hex(),
-            kept: after.nodes().filter(|it| has(before, it)).map(line).collect(),
-            retired: before.nodes().filter(|it| !has(after, it)).map(line).collect(),
-            added: after.nodes().filter(|it| !has(before, it)).map(line).collect(),
+            channel: checkpoint.genesis.to_hex(),
+            epoch: checkpoint.epoch,
+            size: checkpoint.size,
+            root: checkpoint.root.to_hex(),
+            kept: after.nodes().filter(|it| contains_signer(before, it)).map(summarize).collect(),
+            retired: before
+                .nodes()
+                .filter(|it| !contains_signer(after, it))
+                .map(summarize)
+                .collect(),
+            added: after.nodes().filter(|it| !contains_signer(before, it)).map(summarize).collect(),
             root_keys: new_roots.map(|it| (it.member.clone(), key_id(it))).collect(),
             unsigned: members.into_iter().filter(|it| !signed.contains(it)).collect(),
             problem: (!complete)
@@ -62,13 +68,14 @@ impl Decision {
     }
 }
 
-/// Refuses a seal whose checkpoint is not in the ledger of the audit or the stopped node in `dir`.
+/// Checks that the ledger in `dir` contains the seal's checkpoint. `dir` is the directory of an
+/// audit or of a stopped node.
 pub(super) fn check_against(file: &SealFile, dir: &Path) -> anyhow::Result<()> {
-    let at = file.checkpoint()?;
+    let checkpoint = file.checkpoint()?;
     let storage = Storage::of_audit_or_node(dir)?;
-    let cause = match boundary(&storage.ledger.view(), at.size)? {
-        _ if storage.genesis.hash() != at.genesis => "belongs to another channel",
-        Boundary::At(block) if block.log_root == at.root => return Ok(()),
+    let cause = match boundary(&storage.ledger.view(), checkpoint.size)? {
+        _ if storage.genesis.hash() != checkpoint.genesis => "belongs to another channel",
+        Boundary::At(block) if block.log_root == checkpoint.root => return Ok(()),
         Boundary::At(_) | Boundary::Within => "has another history than the seal: do not sign",
         Boundary::Ahead => "ends before the seal's checkpoint: continue the audit",
         Boundary::Unknown => "starts after the seal's checkpoint",

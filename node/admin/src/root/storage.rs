@@ -74,7 +74,8 @@ impl Storage {
             let thread = thread.spawn_scoped(scope, run).context("cannot start a thread")?;
             thread.join().expect("execution reports failures as errors")
         });
-        // Callers downcast the error to `Objection`, which fails while `RecoveryError` wraps it.
+        // Unwrap the `Objection`, because callers cannot downcast to it while it is inside a
+        // `RecoveryError`.
         result.map_err(|error| match error.downcast_ref::<RecoveryError>() {
             Some(RecoveryError::Refused(objection)) => anyhow::Error::new(objection.clone()),
             _ => error,

@@ -47,7 +47,7 @@ use super::directory::now_ms;
 /// Format that this release writes. It reads all earlier formats too.
 pub const FORMAT: u32 = 2;
 
-/// Description of a backup, and its first entry.
+/// The description of a backup. It is stored as the first entry of the archive.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Description {
     /// Format of the backup.
@@ -59,7 +59,8 @@ pub struct Description {
     pub member: Option<MemberId>,
     /// Start of the backup, as Unix time in milliseconds; unknown in format 1.
     pub created_ms: Option<u64>,
-    /// The channel of the directory itself, then its additional channels; empty in format 1.
+    /// The channels in the backup: first the one in the node's top-level directory, then the
+    /// additional ones. Empty in format 1.
     pub channels: Vec<SavedChannel>,
     /// SHA-256 of the token in each file of `tokens/`, by file name.
     pub tokens: BTreeMap<String, String>,
@@ -86,11 +87,11 @@ pub struct SavedChannel {
     /// The ledger, if the backup has it.
     #[serde(default)]
     pub ledger: Option<SavedLedger>,
-    /// Number of the member's own records that the ledger lists and the vault lacks; absent if they
-    /// were not compared.
+    /// Number of the member's records that are on the ledger but missing from the vault. Absent if
+    /// the vault was not compared with the ledger.
     #[serde(default)]
     pub missing_records: Option<u64>,
-    /// Digest of those records; known only while the backup is created.
+    /// Digest of the missing records' commitments. It is not stored in the backup.
     #[serde(skip)]
     missing_digest: [u8; 32],
 }
@@ -132,42 +133,42 @@ pub fn create(
         channel_dirs.push((name, channel_dir, prefix));
     }
     let mut channels = Vec::new();
-    let mut held = Vec::new();
+    let mut snapshots = Vec::new();
     for (name, channel_dir, prefix) in channel_dirs {
-        let failed = format!("failed to back up channel {name}");
-        let mut add = || {
+        let error_context = format!("failed to back up channel {name}");
+        let mut add_channel = || {
             let files = ChannelFiles::read(&channel_dir)?;
-            let turn = BackupLock::take(&channel_dir)?;
-            // Freeze this ledger before the vault, so that the vault has every record that the
-            // ledger lists.
-            let earlier = turn.ledger(&files.config.data);
-            let frozen = turn.vault(&files.config.vault)?;
+            let lock = BackupLock::take(&channel_dir)?;
+            // Take the ledger snapshot for the completeness check before the vault snapshot, so
+            // that the vault has every record that this ledger lists.
+            let earlier_ledger = lock.ledger(&files.config.data);
+            let snapshot = lock.vault(&files.config.vault)?;
             contents.configuration(&channel_dir, &files, &prefix)?;
-            let mut saved = contents.vault(&name, &files, &frozen, &prefix)?;
-            match earlier.and_then(|it| completeness::missing(&files, &it, &frozen)) {
+            let mut saved = contents.vault(&name, &files, &snapshot, &prefix)?;
+            match earlier_ledger.and_then(|it| completeness::missing(&files, &it, &snapshot)) {
                 Ok((count, digest)) => (saved.missing_records, saved.missing_digest) = (Some(count), digest),
                 Err(error) => contents.warnings.push(format!(
                     "the backup may lack own records of channel {name}, so it replaces no earlier one: cannot compare the \
                      vault with the ledger: {error:#}"
                 )),
             }
-            // Freeze the backup's ledger after the vault, so that the ledger has the commitment of
-            // every notarized record.
-            let ledger = with_ledger.then(|| turn.ledger(&files.config.data)).transpose()?;
+            // Take the ledger snapshot for the backup itself after the vault snapshot, so that it
+            // has the commitment of every notarized record in the vault.
+            let ledger = with_ledger.then(|| lock.ledger(&files.config.data)).transpose()?;
             if let Some(directory) = ledger.as_ref().and_then(|it| it.directory.as_ref()) {
                 saved.ledger = Some(contents.ledger(&name, &files, directory, &prefix)?);
             }
-            anyhow::Ok((saved, (ledger, frozen, turn)))
+            anyhow::Ok((saved, (ledger, snapshot, lock)))
         };
-        let (saved, frozen) = add().context(failed)?;
+        let (saved, snapshot) = add_channel().context(error_context)?;
         channels.push(saved);
-        held.push(frozen);
+        snapshots.push(snapshot);
     }
     contents.modules(&main.config)?;
     contents.trail(&main.config)?;
     let tokens = contents::token_digests(dir)?;
-    let registered = main.configuration()?.nodes.into_iter().find(|it| it.id == node);
-    let member = registered.map(|it| it.member).or(main.member().cloned());
+    let registered_node = main.configuration()?.nodes.into_iter().find(|it| it.id == node);
+    let member = registered_node.map(|it| it.member).or(main.member().cloned());
     let secrets = &main.config.secrets;
     for file in main.config.exposed_files() {
         contents
@@ -178,27 +179,28 @@ pub fn create(
     let description =
         Description { format: FORMAT, node, member, created_ms, channels, tokens, key_source };
     disk_space::check(&main.config, scratch.path(), contents.bytes()?)?;
-    let unfinished = scratch.path().join("backup");
-    let file = new_private(&unfinished)?;
+    let temp_path = scratch.path().join("backup");
+    let file = new_private(&temp_path)?;
     let written = archive::write(&file, &description, &contents.items, recipients)
-        .and_then(|()| publish(&file, &unfinished, to));
-    drop(held);
+        .and_then(|()| publish(&file, &temp_path, to));
+    drop(snapshots);
     written.with_context(|| format!("failed to write {}", to.display()))?;
     Ok((description, contents.warnings))
 }
 
-fn publish(file: &File, unfinished: &Path, to: &Path) -> anyhow::Result<()> {
+fn publish(file: &File, temp_path: &Path, to: &Path) -> anyhow::Result<()> {
     file.sync_all()?;
-    // Unlike a rename, a link never replaces a file. Some file systems have no links.
-    if fs::hard_link(unfinished, to).is_err() {
+    // Prefer a hard link, which unlike a rename never replaces a file. Fall back to a rename,
+    // because some file systems have no hard links.
+    if fs::hard_link(temp_path, to).is_err() {
         ensure!(!to.exists(), "the file was created by another process meanwhile");
-        fs::rename(unfinished, to)?;
+        fs::rename(temp_path, to)?;
     }
     Ok(files::sync_parent(to)?)
 }
 
-/// Reads a backup of any format into the directory `to`. `accept` sees the description before
-/// anything is written.
+/// Extracts a backup of any format into the directory `to`, or only checks it if `to` is `None`.
+/// Before anything is written, `accept` receives the description and can reject the backup.
 pub(super) fn unpack(
     file: &Path,
     identity: Option<&Path>,
@@ -247,7 +249,8 @@ fn is_within(path: &str) -> bool {
     !path.is_empty() && Path::new(path).components().all(|it| matches!(it, Component::Normal(_)))
 }
 
-/// Creates the file `name` of a backup below `dir`, with its directories.
+/// Creates a file at the relative path `name` under `dir`, together with any missing parent
+/// directories.
 pub(crate) fn create_below(dir: &Path, name: &str) -> anyhow::Result<File> {
     ensure!(is_within(name), "the backup contains a path outside the node's directory: {name:?}");
     let path = dir.join(name);

@@ -65,19 +65,20 @@ pub struct Draft {
     /// The genesis so far, with the nodes that have joined and their members' keys.
     #[n(1)]
     genesis: Genesis,
-    /// Each node's encryption key, signed by its identity key together with the terms.
+    /// Each node's encryption key. The node's identity key signs the encryption key and the draft's
+    /// terms.
     #[n(2)]
     recipients: Vec<(NodeId, Recipient)>,
     /// The encrypted lookup key; present once all nodes have joined.
     #[n(3)]
     sealed: Option<SealedKey>,
-    /// The lookup key of a draft of format 1.
+    /// The plaintext lookup key. Present only in a format 1 draft.
     #[cbor(skip)]
     plaintext: Option<[u8; 32]>,
 }
 
-/// Format 1. Such a draft keeps its format, because other members may run the release that created
-/// it.
+/// A draft in format 1. It is written back in the same format, because other members may still run
+/// the release that created it.
 #[derive(Encode, Decode)]
 struct Format1Draft {
     #[n(0)]
@@ -191,8 +192,8 @@ impl Draft {
         let Some(lookup_key) = self.plaintext else { return handover::write(file, KIND, self) };
         let nodes_each = self.nodes_each;
         let genesis = self.genesis.clone();
-        let first = Format1Draft { version: 1, nodes_each, genesis, lookup_key };
-        handover::replace(file, &cbor::encode(&first))
+        let format1_draft = Format1Draft { version: 1, nodes_each, genesis, lookup_key };
+        handover::replace(file, &cbor::encode(&format1_draft))
     }
 
     /// Whether the file contains the lookup key in plaintext, as format 1 does.
@@ -200,19 +201,19 @@ impl Draft {
         self.plaintext.is_some()
     }
 
-    /// Returns the problems of the members, policies and parameters that the channel inherits from
-    /// `main`. They do not prevent its creation: a method whose policy needs more members is merely
-    /// unavailable.
+    /// Returns warnings about the members, policies and parameters that the channel inherits from
+    /// `main`. These problems do not prevent the channel's creation. For example, if a method's
+    /// policy needs more members than the channel has, only that method is unavailable.
     pub fn warnings(&self) -> Vec<String> {
         let inherited = Configuration::of_genesis(&self.outline());
-        let nothing = Configuration {
+        let empty_configuration = Configuration {
             members: Vec::new(),
             contracts: Vec::new(),
             parameters: Vec::new(),
             ..inherited.clone()
         };
-        let lack_of_nodes = nothing.problems();
-        inherited.problems().into_iter().filter(|it| !lack_of_nodes.contains(it)).collect()
+        let baseline_problems = empty_configuration.problems();
+        inherited.problems().into_iter().filter(|it| !baseline_problems.contains(it)).collect()
     }
 
     /// Returns the genesis without its nodes and identities.
@@ -236,9 +237,10 @@ impl Draft {
 
     /// Returns the members that still have to add nodes.
     fn awaited_members(&self) -> Vec<MemberId> {
-        let nodes = |id: &MemberId| self.genesis.nodes.iter().filter(|it| it.member == *id).count();
+        let node_count =
+            |id: &MemberId| self.genesis.nodes.iter().filter(|it| it.member == *id).count();
         let members = self.genesis.members.iter().map(|member| &member.id);
-        members.filter(|id| nodes(id) < self.nodes_each as usize).cloned().collect()
+        members.filter(|id| node_count(id) < self.nodes_each as usize).cloned().collect()
     }
 
     /// Adds the node in `dir` to the draft, unless it has already joined. Once all nodes have
@@ -263,17 +265,17 @@ impl Draft {
             "node {node} is already in channel {name}: {}",
             channel_dir.display()
         );
-        let unfinished = channel_dir.with_extension("joining");
-        for known in &self.genesis.identities {
+        let joining_dir = channel_dir.with_extension("joining");
+        for listed_identity in &self.genesis.identities {
             let advice = "the draft names it, so start with a new draft";
-            check_admin(&files.config, &known.public_key, advice)?;
+            check_admin(&files.config, &listed_identity.public_key, advice)?;
         }
         if !self.genesis.nodes.iter().any(|it| it.id == node) {
             ensure!(
                 self.awaited_members().contains(&member),
                 "the draft already has all nodes of {member}, and node {node} is not one of them"
             );
-            self.add((&files.config, &main), member, options, &unfinished)?;
+            self.add((&files.config, &main), member, options, &joining_dir)?;
             self.check_genesis()?;
             self.write(file)?;
         }
@@ -282,8 +284,8 @@ impl Draft {
             return Ok(JoinStatus::Awaiting(awaited_members));
         }
         self.check_genesis()?;
-        let fingerprint = self.create_storage(node, &unfinished)?;
-        files::publish(&unfinished, &channel_dir)?;
+        let fingerprint = self.create_storage(node, &joining_dir)?;
+        files::publish(&joining_dir, &channel_dir)?;
         Ok(JoinStatus::Open { channel: self.genesis.hash(), fingerprint })
     }
 
@@ -305,12 +307,12 @@ impl Draft {
             self.genesis.members.iter().any(|it| it.id == *member),
             "{member} is not a member of channel {name}"
         );
-        for known in &self.genesis.members {
+        for draft_member in &self.genesis.members {
             ensure!(
-                main.members.contains(known)
-                    || (self.is_secret() && files.genesis.members.contains(known)),
+                main.members.contains(draft_member)
+                    || (self.is_secret() && files.genesis.members.contains(draft_member)),
                 "the draft's entry for {} differs from the network's current members: do not join",
-                known.id
+                draft_member.id
             );
         }
         let code = CodeDirectory(files.config.code.clone());
@@ -327,8 +329,8 @@ impl Draft {
             let terms = self.terms();
             let nodes = &self.genesis.nodes;
             let has_signed = |node: &Node| {
-                let mut own = self.recipients.iter().filter(|it| it.0 == node.id);
-                own.any(|it| it.1.is_signed_by(&node.identity_key, &terms))
+                let mut node_recipients = self.recipients.iter().filter(|it| it.0 == node.id);
+                node_recipients.any(|it| it.1.is_signed_by(&node.identity_key, &terms))
             };
             ensure!(
                 self.recipients.len() == nodes.len() && nodes.iter().all(has_signed),
@@ -338,14 +340,14 @@ impl Draft {
         Ok(member.clone())
     }
 
-    /// Creates the node's keys and configuration in the directory `to`, and adds the node to the
+    /// Creates the node's keys and configuration in the directory `dir`, and adds the node to the
     /// draft.
     fn add(
         &mut self,
         (config, main): (&NodeConfig, &Configuration),
         member: MemberId,
         options: &JoinOptions,
-        to: &Path,
+        dir: &Path,
     ) -> anyhow::Result<()> {
         let p2p = options
             .p2p
@@ -362,15 +364,15 @@ impl Draft {
             false => options.address.clone(),
         };
         check_addresses(&addresses, self.genesis.nodes.iter().chain(&main.nodes))?;
-        if to.exists() {
+        if dir.exists() {
             // The directory is left over from an abandoned draft.
-            fs::remove_dir_all(to)?;
+            fs::remove_dir_all(dir)?;
         }
         let id = config.node;
         let role = NodeRole::Voter;
         let api = config.api;
         let entry = NodeEntry { id, member, role, addresses, p2p, api };
-        private_directory(&to.join("keys"))?;
+        private_directory(&dir.join("keys"))?;
         let settings = format!(
             "# Node {id} of {} in channel {}. The settings of ../../node.toml apply, unless this file overrides them.
 \
@@ -384,13 +386,14 @@ p2p = \"{p2p}\"
 ",
             entry.member, self.genesis.name
         );
-        fs::write(to.join(NODE_FILE), settings)?;
-        let own = NodeConfig::read(&to.join(NODE_FILE))?;
-        let keys = NodeKeys::at(&own)?;
+        fs::write(dir.join(NODE_FILE), settings)?;
+        let channel_config = NodeConfig::read(&dir.join(NODE_FILE))?;
+        let keys = NodeKeys::at(&channel_config)?;
         let node = keys.node(&entry);
         if let Some(lookup_key) = &self.plaintext {
-            // An earlier release expects the key here when it completes the join.
-            write_lookup_key(&own, lookup_key)?;
+            // Write the key now, because an earlier release may complete the join, and it expects
+            // the key file to exist.
+            write_lookup_key(&channel_config, lookup_key)?;
         }
 
         let genesis = &mut self.genesis;
@@ -450,7 +453,8 @@ p2p = \"{p2p}\"
 fn check_admin(main: &NodeConfig, key: &[u8; 32], advice: &str) -> anyhow::Result<()> {
     let file = main.data.join(ADMINS_FILE);
     if !file.exists() {
-        // The node has not run this release yet. Once it does, its status reports such a key.
+        // Skip the check: the file is missing until the node has run this release. From then on,
+        // the node's status reports a revoked or expired key.
         return Ok(());
     }
     let admins: Vec<Identity> = cbor::decode(&files::read_small(&file)?)

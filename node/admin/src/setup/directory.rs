@@ -73,14 +73,14 @@ pub(super) fn member_key(dir: &Path, member: &str, purpose: &str) -> PathBuf {
     dir.join("members").join(member).join(format!("{purpose}.key"))
 }
 
-/// Refuses a directory that is not empty. The leftover of an interrupted write of the file `first`
-/// is allowed.
-pub(super) fn check_unused(dir: &Path, first: &str) -> anyhow::Result<()> {
+/// Checks that `dir` is empty or does not exist. `first_file` is the first file that the caller
+/// writes there. A temporary file left by an interrupted write of that file is ignored.
+pub(super) fn check_unused(dir: &Path, first_file: &str) -> anyhow::Result<()> {
     if !dir.exists() {
         return Ok(());
     }
     let name = dir.display();
-    let leftover = format!("{first}.unfinished");
+    let leftover = format!("{first_file}.unfinished");
     for entry in fs::read_dir(dir).with_context(|| format!("cannot read the directory {name}"))? {
         ensure!(
             entry?.file_name() == leftover.as_str(),
@@ -92,7 +92,7 @@ pub(super) fn check_unused(dir: &Path, first: &str) -> anyhow::Result<()> {
 
 /// Writes a public file atomically, unless it already has this content.
 fn write_public(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
-    if fs::read(file).is_ok_and(|present| present == bytes) {
+    if fs::read(file).is_ok_and(|content| content == bytes) {
         return Ok(());
     }
     Temporary::at(file.with_added_extension("unfinished"))
@@ -141,7 +141,7 @@ pub(super) fn config_of(dir: &Path, node: NodeId) -> anyhow::Result<NodeConfig> 
     Ok(NodeConfig::read(if pending.exists() && !file.exists() { &pending } else { &file })?)
 }
 
-/// Refuses a key source other than the one with which the node's keys were created.
+/// Checks that `source`, if specified, is the key source with which the node's keys were created.
 pub(super) fn check_source(config: &NodeConfig, source: Option<&KeySource>) -> anyhow::Result<()> {
     ensure!(
         source.is_none_or(|it| it == config.secrets.source()),
@@ -152,7 +152,7 @@ pub(super) fn check_source(config: &NodeConfig, source: Option<&KeySource>) -> a
     Ok(())
 }
 
-/// Lets a pending node start with only the account `admin`.
+/// Marks a pending node so that `admin` is its only initial account.
 pub(super) fn set_admin_only(dir: &Path, node: NodeId) -> anyhow::Result<()> {
     let node_path = node_dir(dir, node);
     if !node_path.join(NODE_FILE).exists() {
@@ -186,7 +186,7 @@ pub(super) fn prepare_node(
     } else {
         Secrets::checked(source.unwrap_or(&KeySource::File))?
     };
-    let about = format!(
+    let header = format!(
         "Node {} of {}. Paths are relative to this file. `precinto node config` shows the effective values.",
         entry.id, entry.member
     );
@@ -203,7 +203,7 @@ pub(super) fn prepare_node(
     values
         .extend(secrets.encrypts().then(|| ("key_source", secrets.source().setting().to_string())));
     fs::create_dir_all(&node_path)?;
-    let text = format!("# {about}\n\n{}", settings::template(&values));
+    let text = format!("# {header}\n\n{}", settings::template(&values));
     write_public(&node_path.join(PENDING_FILE), text.as_bytes())?;
     NodeKeys::at(&config_of(dir, entry.id)?)
 }

@@ -57,7 +57,7 @@ impl Recipient {
         Ok(())
     }
 
-    /// Whether both have the same encryption key.
+    /// Whether `self` and `other` have the same encryption key.
     pub(super) fn has_key_of(&self, other: &Recipient) -> bool {
         self.key == other.key
     }
@@ -97,15 +97,20 @@ impl Envelope {
     }
 }
 
-/// Returns `None` for the all-zero shared secret, which a low-order public key produces.
-fn cipher(shared: [u8; 32], ephemeral: &[u8; 32], to: &[u8; 32]) -> Option<ChaCha20Poly1305> {
-    let shared = Zeroizing::new(shared);
-    if *shared == [0; 32] {
+/// Derives an envelope's cipher from the shared secret. Returns `None` if the secret is all zeros,
+/// which happens with a low-order public key.
+fn cipher(
+    shared_secret: [u8; 32],
+    ephemeral: &[u8; 32],
+    recipient: &[u8; 32],
+) -> Option<ChaCha20Poly1305> {
+    let shared_secret = Zeroizing::new(shared_secret);
+    if *shared_secret == [0; 32] {
         return None;
     }
-    let salt = [*ephemeral, *to].concat();
+    let salt = [*ephemeral, *recipient].concat();
     let mut key = Zeroizing::new([0u8; 32]);
-    let derivation = Hkdf::<Sha256>::new(Some(salt.as_slice()), shared.as_slice());
+    let derivation = Hkdf::<Sha256>::new(Some(salt.as_slice()), shared_secret.as_slice());
     derivation.expand(b"precinto/lookup-key/X25519", key.as_mut_slice()).ok()?;
     ChaCha20Poly1305::new_from_slice(key.as_slice()).ok()
 }
@@ -138,8 +143,8 @@ impl SealedKey {
         Ok(sealed)
     }
 
-    /// Checks that one of the public keys `senders` signed for `context`, and decrypts the envelope
-    /// of `owner`.
+    /// Decrypts the lookup key with the private key of `owner`. First checks that the signature is
+    /// valid for `context` and for one of the public keys in `senders`.
     pub(super) fn open(
         &self,
         owner: &SigningKey,
@@ -172,15 +177,15 @@ mod tests {
 
     #[test]
     fn only_a_recipient_opens_the_key_and_only_from_the_expected_sender() {
-        let [sender, owner, stranger] = [1, 2, 3].map(|seed| SigningKey::from_seed(&[seed; 32]));
+        let [sender, owner, outsider] = [1, 2, 3].map(|seed| SigningKey::from_seed(&[seed; 32]));
         let context = Hash([4; 32]);
-        let from = sender.public().to_bytes();
+        let sender_key = sender.public().to_bytes();
         let recipient = Recipient::new(&owner, &context);
         let sealed = SealedKey::new(&[9; 32], once(&recipient), &sender, &context).unwrap();
-        assert_eq!(*sealed.open(&owner, once(from), &context).unwrap(), [9; 32]);
-        assert!(sealed.open(&stranger, once(from), &context).is_err());
-        assert!(sealed.open(&owner, once(stranger.public().to_bytes()), &context).is_err());
-        assert!(sealed.open(&owner, once(from), &Hash::ZERO).is_err());
+        assert_eq!(*sealed.open(&owner, once(sender_key), &context).unwrap(), [9; 32]);
+        assert!(sealed.open(&outsider, once(sender_key), &context).is_err());
+        assert!(sealed.open(&owner, once(outsider.public().to_bytes()), &context).is_err());
+        assert!(sealed.open(&owner, once(sender_key), &Hash::ZERO).is_err());
         let weak = Recipient { key: [0; 32], ..recipient };
         assert!(SealedKey::new(&[9; 32], once(&weak), &sender, &context).is_err());
     }

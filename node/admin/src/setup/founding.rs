@@ -71,7 +71,8 @@ pub enum JoinStatus {
     Ready(Ready),
 }
 
-/// Nodes that can start, with the values that their member must compare with the other members.
+/// The member's nodes that are ready to start. The members must compare `channel` and `fingerprint`
+/// with each other.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Ready {
     /// The network's name.
@@ -140,8 +141,9 @@ impl Entry {
         Ok(())
     }
 
-    /// Returns the key in `dir` that signs (`root`) or decrypts (`admin`) the lookup key. If the
-    /// member's keys are held elsewhere, this is the identity key of its first node.
+    /// Loads the key that signs the lookup key (if `purpose` is `root`) or decrypts it (if
+    /// `purpose` is `admin`). If the member's keys are held elsewhere, the identity key of its
+    /// first node serves both purposes.
     fn local_key(&self, purpose: &str, dir: &Path) -> anyhow::Result<SigningKey> {
         if let Some(node) = self.founder.nodes.first() {
             let identity = directory::config_of(dir, node.id)?.signing_key("identity.key")?;
@@ -165,8 +167,8 @@ struct Record {
 }
 
 impl Record {
-    fn remember(&mut self, entries: &[Entry], own: &Entry) {
-        for entry in entries.iter().chain([own]) {
+    fn remember(&mut self, entries: &[Entry], own_entry: &Entry) {
+        for entry in entries.iter().chain([own_entry]) {
             self.seen.retain(|it| it.id() != entry.id());
             self.seen.push(entry.clone());
         }
@@ -178,7 +180,8 @@ fn entry_of<'a>(entries: &'a [Entry], member: &str) -> Option<&'a Entry> {
 }
 
 impl Draft {
-    /// Creates the new draft `file` from a network file and the built contracts.
+    /// Creates a draft from the network file `config` and the built contracts. Writes it to `file`,
+    /// which must not exist.
     pub fn create(config: &Path, contracts: &Path, file: &Path) -> anyhow::Result<Draft> {
         ensure!(!file.exists(), "{} already exists", file.display());
         let plan = Plan::read(config, contracts)?;
@@ -249,9 +252,9 @@ impl Draft {
         ids.filter(|id| entry_of(&self.entries, id).is_none()).collect()
     }
 
-    /// Adds a member to the draft in `file`, with keys in the network directory `dir`. Once all
-    /// members have joined, creates the member's nodes. Repeating the call changes nothing that
-    /// exists.
+    /// Adds a member to the draft in `file`, and stores the member's new keys in the network
+    /// directory `dir`. Once all members have joined, creates the member's nodes. The call is safe
+    /// to repeat.
     pub fn join(
         &mut self,
         file: &Path,
@@ -260,12 +263,12 @@ impl Draft {
     ) -> anyhow::Result<JoinStatus> {
         let member = self.member(options)?;
         let id = member.id.as_str();
-        let mut slots = self.plan.nodes_of(&member.id)?;
+        let mut planned_nodes = self.plan.nodes_of(&member.id)?;
         let has_sockets = options.listen.is_some() || options.api.is_some();
         ensure!(
-            !has_sockets || slots.len() == 1,
+            !has_sockets || planned_nodes.len() == 1,
             "--listen and --api apply to one node, but {id} has {}: edit each node.toml after the founding",
-            slots.len()
+            planned_nodes.len()
         );
         if let Some(other) = self.unsigned.as_ref().filter(|it| it.id() != id) {
             bail!(
@@ -274,22 +277,22 @@ impl Draft {
             );
         }
         let mut record = self.record(id, dir)?;
-        let own = self.own_entry(&member, &options.keys, &record, dir)?;
-        for node in own.founder.nodes.iter().filter(|_| options.admin_only) {
+        let own_entry = self.own_entry(&member, &options.keys, &record, dir)?;
+        for node in own_entry.founder.nodes.iter().filter(|_| options.admin_only) {
             directory::set_admin_only(dir, node.id)?;
         }
-        if let Some(slot) = slots.pop().filter(|_| has_sockets) {
-            directory::set_sockets(dir, slot, options.listen, options.api)?;
+        if let Some(planned_node) = planned_nodes.pop().filter(|_| has_sockets) {
+            directory::set_sockets(dir, planned_node, options.listen, options.api)?;
         }
         let mut is_changed = entry_of(&self.entries, id).is_none();
-        if !own.is_signed() {
-            record.remember(&self.entries, &own);
+        if !own_entry.is_signed() {
+            record.remember(&self.entries, &own_entry);
             handover::write(&dir.join(RECORD_FILE), RECORD_KIND, &record)?;
-            self.unsigned = Some(own);
+            self.unsigned = Some(own_entry);
             return handover::write(file, KIND, &*self).map(|()| JoinStatus::Unsigned);
         }
         if is_changed {
-            self.entries.push(own.clone());
+            self.entries.push(own_entry.clone());
             self.unsigned = None;
         }
         let awaiting = self.awaiting();
@@ -297,20 +300,20 @@ impl Draft {
         let mut lookup_key = None;
         if awaiting.is_empty() {
             Problems::check(file, genesis.founding_problems())?;
-            let last = self.entries.last().map_or(id, Entry::id).to_owned();
-            if is_changed || (self.sealed.is_none() && last == id) {
-                self.sealed = Some(self.seal(&own, &genesis.hash(), dir)?);
+            let last_signer = self.entries.last().map_or(id, Entry::id).to_owned();
+            if is_changed || (self.sealed.is_none() && last_signer == id) {
+                self.sealed = Some(self.seal(&own_entry, &genesis.hash(), dir)?);
                 is_changed = true;
             }
             let sealed = self.sealed.as_ref().with_context(|| {
-                format!("the draft has no lookup key: {last}, which signed last, must run `precinto network join` again")
+                format!("the draft has no lookup key: {last_signer}, which signed last, must run `precinto network join` again")
             })?;
             let roots = genesis.members.iter().map(|it| it.root_key);
             let senders = roots.chain(genesis.nodes.iter().map(|it| it.identity_key));
             lookup_key =
-                Some(sealed.open(&own.local_key("admin", dir)?, senders, &genesis.hash())?);
+                Some(sealed.open(&own_entry.local_key("admin", dir)?, senders, &genesis.hash())?);
         }
-        record.remember(&self.entries, &own);
+        record.remember(&self.entries, &own_entry);
         handover::write(&dir.join(RECORD_FILE), RECORD_KIND, &record)?;
         if is_changed {
             handover::write(file, KIND, &*self)?;
@@ -320,28 +323,28 @@ impl Draft {
         directory::write_modules(dir, &self.plan.modules)?;
         fs::create_dir_all(dir.join("nodes"))?;
         directory::write_genesis(dir, &genesis)?;
-        for node in &own.founder.nodes {
+        for node in &own_entry.founder.nodes {
             directory::complete_node(dir, node, channel, &lookup_key)?;
         }
-        let nodes = own.founder.nodes.iter().map(|node| node.id).collect();
+        let nodes = own_entry.founder.nodes.iter().map(|node| node.id).collect();
         let fingerprint = fingerprint(&lookup_key);
         Ok(JoinStatus::Ready(Ready { network: genesis.name, channel, fingerprint, nodes }))
     }
 
     fn member(&self, options: &JoinOptions) -> anyhow::Result<Member> {
         let members = &self.outline().members;
-        let known = members.iter().map(|it| it.id.as_str()).collect::<Vec<_>>().join(", ");
+        let member_list = members.iter().map(|it| it.id.as_str()).collect::<Vec<_>>().join(", ");
         let Some(id) = &options.member else {
-            bail!("--member is required to join a draft; the members are {known}");
+            bail!("--member is required to join a draft; the members are {member_list}");
         };
         let member = members.iter().find(|it| it.id == *id).cloned();
         member.with_context(|| {
-            format!("{id:?} is not a member of this draft; the members are {known}")
+            format!("{id:?} is not a member of this draft; the members are {member_list}")
         })
     }
 
-    /// Returns the record of `dir`, which is empty for an unused directory. Refuses a draft that
-    /// contradicts it.
+    /// Loads the founding record from `dir`, or returns an empty one if the directory is unused.
+    /// Fails if the draft contradicts the record.
     fn record(&self, member: &str, dir: &Path) -> anyhow::Result<Record> {
         let file = dir.join(RECORD_FILE);
         let terms = self.plan.terms();
@@ -388,29 +391,31 @@ impl Draft {
         dir: &Path,
     ) -> anyhow::Result<Entry> {
         let supplied = keys.supplied()?;
-        let known = entry_of(&self.entries, &member.id).or(entry_of(&record.seen, &member.id));
-        let mut own = match known {
-            Some(own) => own.clone(),
+        let existing_entry =
+            entry_of(&self.entries, &member.id).or(entry_of(&record.seen, &member.id));
+        let mut entry = match existing_entry {
+            Some(entry) => entry.clone(),
             None => {
-                // The record comes first: it marks the directory as belonging to this draft.
+                // Write the record before the keys, because it marks the directory as belonging to
+                // this draft.
                 fs::create_dir_all(dir)?;
                 handover::write(&dir.join(RECORD_FILE), RECORD_KIND, record)?;
                 self.create_entry(member, supplied.as_ref(), keys, dir)?
             }
         };
-        for node in &own.founder.nodes {
+        for node in &entry.founder.nodes {
             directory::check_source(
                 &directory::config_of(dir, node.id)?,
                 keys.key_source.as_ref(),
             )?;
         }
         if let Some(supplied) = &supplied {
-            check_keys(supplied.public(), own.member_keys())?;
-            if let Some(keys) = supplied.secret().filter(|_| !own.is_signed()) {
-                own.sign(keys, &record.terms)?;
+            check_keys(supplied.public(), entry.member_keys())?;
+            if let Some(keys) = supplied.secret().filter(|_| !entry.is_signed()) {
+                entry.sign(keys, &record.terms)?;
             }
         }
-        Ok(own)
+        Ok(entry)
     }
 
     fn create_entry(
@@ -444,16 +449,16 @@ impl Draft {
         Ok(entry)
     }
 
-    /// Generates the lookup key and encrypts it to all members. A member that completes a second
-    /// copy of the draft uses the key that its nodes already have.
-    fn seal(&self, own: &Entry, channel: &Hash, dir: &Path) -> anyhow::Result<SealedKey> {
-        let mut nodes = own.founder.nodes.iter();
+    /// Generates the lookup key and encrypts it to all members. If this member has already
+    /// completed another copy of the draft, reuses the lookup key that its nodes have.
+    fn seal(&self, own_entry: &Entry, channel: &Hash, dir: &Path) -> anyhow::Result<SealedKey> {
+        let mut nodes = own_entry.founder.nodes.iter();
         let lookup_key =
             match nodes.find(|it| node_dir(dir, it.id).join("keys/lookup.key").exists()) {
                 Some(node) => directory::config_of(dir, node.id)?.key("lookup.key")?,
                 None => Zeroizing::new(keyfile::random::<32>()),
             };
-        let root = own.local_key("root", dir)?;
+        let root = own_entry.local_key("root", dir)?;
         SealedKey::new(&lookup_key, self.entries.iter().map(|it| &it.recipient), &root, channel)
     }
 }

@@ -28,7 +28,8 @@ pub(super) struct Handover {
 }
 
 impl Handover {
-    /// Reads a file; `expected` names its kind in errors.
+    /// Reads a file and verifies its checksum. `expected` describes the expected kind of file, and
+    /// is used only in error messages.
     pub(super) fn read(file: &Path, expected: &str) -> anyhow::Result<Handover> {
         let name = file.display();
         let bytes =
@@ -66,7 +67,7 @@ pub(super) fn write<T: Encode<()>>(file: &Path, kind: &str, value: &T) -> anyhow
 
 /// Creates or replaces a file atomically, with mode 0600.
 pub(super) fn replace(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
-    let unfinished = Temporary::at(file.with_added_extension("unfinished"))?;
-    create_private(unfinished.path(), bytes)?;
-    unfinished.publish(file).with_context(|| format!("cannot write {}", file.display()))
+    let temp_file = Temporary::at(file.with_added_extension("unfinished"))?;
+    create_private(temp_file.path(), bytes)?;
+    temp_file.publish(file).with_context(|| format!("cannot write {}", file.display()))
 }

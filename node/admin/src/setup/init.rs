@@ -34,8 +34,8 @@ pub fn node_dir(network: &Path, node: NodeId) -> PathBuf {
 
 /// Returns the directories that may belong to nodes, in either layout.
 fn node_dirs(network: &Path) -> Vec<PathBuf> {
-    let places = [network.join("nodes"), network.to_owned()];
-    let entries = places.into_iter().flat_map(fs::read_dir).flatten().flatten();
+    let parent_dirs = [network.join("nodes"), network.to_owned()];
+    let entries = parent_dirs.into_iter().flat_map(fs::read_dir).flatten().flatten();
     let ids: BTreeSet<NodeId> =
         entries.filter_map(|it| it.file_name().to_str()?.parse().ok()).collect();
     ids.into_iter().map(|id| node_dir(network, id)).collect()
@@ -74,8 +74,8 @@ pub fn local_nodes(network: &Path) -> anyhow::Result<Vec<Node>> {
             }
         }
     }
-    let here = |node: &Node| node_dir(network, node.id).join(NODE_FILE).exists();
-    Ok(nodes.into_values().filter(|node| node.is_active() && here(node)).collect())
+    let is_local = |node: &Node| node_dir(network, node.id).join(NODE_FILE).exists();
+    Ok(nodes.into_values().filter(|node| node.is_active() && is_local(node)).collect())
 }
 
 /// File with the bearer token of a node's account.
@@ -83,19 +83,19 @@ pub fn token_file(network: &Path, node: NodeId, account: &str) -> PathBuf {
     node_dir(network, node).join("tokens").join(account)
 }
 
-/// Creates the network of `config_file` in the new directory `dir`, with the modules
-/// `<contract>.wasm` and manifests `<contract>.toml` from `contracts`.
+/// Creates the network that `config_file` describes, in the new directory `dir`. The directory
+/// `contracts` supplies the modules (`<contract>.wasm`) and manifests (`<contract>.toml`).
 ///
-/// The directory is built under a temporary name and then renamed, so a failure leaves no partial
+/// The network is built under a temporary name and then renamed, so a failure leaves no partial
 /// network.
 pub fn init(config_file: &Path, contracts: &Path, dir: &Path) -> anyhow::Result<Genesis> {
     let plan = Plan::read(config_file, contracts)?;
     if dir.exists() {
         bail!("{} already exists: remove it or choose another --dir", dir.display());
     }
-    let unfinished = Temporary::at(dir.with_extension("unfinished"))?;
-    let genesis = write_network(&plan, unfinished.path())?;
-    unfinished.publish(dir)?;
+    let temp_dir = Temporary::at(dir.with_extension("unfinished"))?;
+    let genesis = write_network(&plan, temp_dir.path())?;
+    temp_dir.publish(dir)?;
     Ok(genesis)
 }
 
@@ -140,8 +140,8 @@ pub(super) mod tests {
         assert!(genesis.identities.iter().all(|identity| identity.valid_until_ms == NO_END_MS));
     }
 
-    /// A network file with the members `a`, `b` and `c`, each with one voter. It ends in the table
-    /// of parameters.
+    /// Returns a network file with the members `a`, `b` and `c`, each with one voter. The text ends
+    /// with `[parameters]`, so a test can append parameters.
     pub(in crate::setup) fn small_network() -> String {
         let mut text = String::from("name = \"small\"\n");
         for (node, id) in [(1, "a"), (2, "b"), (3, "c")] {

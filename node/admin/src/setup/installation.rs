@@ -19,23 +19,23 @@ use precinto_server::{
 };
 
 /// Reads `NAME.wasm` and the manifest `NAME.toml` beside it, and returns the installation and the
-/// module. A method that the contract has in `current` keeps its policy; a new method gets the
-/// policy of the manifest.
+/// module's bytes. `current` lists the active contracts. An existing method keeps its current
+/// policy, and a new method gets the policy from the manifest.
 ///
 /// # Errors
 /// If the module is unreadable or too large, or the manifest is missing or invalid.
 pub fn read(module: &Path, current: &[ContractEntry]) -> anyhow::Result<(Installation, Vec<u8>)> {
-    let place = module.display();
+    let path = module.display();
     let name = module.file_name().and_then(|it| it.to_str()?.strip_suffix(".wasm"));
-    let name = name.with_context(|| format!("{place}: expected a module named CONTRACT.wasm"))?;
+    let name = name.with_context(|| format!("{path}: expected a module named CONTRACT.wasm"))?;
     let bytes = files::read_at_most(module, MAX_MODULE_BYTES as u64)
-        .with_context(|| format!("cannot read {place}"))?;
+        .with_context(|| format!("cannot read {path}"))?;
     let manifest = Manifest::read(name, module.parent().unwrap_or(Path::new("")))
         .map_err(|problems| anyhow!("{}", problems.join("\n")))?;
     let active = current.iter().find(|it| it.name == name);
     let policies = manifest.policies.into_iter().map(|(method, default)| {
-        let kept = active.and_then(|it| it.policy(&method));
-        let policy = kept.map_or_else(|| default.to_string(), str::to_owned);
+        let current_policy = active.and_then(|it| it.policy(&method));
+        let policy = current_policy.map_or_else(|| default.to_string(), str::to_owned);
         MethodPolicy { method, policy }
     });
     let installation = Installation {
@@ -47,11 +47,11 @@ pub fn read(module: &Path, current: &[ContractEntry]) -> anyhow::Result<(Install
     Ok((installation, bytes))
 }
 
-/// Runs the nodes' check of a module's methods, so that members sign no statement that the nodes
-/// would refuse.
+/// Checks that the module implements every method in its manifest. The nodes run the same check, so
+/// this keeps members from signing a statement that would be refused.
 ///
 /// # Errors
-/// If the module lacks a method of its manifest, or fails admission.
+/// If the module lacks a method, or fails admission.
 pub fn check_methods(installation: &Installation, module: &[u8]) -> anyhow::Result<()> {
     let scratch = Temporary::directory_in(&std::env::temp_dir())?;
     let code = CodeDirectory(scratch.path().into());

@@ -38,7 +38,7 @@ impl NodeKeys {
         Ok(NodeKeys { identity: identity?, network: network?, attestation: attestation? })
     }
 
-    /// Reads the keys of a node, which must be those that `node` lists.
+    /// Reads a node's keys, and checks that they match the public keys in `node`.
     pub(super) fn of(node: &Node, config: &NodeConfig) -> anyhow::Result<NodeKeys> {
         let listed = [node.identity_key, node.network_key, node.attestation_key];
         for (name, listed) in NODE_KEYS.into_iter().zip(listed) {
@@ -75,8 +75,8 @@ impl NodeKeys {
         }
     }
 
-    /// Returns the node's registration in a running channel, with the proofs of possession of its
-    /// keys.
+    /// Builds the request that registers the node in a running channel. It includes a proof of
+    /// possession for each key.
     pub(super) fn registration(
         &self,
         id: NodeId,
@@ -104,8 +104,8 @@ impl NodeKeys {
     }
 }
 
-/// Refuses addresses that peers cannot dial, that are repeated, or that an active node among
-/// `others` has.
+/// Checks that each address is one that peers can dial, appears only once, and is not used by an
+/// active node in `others`.
 pub fn check_addresses<'a>(
     addresses: &[String],
     others: impl IntoIterator<Item = &'a Node>,
@@ -115,17 +115,21 @@ pub fn check_addresses<'a>(
         (1..=MAX_ADDRESSES).contains(&addresses.len()),
         "a node must have 1 to {MAX_ADDRESSES} addresses"
     );
-    let mut own = BTreeSet::new();
+    let mut unique_addresses = BTreeSet::new();
     for address in addresses {
         if let Some(problem) = address_problem(address) {
             bail!("address {address:?}: {problem}; {HINT}");
         }
-        ensure!(own.insert(address.to_ascii_lowercase()), "address {address:?} is given twice");
+        ensure!(
+            unique_addresses.insert(address.to_ascii_lowercase()),
+            "address {address:?} is given twice"
+        );
     }
     for node in others.into_iter().filter(|node| node.is_active()) {
-        if let Some(taken) = node.addresses.iter().find(|it| own.contains(&it.to_ascii_lowercase()))
+        if let Some(used_address) =
+            node.addresses.iter().find(|it| unique_addresses.contains(&it.to_ascii_lowercase()))
         {
-            bail!("address {taken:?} is already in use by node {}; {HINT}", node.id);
+            bail!("address {used_address:?} is already in use by node {}; {HINT}", node.id);
         }
     }
     Ok(())

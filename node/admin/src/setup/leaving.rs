@@ -43,19 +43,19 @@ pub async fn leave(dir: &Path, name: &str, delete: bool) -> anyhow::Result<Optio
         node.node
     );
     // This name cannot collide with a channel, because channel names have no dots.
-    let left = channel_dir.with_extension("left");
-    ensure!(!left.exists(), "{} already exists: move it elsewhere first", left.display());
+    let moved_dir = channel_dir.with_extension("left");
+    ensure!(!moved_dir.exists(), "{} already exists: move it elsewhere first", moved_dir.display());
     fs::write(channel_dir.join(LEAVING_FILE), "")
         .with_context(|| format!("cannot write to {}", channel_dir.display()))?;
     wait_until_closed(&ChannelFiles::read(&channel_dir)?).await?;
     joined::forget(&node, name)?;
-    fs::rename(&channel_dir, &left)?;
+    fs::rename(&channel_dir, &moved_dir)?;
     if delete {
-        fs::remove_dir_all(&left)?;
+        fs::remove_dir_all(&moved_dir)?;
         return Ok(None);
     }
-    fs::remove_file(left.join(LEAVING_FILE))?;
-    Ok(Some(left))
+    fs::remove_file(moved_dir.join(LEAVING_FILE))?;
+    Ok(Some(moved_dir))
 }
 
 /// Waits until no process has the channel's storage open.

@@ -42,17 +42,20 @@ impl SuppliedKeys {
         self.0.each_ref().map(KeyArgument::public)
     }
 
-    /// Returns both keys, if they can sign on this machine.
+    /// Returns both secret keys, or `None` if either key was supplied only as a public key.
     pub(super) fn secret(&self) -> Option<[&MemberKey; 2]> {
         let [KeyArgument::Secret(root), KeyArgument::Secret(admin)] = &self.0 else { return None };
         Some([root, admin])
     }
 }
 
-/// Refuses a root key and an admin key that are not the `expected` ones.
+/// Checks that the public root key and admin key, in this order, equal the `expected` ones.
 pub(super) fn check_keys(keys: [[u8; 32]; 2], expected: [[u8; 32]; 2]) -> anyhow::Result<()> {
-    for (at, option) in ["--root-key", "--admin-key"].into_iter().enumerate() {
-        ensure!(keys[at] == expected[at], "{option} is not the key whose public part the file has");
+    for (index, option) in ["--root-key", "--admin-key"].into_iter().enumerate() {
+        ensure!(
+            keys[index] == expected[index],
+            "{option} is not the key whose public part the file has"
+        );
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! The plan of a new network: everything in its genesis except the keys, with the contract modules.
+//! The plan of a new network: the contract modules, and everything in the genesis except the keys.
 
 use std::{fs, path::Path};
 
@@ -27,8 +27,7 @@ use super::{
 /// A network before its members have keys.
 #[derive(Clone, Encode, Decode)]
 pub(super) struct Plan {
-    /// The genesis with placeholder keys, so that the rules of a genesis apply before any key
-    /// exists.
+    /// The genesis with placeholder keys, so that it can be validated before any real key exists.
     #[n(0)]
     pub(super) outline: Genesis,
     /// Id, default listen address and default API address of each node.
@@ -119,13 +118,15 @@ impl Plan {
         Ok(plan)
     }
 
-    /// Refuses a plan that cannot become a working network; `file` is its source.
+    /// Checks that the plan describes a working network. `file` is the path to show in error
+    /// messages.
     pub(super) fn check(&self, file: &Path) -> anyhow::Result<()> {
         Problems::check(file, self.outline.founding_problems())?;
         directory::check_modules(&self.outline.contracts, &self.modules)
     }
 
-    /// Returns the hash of the terms, which cover the modules through their code hashes.
+    /// Returns the hash of the terms that the members sign: the outline and the nodes' listen
+    /// addresses. The outline includes each module's hash.
     pub(super) fn terms(&self) -> Hash {
         tagged("precinto/founding-terms", &[&cbor::encode(&(&self.outline, &self.sockets))])
     }
@@ -171,14 +172,14 @@ impl Plan {
         Ok(Founder { member: Member { root_key, ..member.clone() }, admin_key, nodes })
     }
 
-    /// Whether a founder is a member of the plan and adds nothing to it but keys.
+    /// Whether the founder's member and nodes match the plan in everything except their keys.
     pub(super) fn admits(&self, founder: &Founder) -> bool {
-        let slot = |it: &Node| (it.id, it.member.clone(), it.role, it.addresses.clone());
+        let planned_fields = |it: &Node| (it.id, it.member.clone(), it.role, it.addresses.clone());
         let planned = self.outline.nodes.iter().filter(|it| it.member == founder.member.id);
         let matches_founder =
             |it: &Member| Member { root_key: it.root_key, ..founder.member.clone() } == *it;
         self.outline.members.iter().any(matches_founder)
-            && planned.map(slot).eq(founder.nodes.iter().map(slot))
+            && planned.map(planned_fields).eq(founder.nodes.iter().map(planned_fields))
     }
 
     /// Returns the genesis with the keys of all members.
@@ -202,9 +203,9 @@ impl Plan {
 
 /// Returns the newest protocol version that the governance contract among `contracts` supports.
 pub(super) fn newest_version(contracts: &[ContractEntry]) -> u32 {
-    let has =
+    let has_method =
         |method| contracts.iter().any(|it| it.name == CONTRACT && it.policy(method).is_some());
-    match (has("propose"), has(START_SIGNING)) {
+    match (has_method("propose"), has_method(START_SIGNING)) {
         (true, true) => NEWEST_VERSION,
         (true, false) => GOVERNED_VERSION,
         (false, _) => PROTOCOL_VERSION,
@@ -221,7 +222,7 @@ pub(super) fn sorted(mut genesis: Genesis) -> Genesis {
     genesis
 }
 
-/// Returns the genesis entry of a key, which does not expire.
+/// Returns a genesis identity for `public_key`, without an expiry date.
 pub(super) fn identity(public_key: [u8; 32], member: &str, role: Role, from_ms: u64) -> Identity {
     Identity {
         public_key,

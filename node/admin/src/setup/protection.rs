@@ -21,13 +21,13 @@ use zeroize::Zeroizing;
 
 use super::{backup::contents::list, handover};
 
-/// Stores every secret of the node in `dir` under the key source `source`, which defaults to the
-/// node's `key_source`. Returns the files that changed. The setting is updated last, so an
+/// Encrypts every secret of the node in `dir` with the key from `source`. The default source is the
+/// node's `key_source` setting. Returns the files that changed. The setting is updated last, so an
 /// interrupted run can be repeated.
 ///
 /// # Errors
 /// If a file cannot be decrypted, or the key source would change while the node is running. Nothing
-/// has changed then.
+/// is changed in either case.
 pub fn protect(dir: &Path, source: Option<&KeySource>) -> anyhow::Result<Vec<PathBuf>> {
     ensure!(
         node_of(dir).is_none(),
@@ -36,29 +36,32 @@ pub fn protect(dir: &Path, source: Option<&KeySource>) -> anyhow::Result<Vec<Pat
     );
     let file = dir.join(NODE_FILE);
     let mut channels = vec![NodeConfig::read(&file)?];
-    // A channel that the node is joining, or has left, has keys too.
-    for (_, place) in list(&channels[0].channels)?.iter().filter(|it| it.1.join(NODE_FILE).exists())
+    // Include channels that the node is joining or has left, because they also have keys.
+    for (_, channel_dir) in
+        list(&channels[0].channels)?.iter().filter(|it| it.1.join(NODE_FILE).exists())
     {
-        channels.push(NodeConfig::read(&place.join(NODE_FILE))?);
+        channels.push(NodeConfig::read(&channel_dir.join(NODE_FILE))?);
     }
-    let before = &channels[0].secrets;
+    let old_secrets = &channels[0].secrets;
     ensure!(
-        source.is_some() || before.encrypts(),
+        source.is_some() || old_secrets.encrypts(),
         "the node has no key_source yet: specify --key-source"
     );
-    let after = Secrets::checked(source.unwrap_or(before.source()))?;
-    let is_new = after.source() != before.source();
-    let _lock = is_new.then(|| lock(&channels[0])).transpose()?;
-    let settings =
-        is_new.then(|| with_source(&files::read_small_text(&file)?, after.source())).transpose()?;
-    let changed = reencrypt(channels.iter().flat_map(NodeConfig::secret_files), before, &after)?;
+    let new_secrets = Secrets::checked(source.unwrap_or(old_secrets.source()))?;
+    let is_new_source = new_secrets.source() != old_secrets.source();
+    let _lock = is_new_source.then(|| lock(&channels[0])).transpose()?;
+    let settings = is_new_source
+        .then(|| with_source(&files::read_small_text(&file)?, new_secrets.source()))
+        .transpose()?;
+    let changed =
+        reencrypt(channels.iter().flat_map(NodeConfig::secret_files), old_secrets, &new_secrets)?;
     if let Some(settings) = settings {
         rewrite(&file, &settings)?;
     }
     Ok(changed)
 }
 
-/// Keeps the node from starting.
+/// Locks the node's Raft log, so that the node cannot start while the returned file is open.
 fn lock(node: &NodeConfig) -> anyhow::Result<Option<fs::File>> {
     let database = ChannelDirectory::new(&node.data).raft_path();
     if !database.exists() {
@@ -71,20 +74,22 @@ fn lock(node: &NodeConfig) -> anyhow::Result<Option<fs::File>> {
         .map(Some)
 }
 
-/// Rewrites the files that are not stored as `after` requires, and returns them. Writes nothing if
-/// any file is unreadable.
+/// Decrypts files with `old_secrets`, stores them again with `new_secrets`, and returns their
+/// paths. Skips files that are already converted. Writes nothing if any file is unreadable.
 pub(super) fn reencrypt(
     files: impl IntoIterator<Item = PathBuf>,
-    before: &Secrets,
-    after: &Secrets,
+    old_secrets: &Secrets,
+    new_secrets: &Secrets,
 ) -> anyhow::Result<Vec<PathBuf>> {
     let mut changes = Vec::new();
     for file in files {
-        let unreadable = || format!("cannot read {}", file.display());
-        let stored = Zeroizing::new(files::read_small_text(&file).with_context(unreadable)?);
-        if FileKey::is_encrypted(&stored) != after.encrypts() || after.decode(&stored).is_err() {
-            let text = before.decode(&stored).with_context(unreadable)?;
-            changes.push((file, after.encode(&text)?));
+        let error_context = || format!("cannot read {}", file.display());
+        let stored = Zeroizing::new(files::read_small_text(&file).with_context(error_context)?);
+        if FileKey::is_encrypted(&stored) != new_secrets.encrypts()
+            || new_secrets.decode(&stored).is_err()
+        {
+            let text = old_secrets.decode(&stored).with_context(error_context)?;
+            changes.push((file, new_secrets.encode(&text)?));
         }
     }
     changes.into_iter().map(|(file, stored)| rewrite(&file, &stored).map(|()| file)).collect()
@@ -93,10 +98,10 @@ pub(super) fn reencrypt(
 /// Replaces a file, and keeps its owner: the command may run as root, and the node must read the
 /// file.
 fn rewrite(file: &Path, text: &str) -> anyhow::Result<()> {
-    let real = file.canonicalize()?;
-    let owner = fs::metadata(&real)?.uid();
-    handover::replace(&real, text.as_bytes())?;
-    chown(&real, Some(owner), None)
+    let canonical_path = file.canonicalize()?;
+    let owner = fs::metadata(&canonical_path)?.uid();
+    handover::replace(&canonical_path, text.as_bytes())?;
+    chown(&canonical_path, Some(owner), None)
         .with_context(|| format!("cannot return {} to its owner", file.display()))
 }
 
@@ -105,8 +110,8 @@ fn with_source(text: &str, source: &KeySource) -> anyhow::Result<String> {
     let mut expected: toml::Table = text.parse()?;
     expected.insert("key_source".into(), source.setting());
     let setting = format!("key_source = {}\n", source.setting());
-    let present = |start| text.split_inclusive('\n').find(|it: &&str| it.starts_with(start));
-    let changed = match present("key_source").or_else(|| present("# key_source =")) {
+    let find_line = |prefix| text.split_inclusive('\n').find(|it: &&str| it.starts_with(prefix));
+    let changed = match find_line("key_source").or_else(|| find_line("# key_source =")) {
         Some(line) => text.replacen(line, &setting, 1),
         None => setting + text,
     };

@@ -87,10 +87,10 @@ impl RequestOptions {
             is_member_id(id),
             "--member {id:?}: use 1 to 16 lower-case letters, digits and hyphens"
         );
-        let highest = genesis.nodes.iter().map(|it| it.id).max().unwrap_or(0);
+        let highest_id = genesis.nodes.iter().map(|it| it.id).max().unwrap_or(0);
         ensure!(
-            node > highest && node < FIRST_ROOT_SIGNER,
-            "--node {node}: the number must be above {highest} and below {FIRST_ROOT_SIGNER}"
+            node > highest_id && node < FIRST_ROOT_SIGNER,
+            "--node {node}: the number must be above {highest_id} and below {FIRST_ROOT_SIGNER}"
         );
         check_addresses(&self.address, [])?;
         let Some((name, country)) = self.name.clone().zip(self.country.clone()) else {
@@ -104,24 +104,26 @@ impl RequestOptions {
         let member = Member { id: id.clone(), name, country, root_key: [0; 32] };
         let mut after = before.clone();
         after.members.push(member.clone());
-        // Report only the problems that name the new member. The other problems existed before,
-        // although the number of members in their text may have changed.
-        let own = format!("member {id}:");
+        // Report only the problems that mention the new member. Comparing the problems before and
+        // after would not work, because the text of an old problem can include the member count.
+        let prefix = format!("member {id}:");
         let problems: Vec<_> =
-            after.problems().into_iter().filter(|it| it.starts_with(&own)).collect();
+            after.problems().into_iter().filter(|it| it.starts_with(&prefix)).collect();
         ensure!(problems.is_empty(), "{}", problems.join("; "));
         Ok(Some(member))
     }
 }
 
-/// A request to register a node, and perhaps its member. It contains only public data.
+/// A request to register a node, and also its member if that member is new. It contains only public
+/// data.
 #[derive(Encode, Decode)]
 pub struct Request {
     #[n(0)]
     pub(super) channel: Hash,
     #[n(1)]
     pub(super) node: NewNode,
-    /// The encryption key for the welcome, signed by the node's identity key.
+    /// The public key to which the welcome file's lookup key will be encrypted. Signed by the
+    /// node's identity key.
     #[n(2)]
     pub(super) recipient: Recipient,
     #[n(3)]
@@ -129,8 +131,9 @@ pub struct Request {
 }
 
 impl Request {
-    /// Creates the keys in the network directory `dir` and writes the new request `file`. A
-    /// repeated request for a node that has not joined yet uses the same keys.
+    /// Creates the keys in the network directory `dir`, and writes the request to `file`, which
+    /// must not exist. If the request is repeated before the node has joined, the same keys are
+    /// used.
     pub fn create(options: &RequestOptions, dir: &Path, file: &Path) -> anyhow::Result<Request> {
         ensure!(!file.exists(), "{} already exists", file.display());
         let genesis = read_genesis(&options.genesis)?;
@@ -212,17 +215,17 @@ impl Request {
 
     fn verify(&self, file: &Path) -> anyhow::Result<()> {
         let Request { channel, node, recipient, applicant } = self;
-        let invalid = || format!("{} is not a valid request", file.display());
-        node.verify(channel, &verify_signature).with_context(invalid)?;
+        let error_context = || format!("{} is not a valid request", file.display());
+        node.verify(channel, &verify_signature).with_context(error_context)?;
         if let Some(applicant) = applicant {
-            applicant.verify(channel, &verify_signature).with_context(invalid)?;
+            applicant.verify(channel, &verify_signature).with_context(error_context)?;
             let is_same = applicant.nodes.as_slice() == slice::from_ref(node);
-            ensure!(is_same, "{}: the member did not sign this node", invalid());
+            ensure!(is_same, "{}: the member did not sign this node", error_context());
         }
         ensure!(
             recipient.is_signed_by(&node.request.successor.identity_key, channel),
             "{}: the node did not sign the encryption key",
-            invalid()
+            error_context()
         );
         Ok(())
     }

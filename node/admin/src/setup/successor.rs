@@ -80,7 +80,8 @@ pub struct Successor {
     pub replaces: NodeId,
     /// Time of the backup, as Unix time in milliseconds, if known.
     pub backup_ms: Option<u64>,
-    /// Name and directory of each channel, beginning with that of the node's directory itself.
+    /// Name and directory of each channel. The channel in the node's top-level directory comes
+    /// first.
     pub channels: Vec<(String, PathBuf)>,
     /// Accounts that are enabled after a restore; `None` without a restored accounts file.
     pub enabled: Option<Vec<String>>,
@@ -95,10 +96,11 @@ impl Successor {
     }
 }
 
-/// Creates a node in the new directory `dir` from a backup, with the accounts `disable` disabled.
+/// Creates a node from a backup, in the new directory `dir`. Disables the accounts listed in
+/// `disable`.
 ///
 /// # Errors
-/// If the backup or an argument is unusable. Nothing is left behind then.
+/// If the backup or an argument is unusable. A failure leaves no files behind.
 pub fn restore(
     file: &Path,
     identity: Option<&Path>,
@@ -107,39 +109,48 @@ pub fn restore(
     dir: &Path,
 ) -> anyhow::Result<Successor> {
     let mut successor = build(dir, |staging_dir| {
-        let saved =
-            backup::unpack(file, identity, Some(staging_dir), |it| check_number(new, it.node))?;
-        let mut successor = Successor::new(saved.node, dir);
-        successor.backup_ms = saved.created_ms;
-        let addresses = match (new.address.is_empty(), new.p2p, saved.channels.first()) {
+        let description =
+            backup::unpack(file, identity, Some(staging_dir), |it| check_node_id(new, it.node))?;
+        let mut successor = Successor::new(description.node, dir);
+        successor.backup_ms = description.created_ms;
+        let addresses = match (new.address.is_empty(), new.p2p, description.channels.first()) {
             (true, None, Some(main)) => main.addresses.clone(),
             _ => new.address.clone(),
         };
         let settings = layered(&staging_dir.join(NODE_FILE))?;
         let source =
             settings.text("key_source").unwrap_or_default().parse().map_err(anyhow::Error::msg)?;
-        let old = OldNode { node: saved.node, secrets: Secrets::new(source) };
+        let old = OldNode { node: description.node, secrets: Secrets::new(source) };
         let config = create_successor(
             staging_dir,
             &old,
             &NewNode { address: addresses, ..new.clone() },
             "code",
         )?;
-        // A backup of format 1 has no trail.
-        Succession { old_node: saved.node, node: new.node, backup_ms: saved.created_ms }
-            .note(&config.audit)?;
+        // Leave a marker, so that the new node records the gap in its audit trail. `backup_ms` is
+        // `None` for a format 1 backup, which has no audit trail.
+        Succession {
+            old_node: description.node,
+            node: new.node,
+            backup_ms: description.created_ms,
+        }
+        .note(&config.audit)?;
         let mut sources = vec![config.vault_key.source];
         remove_idempotency_keys(staging_dir)?;
-        for channel in saved.channels.iter().skip(1) {
-            let below = Path::new(CHANNELS_DIRECTORY).join(&channel.name);
-            let config =
-                create_channel_successor(&staging_dir.join(&below), &old, new, &channel.addresses)
-                    .with_context(|| format!("failed to restore channel {}", channel.name))?;
+        for channel in description.channels.iter().skip(1) {
+            let relative_path = Path::new(CHANNELS_DIRECTORY).join(&channel.name);
+            let config = create_channel_successor(
+                &staging_dir.join(&relative_path),
+                &old,
+                new,
+                &channel.addresses,
+            )
+            .with_context(|| format!("failed to restore channel {}", channel.name))?;
             sources.push(config.vault_key.source);
-            remove_idempotency_keys(&staging_dir.join(&below))?;
-            successor.channels.push((channel.name.clone(), dir.join(below)));
+            remove_idempotency_keys(&staging_dir.join(&relative_path))?;
+            successor.channels.push((channel.name.clone(), dir.join(relative_path)));
         }
-        for (channel, source) in saved.channels.iter().zip(sources) {
+        for (channel, source) in description.channels.iter().zip(sources) {
             successor.warnings.extend(channel.shortfall());
             if source != KeySource::File {
                 successor.warnings.push(format!(
@@ -148,14 +159,14 @@ pub fn restore(
                 ));
             }
         }
-        if saved.format == 1 {
+        if description.format == 1 {
             successor.warnings.push(
                 "this backup has format 1 and holds no private records, audit trail or additional channels: copy vault/ \
                  and keys/vault.key to the new node before it starts"
                     .into(),
             );
         }
-        accounts(staging_dir, &saved, disable, new.node, &mut successor)?;
+        accounts(staging_dir, &description, disable, new.node, &mut successor)?;
         Ok(successor)
     })?;
     if let Err(error) = complete_network(dir, new.node) {
@@ -164,7 +175,7 @@ pub fn restore(
     Ok(successor)
 }
 
-/// Removes the idempotency keys that a backup of release 0.4 has.
+/// Removes the journal of idempotency keys, which release 0.4 included in its backups.
 fn remove_idempotency_keys(dir: &Path) -> std::io::Result<()> {
     let journal = dir.join(backup::contents::KEY_JOURNAL);
     if journal.try_exists()? { fs::remove_dir_all(journal) } else { Ok(()) }
@@ -177,7 +188,7 @@ fn remove_idempotency_keys(dir: &Path) -> std::io::Result<()> {
 /// If the old directory or an argument is unusable. Nothing is left behind then.
 pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Successor> {
     let old = ChannelFiles::read(from)?;
-    check_number(new, old.config.node)?;
+    check_node_id(new, old.config.node)?;
     let mut contents = Contents::default();
     contents.configuration(from, &old, "")?;
     contents.modules(&old.config)?;
@@ -185,22 +196,23 @@ pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Success
     let channels = contents.channels(&old.config)?;
     let mut successor = build(dir, |staging_dir| {
         contents.copy_to(staging_dir)?;
-        let before = OldNode { node: old.config.node, secrets: old.config.secrets.clone() };
-        // The `node.toml` of an additional channel lacks these settings, and the new directory may
-        // not have a parent node to inherit them from yet.
+        let old_node = OldNode { node: old.config.node, secrets: old.config.secrets.clone() };
+        // Pass these settings explicitly. An additional channel normally inherits them from its
+        // node's `node.toml`, which may not exist yet in the new location.
         let api = new.api.or(Some(old.config.api));
         let key_source = new
             .key_source
             .clone()
-            .or(before.secrets.encrypts().then(|| before.secrets.source().clone()));
+            .or(old_node.secrets.encrypts().then(|| old_node.secrets.source().clone()));
         create_successor(
             staging_dir,
-            &before,
+            &old_node,
             &NewNode { api, key_source, ..new.clone() },
             "code",
         )?;
         if node_of(from).is_none() {
-            let succession = Succession { old_node: before.node, node: new.node, backup_ms: None };
+            let succession =
+                Succession { old_node: old_node.node, node: new.node, backup_ms: None };
             succession.note(&staging_dir.join(AUDIT_DIRECTORY))?;
         }
         Ok(Successor::new(old.config.node, dir))
@@ -222,7 +234,7 @@ pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Success
     Ok(successor)
 }
 
-fn check_number(new: &NewNode, old: NodeId) -> anyhow::Result<()> {
+fn check_node_id(new: &NewNode, old: NodeId) -> anyhow::Result<()> {
     let node = new.node;
     ensure!(
         node > old,
@@ -231,30 +243,30 @@ fn check_number(new: &NewNode, old: NodeId) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Lets `fill` write a directory beside `dir`, then renames that directory. After a failure,
-/// removes all that was created.
+/// Creates `dir` atomically: `fill` writes into a temporary directory, which is then renamed to
+/// `dir`. After a failure, removes everything that was created.
 pub(crate) fn build<T>(
     dir: &Path,
     fill: impl FnOnce(&Path) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     ensure!(!dir.exists(), "{} already exists: specify a new directory", dir.display());
     let parents: Vec<&Path> = dir.ancestors().skip(1).take_while(|it| !it.exists()).collect();
-    let built = dir
+    let result = dir
         .parent()
         .map_or(Ok(()), private_directory)
         .and_then(|()| Ok(Temporary::directory_beside(dir)?))
         .with_context(|| format!("cannot create {}", dir.display()))
-        .and_then(|unfinished| {
-            let filled = fill(unfinished.path())?;
-            unfinished.publish(dir).with_context(|| format!("cannot create {}", dir.display()))?;
-            Ok(filled)
+        .and_then(|temp_dir| {
+            let output = fill(temp_dir.path())?;
+            temp_dir.publish(dir).with_context(|| format!("cannot create {}", dir.display()))?;
+            Ok(output)
         });
-    if built.is_err() {
+    if result.is_err() {
         for parent in parents {
             let _ = fs::remove_dir(parent);
         }
     }
-    built
+    result
 }
 
 /// The node that is replaced.
@@ -298,7 +310,8 @@ fn create_successor(
         true => vec![config.p2p.to_string()],
         false => new.address.clone(),
     };
-    // The current nodes are unknown here; `node replace` compares the addresses with theirs.
+    // The current nodes are unknown here, so `node replace` checks later that no other node uses
+    // these addresses.
     check_addresses(&addresses, [])?;
     let genesis = read_genesis(&config.genesis)?.hash();
     let request = NodeKeys::at(&config)?.registration(new.node, old.node, addresses, &genesis);
@@ -329,7 +342,7 @@ fn create_channel_successor(
     create_successor(staging_dir, old, &NewNode { p2p, address, ..new.clone() }, "../../code")
 }
 
-/// Disables accounts and issues the files of `tokens/` again.
+/// Disables the accounts listed in `disable`, and issues new tokens for the files in `tokens/`.
 fn accounts(
     staging_dir: &Path,
     saved: &Description,
@@ -358,22 +371,23 @@ fn accounts(
     Ok(())
 }
 
-/// Writes the genesis that `--dir` and `--at` need, if `dir` is `<network>/nodes/<node>` and the
-/// network has none.
+/// Copies the node's genesis into the network directory, where the options `--dir` and `--at` look
+/// for it. Applies only if `dir` is `<network>/nodes/<node>` and the network directory has no
+/// genesis yet.
 fn complete_network(dir: &Path, node: NodeId) -> anyhow::Result<()> {
     let dir = std::path::absolute(dir)?;
     if dir.ends_with(format!("nodes/{node}"))
         && let Some(network) = dir.ancestors().nth(2)
     {
-        let own = dir.join(GENESIS_FILE);
-        let shared = network.join(GENESIS_FILE);
-        if !shared.exists() {
-            let unfinished = Temporary::at(shared.with_extension("unfinished"))?;
-            fs::copy(&own, unfinished.path())?;
-            unfinished.publish(&shared)?;
+        let node_genesis = dir.join(GENESIS_FILE);
+        let network_genesis = network.join(GENESIS_FILE);
+        if !network_genesis.exists() {
+            let temp_file = Temporary::at(network_genesis.with_extension("unfinished"))?;
+            fs::copy(&node_genesis, temp_file.path())?;
+            temp_file.publish(&network_genesis)?;
         }
-        let is_same = files::read_small(&own)? == files::read_small(&shared)?;
-        ensure!(is_same, "{} belongs to another network", shared.display());
+        let is_same = files::read_small(&node_genesis)? == files::read_small(&network_genesis)?;
+        ensure!(is_same, "{} belongs to another network", network_genesis.display());
     }
     Ok(())
 }

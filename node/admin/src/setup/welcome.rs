@@ -1,5 +1,5 @@
-//! `precinto network welcome`: what a newly registered node needs from a member before it can
-//! start.
+//! `precinto network welcome`: creates the *welcome* file, which holds the data that a newly
+//! registered node needs to start. The existing member that creates the file is the *sponsor*.
 
 use std::{iter::once, path::Path};
 
@@ -66,8 +66,8 @@ fn context(channel: &Hash, registry: &Registry) -> Hash {
     tagged("precinto/welcome", &[channel.as_bytes(), cbor::encode(registry).as_slice()])
 }
 
-/// Writes the new welcome `file` for a request, with the lookup key and modules of the node in
-/// `sponsor`.
+/// Creates the welcome for `request` and writes it to `file`, which must not exist. The lookup key
+/// and the modules come from the node directory `sponsor`.
 pub fn create(
     request: &Request,
     sponsor: &Path,
@@ -75,9 +75,9 @@ pub fn create(
     file: &Path,
 ) -> anyhow::Result<Ready> {
     ensure!(!file.exists(), "{} already exists", file.display());
-    let own = ChannelFiles::read(sponsor)?;
-    let config = own.config;
-    let genesis = own.genesis;
+    let sponsor_files = ChannelFiles::read(sponsor)?;
+    let config = sponsor_files.config;
+    let genesis = sponsor_files.genesis;
     let channel = genesis.hash();
     let requested = request.node.node();
     let node = requested.id;
@@ -108,8 +108,8 @@ pub fn create(
     }
     let lookup_key = config.key("lookup.key")?;
     let sender = config.signing_key("identity.key")?;
-    let signed = context(&channel, &registry);
-    let sealed = SealedKey::new(&lookup_key, once(&request.recipient), &sender, &signed)?;
+    let signing_context = context(&channel, &registry);
+    let sealed = SealedKey::new(&lookup_key, once(&request.recipient), &sender, &signing_context)?;
     handover::write(file, KIND, &Welcome { channel, node, registry, modules, sealed })?;
     let fingerprint = fingerprint(&lookup_key);
     Ok(Ready { network: genesis.name, channel, fingerprint, nodes: vec![node] })
@@ -121,8 +121,8 @@ pub fn is_welcome(file: &Path) -> anyhow::Result<bool> {
 }
 
 /// Completes the node that `network request` prepared in `dir`. A complete node stays as it is.
-pub fn join(file: &Path, joining: &JoinOptions, dir: &Path) -> anyhow::Result<Ready> {
-    let member = joining.member.as_deref();
+pub fn join(file: &Path, options: &JoinOptions, dir: &Path) -> anyhow::Result<Ready> {
+    let member = options.member.as_deref();
     let Welcome { channel, node: id, registry, modules, sealed } = handover::read(file, KIND)?;
     let node_path = node_dir(dir, id);
     ensure!(
@@ -132,13 +132,14 @@ pub fn join(file: &Path, joining: &JoinOptions, dir: &Path) -> anyhow::Result<Re
     );
     let genesis = read_genesis(&dir.join(GENESIS_FILE))?;
     ensure!(genesis.hash() == channel, "the welcome is from another network: {channel}");
-    let active = || registry.nodes.iter().filter(|it| it.is_active());
-    let node = active().find(|it| it.id == id).context("the welcome does not list its node")?;
+    let active_nodes = || registry.nodes.iter().filter(|it| it.is_active());
+    let node =
+        active_nodes().find(|it| it.id == id).context("the welcome does not list its node")?;
     ensure!(member.is_none_or(|it| it == node.member), "the welcome is for member {}", node.member);
     let config = directory::config_of(dir, id)?;
-    directory::check_source(&config, joining.keys.key_source.as_ref())?;
+    directory::check_source(&config, options.keys.key_source.as_ref())?;
     let keys = NodeKeys::of(node, &config)?;
-    let senders = active().map(|it| it.identity_key);
+    let senders = active_nodes().map(|it| it.identity_key);
     let lookup_key = sealed.open(&keys.identity, senders, &context(&channel, &registry))?;
     directory::check_modules(&genesis.contracts, &modules)?;
     directory::check_modules(&registry.contracts, &modules)?;
@@ -146,7 +147,7 @@ pub fn join(file: &Path, joining: &JoinOptions, dir: &Path) -> anyhow::Result<Re
         directory::write_modules(dir, &modules)?;
         directory::write_contacts(&node_path, &registry.nodes, registry.epoch)?;
     }
-    if joining.admin_only {
+    if options.admin_only {
         directory::set_admin_only(dir, id)?;
     }
     directory::complete_node(dir, node, channel, &lookup_key)?;
@@ -181,12 +182,13 @@ mod tests {
         for (node, member, dir) in [(4, "d", "d"), (5, "a", "network"), (6, "a", "second")] {
             let dir = root.path().join(dir);
             let is_new = member == "d";
-            let [requested, welcome_file] = ["request", "welcome"].map(|it| dir.with_extension(it));
+            let [request_file, welcome_file] =
+                ["request", "welcome"].map(|it| dir.with_extension(it));
             // The new member's root and admin keys are on another machine.
             let keys = [1, 2].map(|seed| MemberKey::from(SigningKey::from_seed(&[seed; 32])));
-            let [root_key, admin_key] = [0, 1].map(|at| {
-                let file = root.path().join(format!("{at}.pub"));
-                fs::write(&file, public_text(&keys[at].public())).unwrap();
+            let [root_key, admin_key] = [0, 1].map(|index| {
+                let file = root.path().join(format!("{index}.pub"));
+                fs::write(&file, public_text(&keys[index].public())).unwrap();
                 is_new.then_some(file)
             });
             let options = RequestOptions {
@@ -201,18 +203,22 @@ mod tests {
                 api: ([127, 0, 0, 1], 8700).into(),
                 keys: KeyOptions { root_key, admin_key, key_source: None },
             };
-            Request::create(&options, &dir, &requested).unwrap();
+            Request::create(&options, &dir, &request_file).unwrap();
             if is_new {
                 assert!(
-                    Request::read(&requested).err().unwrap().to_string().contains("network sign")
+                    Request::read(&request_file)
+                        .err()
+                        .unwrap()
+                        .to_string()
+                        .contains("network sign")
                 );
-                Request::read_unsigned(&requested)
+                Request::read_unsigned(&request_file)
                     .unwrap()
-                    .sign(&requested, keys.each_ref())
+                    .sign(&request_file, keys.each_ref())
                     .unwrap();
                 assert!(!dir.join("members").exists());
             }
-            let mut request = Request::read(&requested).unwrap();
+            let mut request = Request::read(&request_file).unwrap();
             assert_eq!(matches!(request.action(), Action::AddMember(_)), is_new);
             let is_local = || local_nodes(&dir).unwrap().iter().any(|it| it.id == node);
             assert!(!is_local());
@@ -222,8 +228,8 @@ mod tests {
                 contracts: genesis.contracts.clone(),
                 epoch: 2,
             };
-            let early = create(&request, &sponsor, registry(None), &welcome_file).unwrap_err();
-            assert!(early.to_string().contains("not registered"));
+            let error = create(&request, &sponsor, registry(None), &welcome_file).unwrap_err();
+            assert!(error.to_string().contains("not registered"));
             let registered = registry(Some(request.node.node()));
             let sent = create(&request, &sponsor, registered, &welcome_file).unwrap();
             assert_eq!(join(&welcome_file, &JoinOptions::default(), &dir).unwrap(), sent);
@@ -233,9 +239,9 @@ mod tests {
             assert_eq!(fs::read_to_string(node_dir(&dir, node).join("epoch")).unwrap(), "2\n");
 
             request.recipient = Recipient::new(&SigningKey::from_seed(&[1; 32]), &request.channel);
-            handover::write(&requested, "request to join", &request).unwrap();
+            handover::write(&request_file, "request to join", &request).unwrap();
             assert!(
-                Request::read(&requested).err().unwrap().to_string().contains("encryption key")
+                Request::read(&request_file).err().unwrap().to_string().contains("encryption key")
             );
         }
     }

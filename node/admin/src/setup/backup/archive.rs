@@ -22,15 +22,15 @@ use super::{
 /// An age public key: X25519, or post-quantum.
 pub type Recipient = Box<dyn age::Recipient>;
 
-/// Returns the directory below which the file with this name is extracted; `None` if the file is
-/// only checked.
+/// A callback that maps an entry's name to the directory to extract it into. It returns `None` to
+/// check the entry without extracting it.
 type Destination<'a> = &'a dyn Fn(&str) -> Option<&'a Path>;
 
 const DESCRIPTION: &str = "backup.json";
 const MANIFEST: &str = "SHA256SUMS";
 
-/// Prefix of all other entries.
-const NODE: &str = "node/";
+/// Path prefix of all entries except the description and the manifest.
+const NODE_PREFIX: &str = "node/";
 
 const MAX_DESCRIPTION_BYTES: u64 = 4 * 1024 * 1024;
 const BUFFER_BYTES: usize = 256 * 1024;
@@ -41,9 +41,9 @@ const BUFFER_BYTES: usize = 256 * 1024;
 /// If a recipient is invalid, or a file has none. An error never quotes the text, because it may be
 /// a secret key.
 pub fn recipients(texts: &[String], lists: &[PathBuf]) -> anyhow::Result<Vec<Recipient>> {
-    let parse = |text: &str, place: String| {
+    let parse = |text: &str, location: String| {
         recipient(text).ok_or_else(|| {
-            anyhow!("{place} is not an age recipient: expected the public key (age1...) that `age-keygen` prints")
+            anyhow!("{location} is not an age recipient: expected the public key (age1...) that `age-keygen` prints")
         })
     };
     let mut recipients = Vec::new();
@@ -52,14 +52,14 @@ pub fn recipients(texts: &[String], lists: &[PathBuf]) -> anyhow::Result<Vec<Rec
     }
     for list in lists {
         let name = list.display();
-        let before = recipients.len();
+        let previous_count = recipients.len();
         let text = files::read_small_text(list).with_context(|| format!("cannot read {name}"))?;
         for (number, line) in (1..).zip(text.lines().map(str::trim)) {
             if !line.is_empty() && !line.starts_with('#') {
                 recipients.push(parse(line, format!("line {number} of {name}"))?);
             }
         }
-        ensure!(recipients.len() > before, "{name} contains no recipient");
+        ensure!(recipients.len() > previous_count, "{name} contains no recipient");
     }
     Ok(recipients)
 }
@@ -84,7 +84,8 @@ impl<R: Read> HashingReader<R> {
         HashingReader { input, digest: Sha256::new(), bytes: 0 }
     }
 
-    /// Returns the entry's line of the manifest.
+    /// Returns the manifest line for the entry that was read. Fails unless exactly `size` bytes
+    /// were read.
     fn line(self, name: &str, size: u64) -> anyhow::Result<String> {
         ensure!(self.bytes == size, "{name:?} is truncated");
         Ok(format!("{}  {name}\n", hex::encode(self.digest.finalize())))
@@ -139,7 +140,7 @@ fn write_entries(
     let mut manifest = append(DESCRIPTION, json.len() as u64, &mut json.as_slice())?;
     for item in items {
         let (size, mut content) = item.open()?;
-        manifest += &append(&format!("{NODE}{}", item.name), size, &mut content)?;
+        manifest += &append(&format!("{NODE_PREFIX}{}", item.name), size, &mut content)?;
     }
     append(MANIFEST, manifest.len() as u64, &mut manifest.as_bytes())?;
     Ok(tar.finish()?)
@@ -149,12 +150,12 @@ pub(super) fn read(
     file: &Path,
     is_encrypted: bool,
     identity: Option<&Path>,
-    to: Destination<'_>,
+    destination: Destination<'_>,
     accept: impl FnOnce(&Description) -> anyhow::Result<()>,
 ) -> anyhow::Result<Description> {
     let mut input = BufReader::with_capacity(BUFFER_BYTES, File::open(file)?);
     if !is_encrypted {
-        return read_entries(&mut input, to, accept);
+        return read_entries(&mut input, destination, accept);
     }
     let identity = identity.context("the backup is encrypted: specify --identity FILE")?;
     let name = identity.display();
@@ -169,12 +170,12 @@ pub(super) fn read(
     let mut decrypted = decryptor
         .decrypt(identities.iter().map(|it| &**it as &dyn age::Identity))
         .map_err(|it| anyhow!("{name} does not decrypt the backup: {it}"))?;
-    read_entries(&mut decrypted, to, accept)
+    read_entries(&mut decrypted, destination, accept)
 }
 
 fn read_entries(
     input: &mut dyn Read,
-    to: Destination<'_>,
+    destination: Destination<'_>,
     accept: impl FnOnce(&Description) -> anyhow::Result<()>,
 ) -> anyhow::Result<Description> {
     const DAMAGED: &str = "the backup is damaged or truncated";
@@ -206,12 +207,15 @@ fn read_entries(
             ensure!(matches, "{DAMAGED}: its files do not match its digests");
             break;
         }
-        let Some(below) = name.strip_prefix(NODE).filter(|it| is_within(it)) else {
+        let Some(relative_path) = name.strip_prefix(NODE_PREFIX).filter(|it| is_within(it)) else {
             bail!("the backup contains a path outside the node's directory: {name:?}");
         };
-        ensure!(!is_signing_key(Path::new(below)), "the backup contains the signing key {name:?}");
-        let mut output: Box<dyn Write> = match to(below) {
-            Some(dir) => Box::new(create_below(dir, below)?),
+        ensure!(
+            !is_signing_key(Path::new(relative_path)),
+            "the backup contains the signing key {name:?}"
+        );
+        let mut output: Box<dyn Write> = match destination(relative_path) {
+            Some(dir) => Box::new(create_below(dir, relative_path)?),
             None => Box::new(io::sink()),
         };
         let mut buffered = BufReader::with_capacity(BUFFER_BYTES, &mut content);

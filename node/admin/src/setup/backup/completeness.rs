@@ -1,4 +1,4 @@
-//! Whether a backup's vault has the member's own records, as the ledger lists them.
+//! Checks that a backup's vault holds every record that the ledger lists for the member.
 
 use anyhow::Context;
 use precinto_protocol::hash::tagged;
@@ -8,8 +8,8 @@ use precinto_server::{
 };
 use precinto_storage::archive;
 
-/// Returns the number of own records that `vault` lacks, and their digest. `ledger` must not be
-/// newer than `vault`.
+/// Counts the member's records that are missing from `vault`. Also returns a digest of their
+/// commitments. `ledger` must not be newer than `vault`.
 pub(super) fn missing(
     channel: &ChannelFiles,
     ledger: &StableCopy,
@@ -29,21 +29,22 @@ pub(super) fn missing(
     let Some(head) = view.head()? else { return Ok((0, [0; 32])) };
     let has_sibling =
         nodes.iter().any(|it| it.member == *member && it.id != node && it.is_active());
-    let due_ms = head.block.time_ms.saturating_sub(if has_sibling { COPIED_WITHIN_MS } else { 0 });
+    let cutoff_ms =
+        head.block.time_ms.saturating_sub(if has_sibling { COPIED_WITHIN_MS } else { 0 });
     let mut expected = Vec::new();
     each_expected(view, member, |it| {
-        expected.extend((it.recorded_ms <= due_ms).then_some(it.commitment));
+        expected.extend((it.recorded_ms <= cutoff_ms).then_some(it.commitment));
         Ok(())
     })?;
-    // An empty ledger needs no vault key.
-    let opened = match vault.directory.as_ref().filter(|_| !expected.is_empty()) {
+    // If no records are expected, do not open the vault. The vault key is then not needed.
+    let open_vault = match vault.directory.as_ref().filter(|_| !expected.is_empty()) {
         Some(directory) => channel.config.vault_key.open_read_only(directory)?,
         None => None,
     };
     let mut count = 0;
     let mut digest = [0; 32];
     for commitment in expected {
-        if !opened.as_ref().map_or(Ok(false), |it| it.has(&commitment))? {
+        if !open_vault.as_ref().map_or(Ok(false), |it| it.has(&commitment))? {
             count += 1;
             digest = tagged("precinto/missing-records", &[&digest, commitment.as_bytes()]).0;
         }

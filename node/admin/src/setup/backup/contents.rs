@@ -34,11 +34,12 @@ use crate::setup::successor::REQUEST_FILE;
 /// Directory of the plaintext tokens.
 pub(in crate::setup) const TOKENS: &str = "tokens";
 
-/// Directory of the idempotency keys. Backups omit it, because a restored journal would appear
-/// complete while it lacks the keys of later writes.
+/// Directory of the journal of idempotency keys. Backups omit it: a restored journal would look
+/// complete, but would lack the keys of all writes after the backup.
 pub(in crate::setup) const KEY_JOURNAL: &str = "saved/idempotency";
 
-/// Entries of a node's directory that are added separately, or that belong to the old node alone.
+/// Entries that are skipped when a node's directory is scanned. Each is either added to the backup
+/// separately, or must not be passed on to a restored node.
 const RESERVED: [&str; 18] = [
     "audit.head",
     "code",
@@ -60,7 +61,7 @@ const RESERVED: [&str; 18] = [
     vault_copy::REQUEST_FILE,
 ];
 
-/// The table and key of each setting of `node.toml` that names a file.
+/// The settings in `node.toml` whose value is a file path, as (table, key) pairs.
 const FILE_SETTINGS: [(&str, &str); 4] = [
     ("tls", "certificate"),
     ("tls", "key"),
@@ -95,10 +96,10 @@ impl Item {
             Source::Bytes(bytes) => return Ok((bytes.len() as u64, Box::new(bytes.as_slice()))),
             Source::File(path) | Source::Lines(path) => path,
         };
-        let file = File::open(path).with_context(|| unreadable(path))?;
+        let file = File::open(path).with_context(|| read_error_context(path))?;
         let mut size = file.metadata()?.len();
         if matches!(self.source, Source::Lines(_)) {
-            size = end_of_last_line(&file, size).with_context(|| unreadable(path))?;
+            size = end_of_last_line(&file, size).with_context(|| read_error_context(path))?;
         }
         Ok((size, Box::new(io::BufReader::with_capacity(64 * 1024, file))))
     }
@@ -146,8 +147,12 @@ impl Contents {
         secrets: &Secrets,
     ) -> anyhow::Result<()> {
         let stored =
-            Zeroizing::new(files::read_small_text(file).with_context(|| unreadable(file))?);
-        self.add_secret(name, &secrets.decode(&stored).with_context(|| unreadable(file))?, secrets)
+            Zeroizing::new(files::read_small_text(file).with_context(|| read_error_context(file))?);
+        self.add_secret(
+            name,
+            &secrets.decode(&stored).with_context(|| read_error_context(file))?,
+            secrets,
+        )
     }
 
     /// Returns the size of all files, with their headers in the archive.
@@ -175,8 +180,8 @@ impl Contents {
         Ok(names)
     }
 
-    /// Adds a channel's genesis, its lookup and id keys, and the files of its directory that are
-    /// not reserved.
+    /// Adds a channel's genesis, its lookup key and its id keys. Also adds the other files in the
+    /// channel's directory, except those listed in [`RESERVED`].
     pub(in crate::setup) fn configuration(
         &mut self,
         dir: &Path,
@@ -192,9 +197,9 @@ impl Contents {
         if id_keys.exists() {
             self.add_secret_file(format!("{prefix}keys/{ID_KEYS_FILE}"), &id_keys, secrets)?;
         }
-        // Compare canonical paths: several paths can name one directory, and a link may point into
-        // an excluded directory.
-        let root = dir.canonicalize().with_context(|| unreadable(dir))?;
+        // Compare canonical paths, because different paths can refer to one directory, and a
+        // symbolic link may point into an excluded directory.
+        let root = dir.canonicalize().with_context(|| read_error_context(dir))?;
         let tokens = dir.join(TOKENS);
         let excluded = [&config.data, &config.keys, &config.code, &config.vault, &tokens];
         let excluded: Vec<PathBuf> = excluded
@@ -204,31 +209,32 @@ impl Contents {
             .collect();
         let secret_files =
             Vec::from_iter(config.secret_files().iter().flat_map(|it| it.canonicalize()));
-        let mut open = list(dir)?;
-        open.retain(|(name, _)| !RESERVED.contains(&name.as_str()));
-        while let Some((name, path)) = open.pop() {
+        let mut unvisited = list(dir)?;
+        unvisited.retain(|(name, _)| !RESERVED.contains(&name.as_str()));
+        while let Some((name, path)) = unvisited.pop() {
             if name.split('/').any(is_temporary) || name == KEY_JOURNAL {
                 continue;
             }
-            let Ok(real) = path.canonicalize() else {
+            let Ok(canonical_path) = path.canonicalize() else {
                 self.skip(&path, "it is a broken link, or was removed meanwhile");
                 continue;
             };
-            if excluded.iter().any(|it| real.starts_with(it)) {
+            if excluded.iter().any(|it| canonical_path.starts_with(it)) {
                 if path.is_symlink() {
                     self.skip(&path, "it links to the node's data, keys, modules, vault or tokens");
                 }
             } else if name.contains(['\n', '\r', '\\', char::REPLACEMENT_CHARACTER]) {
                 self.skip(&path, "its name has a line break or a backslash, or is not UTF-8");
-            } else if real.is_dir() && !path.is_symlink() {
-                open.extend(list(&path)?.into_iter().map(|it| (format!("{name}/{}", it.0), it.1)));
-            } else if !real.is_file() {
+            } else if canonical_path.is_dir() && !path.is_symlink() {
+                unvisited
+                    .extend(list(&path)?.into_iter().map(|it| (format!("{name}/{}", it.0), it.1)));
+            } else if !canonical_path.is_file() {
                 self.skip(&path, "it is neither a regular file nor a link to one");
-            } else if is_signing_key(&path) || is_signing_key(&real) {
+            } else if is_signing_key(&path) || is_signing_key(&canonical_path) {
                 self.skip(&path, "it has the name of a signing key");
-            } else if Kind::of(&path).with_context(|| unreadable(&path))? != Kind::Other {
+            } else if Kind::of(&path).with_context(|| read_error_context(&path))? != Kind::Other {
                 self.skip(&path, "it is a backup, or is encrypted with age");
-            } else if secrets.encrypts() && secret_files.contains(&real) {
+            } else if secrets.encrypts() && secret_files.contains(&canonical_path) {
                 self.add_secret_file(format!("{prefix}{name}"), &path, secrets)?;
             } else {
                 self.add(format!("{prefix}{name}"), Source::File(path));
@@ -279,7 +285,8 @@ impl Contents {
         Ok(())
     }
 
-    /// Adds the plaintext tokens, for a copy on the same machine.
+    /// Adds the plaintext tokens. This is only for copying a node on the same machine; backups omit
+    /// them.
     pub(in crate::setup) fn tokens(&mut self, dir: &Path) -> anyhow::Result<()> {
         for (name, path) in list(&dir.join(TOKENS))?.into_iter().filter(|it| it.1.is_file()) {
             self.add(format!("{TOKENS}/{name}"), Source::File(path));
@@ -287,16 +294,16 @@ impl Contents {
         Ok(())
     }
 
-    /// Adds a channel's vault, and the key that opens it if the key is a file.
+    /// Adds a channel's vault. Also adds the vault key, if that key is stored in a file.
     pub(super) fn vault(
         &mut self,
         name: &str,
         channel: &ChannelFiles,
-        frozen: &StableCopy,
+        snapshot: &StableCopy,
         prefix: &str,
     ) -> anyhow::Result<SavedChannel> {
         let config = &channel.config;
-        let key = config.vault_key.file_of(frozen.directory.as_ref().unwrap_or(&config.vault))?;
+        let key = config.vault_key.file_of(snapshot.directory.as_ref().unwrap_or(&config.vault))?;
         if let Some(key) = &key {
             self.add_key(format!("{prefix}keys/vault.key"), key, &config.secrets)?;
         }
@@ -308,17 +315,19 @@ impl Contents {
         }
         let mut vault_bytes = 0;
         let mut vault_files = 0;
-        if let Some(vault) = &frozen.directory {
+        if let Some(vault) = &snapshot.directory {
             let contents = list(&vault.join("files"))?;
             vault_files = contents.len() as u64;
             let contents = contents.into_iter().map(|it| (format!("files/{}", it.0), it.1));
             for (file, path) in database_files(vault)?.into_iter().chain(contents) {
-                vault_bytes += fs::metadata(&path).with_context(|| unreadable(&path))?.len();
+                vault_bytes +=
+                    fs::metadata(&path).with_context(|| read_error_context(&path))?.len();
                 self.add(format!("{prefix}{VAULT_DIRECTORY}/{file}"), Source::File(path));
             }
         }
-        let registered = channel.configuration()?.nodes.into_iter().find(|it| it.id == config.node);
-        let addresses = registered.map(|it| it.addresses).unwrap_or_default();
+        let registered_node =
+            channel.configuration()?.nodes.into_iter().find(|it| it.id == config.node);
+        let addresses = registered_node.map(|it| it.addresses).unwrap_or_default();
         let name = name.to_owned();
         let vault_key = key.is_some();
         Ok(SavedChannel {
@@ -347,7 +356,8 @@ impl Contents {
 pub(super) fn token_digests(dir: &Path) -> anyhow::Result<BTreeMap<String, String>> {
     let mut digests = BTreeMap::new();
     for (name, path) in list(&dir.join(TOKENS))?.into_iter().filter(|it| it.1.is_file()) {
-        let bytes = Zeroizing::new(files::read_small(&path).with_context(|| unreadable(&path))?);
+        let bytes =
+            Zeroizing::new(files::read_small(&path).with_context(|| read_error_context(&path))?);
         if let Ok(token) = str::from_utf8(&bytes) {
             digests.insert(name, token_digest(token.trim()).to_hex());
         }
@@ -358,7 +368,8 @@ pub(super) fn token_digests(dir: &Path) -> anyhow::Result<BTreeMap<String, Strin
 /// Returns the files that make up a RocksDB database.
 pub(super) fn database_files(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)>> {
     let mut files = list(dir)?;
-    // Reading `LOCK` would release the lock on a stopped node's database.
+    // Skip `LOCK`: opening and closing it would release this process's lock on a stopped node's
+    // database.
     files.retain(|it| it.1.is_file() && it.0 != "LOCK" && !it.0.starts_with("LOG"));
     Ok(files)
 }
@@ -367,17 +378,17 @@ pub(super) fn database_files(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)
 pub(crate) fn list(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)>> {
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-        entries => entries.with_context(|| unreadable(dir))?,
+        entries => entries.with_context(|| read_error_context(dir))?,
     };
     let mut found = Vec::new();
     for entry in entries {
-        let entry = entry.with_context(|| unreadable(dir))?;
+        let entry = entry.with_context(|| read_error_context(dir))?;
         found.push((entry.file_name().to_string_lossy().into_owned(), entry.path()));
     }
     found.sort();
     Ok(found)
 }
 
-fn unreadable(path: &Path) -> String {
+fn read_error_context(path: &Path) -> String {
     format!("cannot read {}", path.display())
 }

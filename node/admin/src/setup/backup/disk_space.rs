@@ -7,14 +7,15 @@ use precinto_server::{files, node_config::NodeConfig};
 
 use super::contents::list;
 
-/// Refuses to write `bytes` into `dir` if one of the node's disks would then have less free space
-/// than twice the node's reserve. Below that level, the node stops receiving records.
+/// Checks that `dir` has space for `bytes` more bytes, if it is on a disk that the node uses. Twice
+/// the node's `disk_reserve` must stay free, because below that level the node stops receiving
+/// records.
 pub(super) fn check(node: &NodeConfig, dir: &Path, bytes: u64) -> anyhow::Result<()> {
     let device = dir.metadata()?.dev();
     let channels = list(&node.channels)?.into_iter().map(|it| it.1);
-    let mut used =
+    let mut node_paths =
         [&node.data, &node.vault, &node.audit, &node.users].into_iter().cloned().chain(channels);
-    if used.any(|it| it.metadata().is_ok_and(|it| it.dev() == device)) {
+    if node_paths.any(|it| it.metadata().is_ok_and(|metadata| metadata.dev() == device)) {
         let free = files::free_in(dir)?;
         let reserved = node.disk_reserve.saturating_mul(2);
         ensure!(

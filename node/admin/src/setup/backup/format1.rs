@@ -1,5 +1,5 @@
-//! Reader of format 1: CBOR, without the vault, the audit trail and additional channels, and with
-//! plaintext tokens.
+//! Reads backups in format 1. Such a backup is a CBOR file that contains plaintext tokens. It has
+//! no vault, no audit trail and no additional channels.
 
 use std::{collections::BTreeMap, fs, io::Write, path::Path};
 
@@ -19,7 +19,8 @@ use super::{Description, create_below, private_directory};
 /// Maximum size of a backup, which is read into memory.
 const MAX_BYTES: u64 = 512 * 1024 * 1024;
 
-// Decoding checks the canonical form by encoding again, so these types implement both directions.
+// These types also implement `Encode`, because the decoder checks for canonical form by encoding
+// the value again.
 #[derive(Encode, Decode)]
 struct Backup {
     #[n(0)]
@@ -73,9 +74,11 @@ pub(super) fn unpack(
     };
     accept(&description)?;
     let Some(dir) = to else { return Ok(description) };
-    for (place, files) in [(dir.join("code"), &backup.modules), (dir.to_owned(), &backup.files)] {
+    for (target_dir, files) in
+        [(dir.join("code"), &backup.modules), (dir.to_owned(), &backup.files)]
+    {
         for file in files {
-            create_below(&place, &file.path)?.write_all(&file.bytes)?;
+            create_below(&target_dir, &file.path)?.write_all(&file.bytes)?;
         }
     }
     private_directory(&dir.join("keys"))?;
@@ -87,13 +90,13 @@ pub(super) fn unpack(
 
 fn read(file: &Path) -> anyhow::Result<Backup> {
     let name = file.display();
-    let invalid = || format!("{name} is not a node backup, or is damaged");
+    let error_context = || format!("{name} is not a node backup, or is damaged");
     ensure!(
         fs::metadata(file)?.len() <= MAX_BYTES,
         "{name} is too large for a backup of format 1, and is not a later backup"
     );
-    let bytes = Zeroizing::new(files::read_at_most(file, MAX_BYTES).with_context(invalid)?);
-    let envelope: Envelope = cbor::decode(&bytes).ok().with_context(invalid)?;
+    let bytes = Zeroizing::new(files::read_at_most(file, MAX_BYTES).with_context(error_context)?);
+    let envelope: Envelope = cbor::decode(&bytes).ok().with_context(error_context)?;
     let digest = tagged("precinto/node-backup", &[&envelope.backup]);
     ensure!(digest == envelope.digest, "{name} is damaged");
     let backup: Backup = cbor::decode(&envelope.backup)

@@ -1,5 +1,5 @@
-//! A scheduled backup: names the file by its time, verifies the file, records the success for the
-//! node, and removes old backups.
+//! A scheduled backup job. It writes a file with a timestamp in its name, verifies the file,
+//! records the success in the node's data directory, and removes old backups.
 
 use std::{
     fs,
@@ -20,8 +20,8 @@ use super::{
 pub enum Target<'a> {
     /// This file.
     File(&'a Path),
-    /// A new file in this directory. If a number of days is specified, only the newest backup of
-    /// each of that many days is retained.
+    /// A new file in this directory. The optional value is the number of days to retain. For each
+    /// of those days, only the newest backup is kept.
     Directory(&'a Path, Option<usize>),
 }
 
@@ -31,9 +31,10 @@ pub struct BackupJob<'a> {
     pub target: Target<'a>,
     /// The keys to encrypt to.
     pub recipients: Vec<Recipient>,
-    /// Whether the backup has the ledgers.
+    /// Whether to include the ledgers in the backup.
     pub with_ledger: bool,
-    /// The temporary space for reading the backup back; `None` omits that check.
+    /// The directory in which the new backup is temporarily extracted for verification. `None`
+    /// skips the verification.
     pub check_in: Option<&'a Path>,
 }
 
@@ -64,9 +65,10 @@ impl BackupJob<'_> {
         if let Some(identity) = identity.as_ref().filter(|_| !self.recipients.is_empty()) {
             add_one_time_key(&mut self.recipients, identity)?;
         }
-        let (saved, mut warnings) = create(dir, &file, &self.recipients, self.with_ledger)?;
+        let (description, mut warnings) = create(dir, &file, &self.recipients, self.with_ledger)?;
         if let Some(scratch) = &scratch
-            && let Err(error) = read_back(dir, &file, &saved, identity.as_deref(), scratch.path())
+            && let Err(error) =
+                read_back(dir, &file, &description, identity.as_deref(), scratch.path())
         {
             // A backup with one damaged record is still useful. Keep only the newest failed backup,
             // so that repeated failures do not fill the disk.
@@ -81,39 +83,40 @@ impl BackupJob<'_> {
                 error.context(format!("the backup {} failed its check", failed_file.display()))
             );
         }
-        let is_complete = saved.channels.iter().all(|it| it.missing_records == Some(0));
+        let is_complete = description.channels.iter().all(|it| it.missing_records == Some(0));
         let clears_overdue = is_complete && self.with_ledger && scratch.is_some();
         if clears_overdue
             && let Err(error) =
-                last_backup::record(&config.data, saved.created_ms.unwrap_or_default())
+                last_backup::record(&config.data, description.created_ms.unwrap_or_default())
         {
             warnings.push(format!(
                 "the node will not know of this backup: cannot write to {}: {error}",
                 config.data.display()
             ));
         }
-        let Target::Directory(parent, keep) = self.target else {
-            return Ok((file, saved, warnings));
+        let Target::Directory(parent, retention_days) = self.target else {
+            return Ok((file, description, warnings));
         };
-        name.lacking = missing_data_digest(&saved);
-        let named = parent.join(name.file());
-        fs::rename(std::mem::replace(&mut file, named), &file)?;
-        if let Some(days) =
-            keep.filter(|_| saved.channels.iter().all(|it| it.missing_records.is_some()))
+        name.lacking = missing_data_digest(&description);
+        let final_path = parent.join(name.file());
+        fs::rename(std::mem::replace(&mut file, final_path), &file)?;
+        if let Some(days) = retention_days
+            .filter(|_| description.channels.iter().all(|it| it.missing_records.is_some()))
         {
             let nodes = node.configuration()?.nodes.into_iter();
-            let predecessors =
-                nodes.filter(|it| Some(&it.member) == saved.member.as_ref() && !it.is_active());
+            let predecessors = nodes
+                .filter(|it| Some(&it.member) == description.member.as_ref() && !it.is_active());
             let nodes = Vec::from_iter(predecessors.map(|it| it.id).chain([config.node]));
-            let others = Vec::from_iter(list(parent)?.iter().filter_map(|it| Name::parse(&it.0)));
-            // Keep the last backup that cleared the problem `backup-overdue`, until a newer backup
-            // clears it.
+            let existing_backups =
+                Vec::from_iter(list(parent)?.iter().filter_map(|it| Name::parse(&it.0)));
+            // Keep the last complete and verified backup until a newer one exists. Only such a
+            // backup clears the node's `backup-overdue` problem.
             let last_verified = last_backup::read(&config.data)
                 .filter(|_| !clears_overdue)
                 .map(|it| Name::new(config.node, it));
-            let last_verified =
-                last_verified.and_then(|it| others.iter().filter(|old| **old <= it).max().cloned());
-            let replaced = name.replaces(others, &nodes, days);
+            let last_verified = last_verified
+                .and_then(|it| existing_backups.iter().filter(|old| **old <= it).max().cloned());
+            let replaced = name.replaces(existing_backups, &nodes, days);
             for old in replaced
                 .iter()
                 .filter(|it| Some(*it) != last_verified.as_ref())
@@ -123,24 +126,25 @@ impl BackupJob<'_> {
                     .with_context(|| format!("cannot remove the old backup {}", old.display()))?;
             }
         }
-        Ok((file, saved, warnings))
+        Ok((file, description, warnings))
     }
 }
 
-/// Returns a digest of the member's records and the early blocks that are, or may be, missing from
-/// a backup. Returns `None` for a complete backup.
-fn missing_data_digest(saved: &Description) -> Option<String> {
-    let mut lacks = Vec::new();
-    for channel in &saved.channels {
+/// Returns a digest that identifies the data that is, or may be, missing from a backup: the
+/// member's records, or early blocks. Returns `None` for a complete backup.
+fn missing_data_digest(description: &Description) -> Option<String> {
+    let mut missing_data = Vec::new();
+    for channel in &description.channels {
         let history_from = channel.ledger.as_ref().map_or(0, |it| it.history_from);
         if channel.missing_records != Some(0) || history_from > 0 {
-            lacks.extend(
+            missing_data.extend(
                 [channel.name.as_bytes(), &channel.missing_digest, &history_from.to_be_bytes()]
                     .concat(),
             );
         }
     }
-    (!lacks.is_empty()).then(|| hex::encode(&tagged("precinto/backup-lacks", &[&lacks]).0[..4]))
+    (!missing_data.is_empty())
+        .then(|| hex::encode(&tagged("precinto/backup-lacks", &[&missing_data]).0[..4]))
 }
 
 /// Adds a temporary recipient and writes its secret key to `file`. The check needs that key to
@@ -156,8 +160,8 @@ fn add_one_time_key(recipients: &mut Vec<Recipient>, file: &Path) -> anyhow::Res
     let (secret, public): (_, Recipient) = if Encryptor::with_recipients(all).is_ok() {
         (classic.to_string(), Box::new(public))
     } else {
-        let modern = age::pq::Identity::generate();
-        (modern.to_string(), Box::new(modern.to_public()))
+        let post_quantum = age::pq::Identity::generate();
+        (post_quantum.to_string(), Box::new(post_quantum.to_public()))
     };
     recipients.push(public);
     create_private(file, secret.expose_secret().as_bytes())
@@ -182,9 +186,9 @@ fn read_back(
                 .external()?,
         );
     }
-    let (read, vaults) = check(file, identity, &keys, scratch)?;
-    ensure!(read.created_ms == saved.created_ms, "the file was replaced");
-    for (channel, vault) in read.channels.iter().zip(vaults) {
+    let (reread, vaults) = check(file, identity, &keys, scratch)?;
+    ensure!(reread.created_ms == saved.created_ms, "the file was replaced");
+    for (channel, vault) in reread.channels.iter().zip(vaults) {
         if let VaultCheck::Unreadable { detail } | VaultCheck::NotChecked { detail } = vault {
             bail!("the private records of channel {} cannot be read: {detail}", channel.name);
         }

@@ -30,7 +30,7 @@ pub struct SavedLedger {
 }
 
 impl Contents {
-    /// Adds the frozen ledger database in `directory` as the channel's archive.
+    /// Adds the ledger snapshot in `directory` to the backup, as the channel's archive.
     pub(super) fn ledger(
         &mut self,
         name: &str,
@@ -70,22 +70,23 @@ pub fn extract_archive(
     dir: &Path,
 ) -> anyhow::Result<Description> {
     let name = file.display();
-    let no_ledger = format!(
+    let no_ledger_message = format!(
         "{name} is not a backup with a ledger: create one with `precinto node backup --ledger`"
     );
     let kind = Kind::of(file).with_context(|| format!("cannot read {name}"))?;
-    ensure!(matches!(kind, Kind::Archive | Kind::Encrypted), "{no_ledger}");
+    ensure!(matches!(kind, Kind::Archive | Kind::Encrypted), "{no_ledger_message}");
     successor::build(dir, |target_dir| {
         let accept = |saved: &Description| {
-            ensure!(saved.channels.iter().any(|it| it.ledger.is_some()), "{no_ledger}");
+            ensure!(saved.channels.iter().any(|it| it.ledger.is_some()), "{no_ledger_message}");
             Ok(())
         };
-        let to = |name: &str| is_archived(name).then_some(target_dir);
-        let saved = super::archive::read(file, kind == Kind::Encrypted, identity, &to, accept)
-            .with_context(|| format!("failed to read the backup {name}"))?;
-        complete(target_dir, saved.node, "code")?;
+        let destination = |name: &str| belongs_in_archive(name).then_some(target_dir);
+        let saved =
+            super::archive::read(file, kind == Kind::Encrypted, identity, &destination, accept)
+                .with_context(|| format!("failed to read the backup {name}"))?;
+        complete_channel_directory(target_dir, saved.node, "code")?;
         for channel in saved.channels.iter().skip(1) {
-            complete(
+            complete_channel_directory(
                 &target_dir.join(CHANNELS_DIRECTORY).join(&channel.name),
                 saved.node,
                 "../../code",
@@ -96,14 +97,14 @@ pub fn extract_archive(
     })
 }
 
-fn is_archived(name: &str) -> bool {
+fn belongs_in_archive(name: &str) -> bool {
     let parts: Vec<&str> = name.split('/').collect();
-    let ([CHANNELS_DIRECTORY, _, below @ ..] | below) = parts.as_slice();
-    matches!(below, [GENESIS_FILE] | ["code", _] | ["data", archive::DIRECTORY, ..])
+    let ([CHANNELS_DIRECTORY, _, relative_path @ ..] | relative_path) = parts.as_slice();
+    matches!(relative_path, [GENESIS_FILE] | ["code", _] | ["data", archive::DIRECTORY, ..])
 }
 
 /// Turns the extracted files of one channel into a directory that opens like a stopped node's.
-fn complete(target_dir: &Path, node: NodeId, code: &str) -> anyhow::Result<()> {
+fn complete_channel_directory(target_dir: &Path, node: NodeId, code: &str) -> anyhow::Result<()> {
     let genesis = read_genesis(&target_dir.join(GENESIS_FILE))?.hash();
     let identity = StorageIdentity { storage_id: [0; 16], node, genesis };
     ChannelDirectory::new(target_dir.join("data")).create_from_archive(identity)?;

@@ -44,9 +44,11 @@ impl Name {
         &self.stamp[..8]
     }
 
-    /// Returns the backups of `nodes` that this backup replaces. The newest backup of each day is
-    /// retained, for the last `days` days that have a backup. An incomplete backup replaces only
-    /// backups that lack the same data.
+    /// Returns the backups in `others` that this backup makes obsolete. Only backups of `nodes` are
+    /// considered.
+    ///
+    /// The newest backup of each day is retained, for the last `days` days that have a backup. An
+    /// incomplete backup replaces only backups that lack the same data.
     pub(super) fn replaces(
         &self,
         mut others: Vec<Name>,
@@ -59,8 +61,10 @@ impl Name {
                 && (self.lacking.is_none() || it.lacking == self.lacking)
         });
         others.sort_by(|a, b| b.cmp(a));
-        let mut kept = BTreeSet::from([self.day().to_owned()]);
-        others.retain(|it| !(kept.len() < days && kept.insert(it.day().to_owned())));
+        let mut retained_days = BTreeSet::from([self.day().to_owned()]);
+        others.retain(|it| {
+            !(retained_days.len() < days && retained_days.insert(it.day().to_owned()))
+        });
         others
     }
 }
@@ -70,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_newest_backup_of_each_day_stays_and_a_lacking_one_replaces_only_its_like() {
+    fn one_backup_is_kept_per_day_and_an_incomplete_backup_never_replaces_a_complete_one() {
         let files = [
             "node-4-20260105T080000Z.lacking-ab.backup",
             "node-4-20260105T070000Z.backup",

@@ -38,7 +38,7 @@ struct ExternalKeyMissing(KeySource);
 pub enum VaultCheck {
     /// Every document and file decrypts, and matches its commitment or digest.
     Readable {
-        /// Number of stored versions of own and received records.
+        /// Number of record versions in the vault, including those received from other members.
         documents: usize,
     },
     /// The key is wrong or lost, or the vault is damaged.
@@ -65,8 +65,8 @@ pub fn check(
     scratch: &Path,
 ) -> anyhow::Result<(Description, Vec<VaultCheck>)> {
     let extracted = ExtractedBackup::new(file, identity, scratch, false)?;
-    let check = |(saved, place): (&SavedChannel, PathBuf)| {
-        let vault = open_extracted(saved, &place, keys);
+    let check = |(saved, channel_dir): (&SavedChannel, PathBuf)| {
+        let vault = open_extracted(saved, &channel_dir, keys);
         match vault.and_then(|it| it.as_ref().map_or(Ok(0), read_all)) {
             Ok(documents) => VaultCheck::Readable { documents },
             Err(it) if it.is::<ExternalKeyMissing>() => {
@@ -90,7 +90,8 @@ fn read_all(vault: &Vault) -> anyhow::Result<usize> {
     Ok(vault.commitments().count())
 }
 
-/// The vaults of an intact backup with their keys, in the layout of a node's directory.
+/// A temporary directory with the vaults and vault keys from a verified backup. It has the layout
+/// of a node's directory.
 pub(crate) struct ExtractedBackup {
     pub(crate) description: Description,
     directory: Temporary,
@@ -104,14 +105,14 @@ impl ExtractedBackup {
         with_ledgers: bool,
     ) -> anyhow::Result<ExtractedBackup> {
         let name = file.display();
-        let place = scratch.display();
+        let scratch_name = scratch.display();
         let kind = Kind::of(file).with_context(|| format!("cannot read {name}"))?;
         let directory = Temporary::directory_in(scratch)
-            .with_context(|| format!("cannot create a temporary directory in {place}"))?;
-        let to = |name: &str| {
+            .with_context(|| format!("cannot create a temporary directory in {scratch_name}"))?;
+        let destination = |name: &str| {
             let parts: Vec<&str> = name.split('/').collect();
-            let ([CHANNELS_DIRECTORY, _, below @ ..] | below) = parts.as_slice();
-            let is_needed = match below {
+            let ([CHANNELS_DIRECTORY, _, relative_path @ ..] | relative_path) = parts.as_slice();
+            let is_needed = match relative_path {
                 [GENESIS_FILE | NODE_FILE] | [VAULT_DIRECTORY, ..] | ["keys", "vault.key"] => true,
                 ["data", ..] => with_ledgers,
                 _ => false,
@@ -120,8 +121,12 @@ impl ExtractedBackup {
         };
         let description = match kind {
             Kind::Format1 | Kind::Other => format1::unpack(file, None, |_| Ok(()))?,
-            kind => archive::read(file, kind == Kind::Encrypted, identity, &to, |_| Ok(()))
-                .with_context(|| format!("failed to read the backup {name} into {place}"))?,
+            kind => {
+                archive::read(file, kind == Kind::Encrypted, identity, &destination, |_| Ok(()))
+                    .with_context(|| {
+                        format!("failed to read the backup {name} into {scratch_name}")
+                    })?
+            }
         };
         Ok(ExtractedBackup { description, directory })
     }
@@ -145,13 +150,14 @@ pub(crate) fn open_with(directory: &Path, keys: &VaultKeys) -> Result<Option<Vau
 
 /// Opens the vault of an extracted channel. Returns `None` if the node had no vault yet.
 ///
-/// A backup may come from anybody, so a key program that its `node.toml` names is never run.
+/// If the backup's `node.toml` specifies a program as its key source, that program is never run,
+/// because the backup may come from anybody.
 pub(crate) fn open_extracted(
     saved: &SavedChannel,
-    place: &Path,
+    channel_dir: &Path,
     keys: &VaultKeys,
 ) -> anyhow::Result<Option<Vault>> {
-    let directory = place.join(VAULT_DIRECTORY);
+    let directory = channel_dir.join(VAULT_DIRECTORY);
     if !directory.exists() {
         ensure!(saved.vault_bytes == 0, "the vault is missing from the backup");
         return Ok(None);
@@ -159,15 +165,16 @@ pub(crate) fn open_extracted(
     if let Some(vault) = open_with(&directory, keys)? {
         return Ok(Some(vault));
     }
-    let settings = layered(&place.join(NODE_FILE)).context("cannot read the backup's node.toml")?;
-    let source_of = |name| {
+    let settings =
+        layered(&channel_dir.join(NODE_FILE)).context("cannot read the backup's node.toml")?;
+    let read_key_source = |name| {
         settings.text(name).unwrap_or_default().parse::<KeySource>().map_err(anyhow::Error::msg)
     };
-    let file = place.join("keys/vault.key");
+    let file = channel_dir.join("keys/vault.key");
     let stored = file.exists().then(|| keyfile::read_text(&file)).transpose()?;
     // The external key source supplies either the key that decrypts `vault.key`, or the vault key
     // itself.
-    let source = source_of(if stored.is_some() { "key_source" } else { "vault.key" })?;
+    let source = read_key_source(if stored.is_some() { "key_source" } else { "vault.key" })?;
     let mut external_keys = keys.to_vec();
     if matches!(&source, KeySource::Variable(name) if std::env::var_os(name).is_some()) {
         external_keys.extend(source.fetch()?);
