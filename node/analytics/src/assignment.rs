@@ -14,7 +14,8 @@ use crate::{
     review::{allows_holdouts, review},
 };
 
-/// The firm id of each operator that has a declared alias, by scheme and canonical identifier.
+/// Maps a scheme and a canonical identifier to a firm id. Contains only operators that have a
+/// declared alias.
 type Aliases = BTreeMap<Scheme, BTreeMap<String, Hash>>;
 
 /// The input of a review.
@@ -38,10 +39,11 @@ impl Assignment {
         models: Vec<(Vec<u8>, ModelDescription)>,
         (period, today): (Period, Date),
     ) -> Assignment {
-        let from = models.iter().map(|it| it.1.unseen_from()).max();
+        let first_unseen_day = models.iter().map(|it| it.1.unseen_from()).max();
         let mut results = history.results.iter().map(PackedResult::unpack);
         let has_cases = allows_holdouts(models.len(), period)
-            || results.any(|it| *it.member == *member && Some(it.consignment.day) >= from);
+            || results
+                .any(|it| *it.member == *member && Some(it.consignment.day) >= first_unseen_day);
         Assignment {
             member: member.into(),
             models,
@@ -53,13 +55,13 @@ impl Assignment {
         }
     }
 
-    /// Whether the review has no cases, and so takes no time.
+    /// Whether the review has no cases, in which case it finishes immediately.
     pub fn is_empty(&self) -> bool {
         self.results.is_empty()
     }
 
-    /// Encodes the assignment for [`Assignment::decode`], in parts that share the memory of the
-    /// history's results.
+    /// Encodes the assignment for [`Assignment::decode`]. Returns several buffers, so that the
+    /// history's results are shared instead of copied.
     ///
     /// # Panics
     /// Never: writing to memory cannot fail.
@@ -83,10 +85,10 @@ impl Assignment {
         [encoder.into_writer().into()].into_iter().chain(results).collect()
     }
 
-    /// Reads what [`Assignment::encode`] wrote.
+    /// Decodes the output of [`Assignment::encode`].
     ///
     /// # Errors
-    /// If the bytes are anything else.
+    /// If the bytes are not an encoded assignment.
     pub fn decode(bytes: &[u8]) -> Result<Assignment, decode::Error> {
         let mut decoder = Decoder::new(bytes);
         let (member, files, json, from, until, today, aliases) =
@@ -99,14 +101,15 @@ impl Assignment {
         while decoder.position() < bytes.len() {
             results.push(PackedResult::read(&mut decoder)?);
         }
-        let firm = move |scheme, identifier: &str| aliases.get(&scheme)?.get(identifier).copied();
+        let find_firm =
+            move |scheme, identifier: &str| aliases.get(&scheme)?.get(identifier).copied();
         Ok(Assignment {
             member,
             models: files.into_iter().map(|it| it.to_vec()).zip(cards).collect(),
             period: Period { from, until },
             today,
             results,
-            references: Arc::new(References::new(&tables).with_aliases(firm)),
+            references: Arc::new(References::new(&tables).with_aliases(find_firm)),
             tables,
         })
     }

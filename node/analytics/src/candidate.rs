@@ -6,19 +6,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Model, ModelError, card::Card};
 
-/// A model that a team runs itself.
+/// A model that runs outside the node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct External {
     /// The name under which the model's scores are stored in control results.
     pub name: String,
-    /// The day after the newest control in the model's manifest, as days since 1970. Every case
-    /// with a training record begins before that day.
+    /// The day after the newest control in the model's manifest, as days since 1970. A case that
+    /// begins on or after this day contains no training record.
     pub unseen_from: u32,
-    /// The verdict counts only the controls from this time on, Unix time in milliseconds.
+    /// The verdict ignores controls before this Unix time in milliseconds.
     pub judged_from_ms: u64,
 }
 
-/// The metadata of a registered model that a review needs. The file of a built-in model is passed
+/// The metadata needed to review a registered model. The file of a built-in model is passed
 /// separately.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum ModelDescription {
@@ -36,7 +36,7 @@ pub enum Candidate {
     External(External),
 }
 
-/// Returns the day after the training data of a card.
+/// Returns the first day after the card's training period.
 fn day_after_training(card: &Card) -> Date {
     Date::parse(&card.data.until).map_or(Date(0), |it| Date(it.0 + 1))
 }
@@ -87,7 +87,7 @@ impl Candidate {
         if let Candidate::External(it) = self { Some(it) } else { None }
     }
 
-    /// Returns the day after the model's training data.
+    /// Returns the first day after the model's training period.
     pub(crate) fn unseen_from(&self) -> Date {
         let external = self.external().map(|it| Date(it.unseen_from));
         external.or(self.card().map(day_after_training)).unwrap_or(Date(0))

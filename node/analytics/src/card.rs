@@ -22,7 +22,7 @@ pub struct Card {
     pub feature_version: u64,
     /// Size of the model.
     pub parameters: Shape,
-    /// The trees.
+    /// The file that contains the trees.
     pub file: File,
     /// The training manifest.
     pub manifest: File,
@@ -34,13 +34,13 @@ pub struct Card {
     pub data: Data,
     /// Features that the model uses, the most important first.
     pub importance: Vec<Importance>,
-    /// The evaluation, unless none was possible.
+    /// The evaluation; `None` if the model could not be evaluated.
     pub evaluation: Option<Evaluation>,
-    /// The currency of the model's amounts; `None` if the training data has no values.
+    /// The currency of the model's amounts; `None` if the training data has no declared values.
     pub currency: Option<Currency>,
     /// The random controls on which the scores are calibrated, if there were enough.
     pub calibration: Option<Calibration>,
-    /// The heads that score individual threats.
+    /// The model's heads: additional sets of trees that each score one threat.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub threats: Vec<ThreatCard>,
     /// Warnings for the approver.
@@ -56,7 +56,7 @@ pub struct Calibration {
     pub findings: u64,
 }
 
-/// The head for one threat.
+/// Description of the head (set of trees) that scores one threat.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct ThreatCard {
     /// The threat.
@@ -65,12 +65,12 @@ pub struct ThreatCard {
     pub findings: u64,
     /// Features that the head uses, the most important first.
     pub importance: Vec<Importance>,
-    /// The evaluation; `None` unless the test cases have both outcomes.
+    /// The evaluation; `None` unless the test cases include some with this threat and some without.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub evaluation: Option<ThreatEvaluation>,
 }
 
-/// Evaluation of a head on the test cases of the overall score.
+/// Evaluation of a head. It uses the same test cases as the evaluation of the overall score.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct ThreatEvaluation {
     /// Test cases.
@@ -123,7 +123,8 @@ pub struct Data {
     pub unbiased_controls: u64,
     /// Random and campaign controls with a finding.
     pub unbiased_findings: u64,
-    /// Results of an imported history, which count as known from the day after their control.
+    /// Results from an imported history. Each is assumed to have been known on the day after its
+    /// control.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub assumed_known: u64,
     /// Fields that are ignored because their presence depends on the outcome, sorted by member.
@@ -149,7 +150,7 @@ pub struct IgnoredField {
 pub struct Source {
     /// Owner of the results.
     pub member: String,
-    /// The agreement; `None` for own results.
+    /// The agreement; `None` for the results of the member that trained the model.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub agreement: Option<String>,
     /// Control results.
@@ -170,7 +171,7 @@ pub struct Importance {
     pub share: Figure,
 }
 
-/// Evaluation on the last quarter of the member's own results.
+/// Evaluation on the newest 25 % of the member's own results.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Evaluation {
@@ -191,8 +192,8 @@ pub struct Evaluation {
     /// The model's performance on the random controls among the test cases; `None` if the basis is
     /// `truth`.
     pub random: Option<RandomControls>,
-    /// The recovered duties and taxes by ranking; `None` without a head for revenue or without such
-    /// amounts.
+    /// The duties and taxes that each ranking recovers; `None` if the model has no revenue head or
+    /// no amounts were recovered.
     pub money: Option<Recovered>,
 }
 
@@ -222,7 +223,8 @@ pub struct Recovered {
     pub budgets: Vec<RecoveredShares>,
 }
 
-/// The share of the recovered amount in the top cases of three rankings.
+/// The share of the total recovered amount that comes from the top cases, for each of three
+/// rankings.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct RecoveredShares {
     /// The share of the cases, in percent.
@@ -297,9 +299,10 @@ pub struct Estimate {
 #[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Segment {
-    /// `origin`, `unbiased` (random and campaign controls) or `unseen` (unknown to the lookup).
+    /// `origin`, `unbiased` (random and campaign controls) or `unseen` (cases for which
+    /// [`Method::Lookup`] has no earlier outcome).
     pub kind: String,
-    /// The country of a segment by origin.
+    /// The country, if `kind` is `origin`.
     pub origin: Option<String>,
     /// Test cases.
     pub cases: u64,
@@ -365,7 +368,7 @@ impl fmt::Display for Method {
 }
 
 impl Metrics {
-    /// Returns the metrics at a budget, in percent.
+    /// Returns the metrics for inspecting the top `percent` % of the cases.
     pub fn at(&self, percent: u8) -> Option<&Budget> {
         self.budgets.iter().find(|it| it.percent == percent)
     }

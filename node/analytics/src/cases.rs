@@ -19,15 +19,16 @@ use crate::{
     label::{Irregularity, Outcome},
 };
 
-/// Days after which a container is taken to carry another consignment.
+/// Controls of one container that are more than this many days apart are assumed to concern
+/// different consignments.
 const CONTAINER_DAYS: u64 = 14;
 
 /// Maximum number of results in one case. Larger groups are caused by a placeholder identifier or a
 /// fleet of containers, so their results stay separate.
 const MAX_RESULTS: usize = 20;
 
-/// Maximum number of results that may share an identifier. A more frequent identifier links no
-/// results.
+/// Maximum number of results that may share an identifier. An identifier that occurs more often is
+/// not used for linking.
 const MAX_USES: usize = 200;
 
 /// An identifier of a consignment, within one member's results.
@@ -41,12 +42,13 @@ pub(crate) struct Identifier {
 
 impl Identifier {
     pub(crate) fn all(document: &Value, member: &str) -> Vec<Identifier> {
-        let read = |it: &Value| {
-            let scheme: ConsignmentScheme = it["scheme"].as_str()?.parse().ok()?;
-            let value = scheme.normalize(it["value"].as_str()?).ok()?;
-            // A word such as `n/a` is a valid UCR.
-            let is_number = value.bytes().any(|it| it.is_ascii_digit());
-            is_number.then(|| Identifier { scheme, key: key((member, scheme.name(), value)) })
+        let read = |entry: &Value| {
+            let scheme: ConsignmentScheme = entry["scheme"].as_str()?.parse().ok()?;
+            let value = scheme.normalize(entry["value"].as_str()?).ok()?;
+            // Require a digit, because a placeholder such as `n/a` is a valid Unique Consignment
+            // Reference (UCR).
+            let has_digit = value.bytes().any(|it| it.is_ascii_digit());
+            has_digit.then(|| Identifier { scheme, key: key((member, scheme.name(), value)) })
         };
         let mut all: Vec<_> = entries(&document["identifiers"]).filter_map(read).collect();
         // Containers go last: their links are the most expensive to check, and another identifier
@@ -56,7 +58,8 @@ impl Identifier {
     }
 }
 
-/// Control results, with the links between those that have a label.
+/// Control results by record. Labelled results are also indexed by identifier, to link them into
+/// cases.
 #[derive(Default)]
 pub(crate) struct Results {
     by_record: HashMap<Fingerprint, PackedResult>,
@@ -104,8 +107,8 @@ impl Results {
 
     pub(crate) fn remove(&mut self, record: Fingerprint) {
         let Some(result) = self.by_record.remove(&record) else { return };
-        for it in identifiers(&result.unpack()) {
-            self.by_identifier.remove(&(it.key, record));
+        for identifier in identifiers(&result.unpack()) {
+            self.by_identifier.remove(&(identifier.key, record));
         }
     }
 
@@ -113,7 +116,7 @@ impl Results {
         self.by_record[&record].unpack()
     }
 
-    /// Returns each case, with the record of its first control, in no order.
+    /// Returns each case and the record of its first control, in arbitrary order.
     pub(crate) fn cases(&self) -> impl Iterator<Item = (Fingerprint, PackedResult)> {
         let mut search = Search::default();
         self.by_record.iter().filter_map(move |(record, result)| {
@@ -121,7 +124,7 @@ impl Results {
             if case.len() == 1 {
                 return Some((*record, result.clone()));
             }
-            let joined = (*record == case[0]).then(|| self.joined(&case));
+            let joined = (*record == case[0]).then(|| self.merge(&case));
             joined.map(|(first, case)| (first, case.pack()))
         })
     }
@@ -134,50 +137,55 @@ impl Results {
         result: &'a ControlResult,
         sign: i64,
     ) -> Vec<(Cow<'a, ControlResult>, i64)> {
-        let near = self.near(record, result);
-        if near.is_empty() {
+        let affected = self.affected_records(record, result);
+        if affected.is_empty() {
             return vec![(Cow::Borrowed(result), sign)];
         }
-        let [without, with] = self.cases_around(record, near);
+        let [without, with] = self.changed_cases(record, affected);
         let (removed, new) = if sign > 0 { (without, with) } else { (with, without) };
         let removed = removed.into_iter().map(|it| (Cow::Owned(it), -1));
         removed.chain(new.into_iter().map(|it| (Cow::Owned(it), 1))).collect()
     }
 
-    /// Returns the other records whose cases a record may change.
-    fn near(&self, record: Fingerprint, result: &ControlResult) -> BTreeSet<Fingerprint> {
-        let mut near = BTreeSet::new();
-        for identifier in identifiers(result) {
-            let others = self.uses(identifier.key, Some(record));
-            // This record takes the identifier over `MAX_USES`, which unlinks all its other
-            // records.
-            let is_last = others.len() == MAX_USES;
-            let is_near = |it: &_| is_last || self.links(*identifier, result, *it);
-            near.extend(others.into_iter().filter(is_near).map(|it| it.0));
-        }
-        near
-    }
-
-    /// Returns the cases that exist only without a record, and those that exist only with it.
-    fn cases_around(
+    /// Returns the other records whose cases may change when `record` is added or removed.
+    fn affected_records(
         &self,
         record: Fingerprint,
-        mut near: BTreeSet<Fingerprint>,
+        result: &ControlResult,
+    ) -> BTreeSet<Fingerprint> {
+        let mut affected = BTreeSet::new();
+        for identifier in identifiers(result) {
+            let others = self.records_with(identifier.key, Some(record));
+            // If this record pushes the identifier over `MAX_USES`, all other records with that
+            // identifier are unlinked.
+            let crosses_limit = others.len() == MAX_USES;
+            let is_affected = |it: &_| crosses_limit || self.are_linked(*identifier, result, *it);
+            affected.extend(others.into_iter().filter(is_affected).map(|it| it.0));
+        }
+        affected
+    }
+
+    /// Returns two lists: the cases that exist only if `record` is absent, and the cases that exist
+    /// only if it is present.
+    fn changed_cases(
+        &self,
+        record: Fingerprint,
+        mut affected: BTreeSet<Fingerprint>,
     ) -> [Vec<ControlResult>; 2] {
         let mut absent = Search { without: Some(record), ..Search::default() };
         let mut present = Search::default();
-        let reached = [&mut absent, &mut present].map(|it| self.cases_of(near.clone(), it));
-        near.extend(reached.into_iter().flatten().flatten().filter(|it| *it != record));
-        let without = self.cases_of(near.clone(), &mut absent);
-        near.insert(record);
-        let with = self.cases_of(near, &mut present);
+        let reached = [&mut absent, &mut present].map(|it| self.cases_of(affected.clone(), it));
+        affected.extend(reached.into_iter().flatten().flatten().filter(|it| *it != record));
+        let without = self.cases_of(affected.clone(), &mut absent);
+        affected.insert(record);
+        let with = self.cases_of(affected, &mut present);
         [without.difference(&with), with.difference(&without)]
-            .map(|cases| cases.map(|it| self.joined(it).1).collect())
+            .map(|cases| cases.map(|it| self.merge(it).1).collect())
     }
 
-    /// Returns the records that have an identifier, or an empty list if there are more than
-    /// [`MAX_USES`].
-    fn uses(&self, key: Key, without: Option<Fingerprint>) -> Vec<(Fingerprint, Day)> {
+    /// Returns the records with the identifier `key`, except `without`. Returns an empty list if
+    /// there are more than [`MAX_USES`].
+    fn records_with(&self, key: Key, without: Option<Fingerprint>) -> Vec<(Fingerprint, Day)> {
         let all = self.by_identifier.range((key, Fingerprint(0))..=(key, Fingerprint(u64::MAX)));
         let all = all.map(|((_, record), day)| (*record, *day)).filter(|it| Some(it.0) != without);
         Some(Vec::from_iter(all.take(MAX_USES + 1)))
@@ -185,8 +193,13 @@ impl Results {
             .unwrap_or_default()
     }
 
-    /// Whether an identifier links a result with another of its [`uses`](Self::uses).
-    fn links(&self, shared: Identifier, result: &ControlResult, other: (Fingerprint, Day)) -> bool {
+    /// Whether the identifier `shared` puts `result` and `other` into the same case.
+    fn are_linked(
+        &self,
+        shared: Identifier,
+        result: &ControlResult,
+        other: (Fingerprint, Day),
+    ) -> bool {
         let is_near = u64::from(day(result).abs_diff(other.1)) <= CONTAINER_DAYS;
         shared.scheme != ConsignmentScheme::Container
             || is_near && is_one_journey(result, &self.unpacked(other.0))
@@ -217,8 +230,8 @@ impl Results {
         while let Some(result) = case.get(next).map(|it| self.unpacked(*it)) {
             next += 1;
             for identifier in identifiers(&result) {
-                for other in self.uses(identifier.key, search.without) {
-                    if case.contains(&other.0) || !self.links(*identifier, &result, other) {
+                for other in self.records_with(identifier.key, search.without) {
+                    if case.contains(&other.0) || !self.are_linked(*identifier, &result, other) {
                         continue;
                     }
                     case.push(other.0);
@@ -237,7 +250,7 @@ impl Results {
     ///
     /// Later controls contribute only their findings. They take place only after a finding, so
     /// their kinds and details would leak the outcome.
-    fn joined(&self, records: &[Fingerprint]) -> (Fingerprint, ControlResult) {
+    fn merge(&self, records: &[Fingerprint]) -> (Fingerprint, ControlResult) {
         let mut results: Vec<_> = records.iter().map(|it| (*it, self.unpacked(*it))).collect();
         results.sort_by_key(|(_, it)| (it.controlled_ms, it.known_ms, it.seed));
         let (first, mut case) = results.remove(0);
@@ -252,14 +265,15 @@ impl Results {
                 let same = later.consignment.lines.iter().find(|it| it.number == line.number);
                 line.found_hs = same.and_then(|it| it.found_hs).or(line.found_hs);
             }
-            for it in &later.irregularities {
-                let number = it.line.map(|at| later.consignment.lines[at].number);
+            for irregularity in &later.irregularities {
+                let number = irregularity.line.map(|at| later.consignment.lines[at].number);
                 let line = lines.iter().position(|line| Some(line.number) == number);
                 let is_known = |known: &Irregularity| {
-                    (known.line, &known.kind, known.heads) == (line, &it.kind, it.heads)
+                    (known.line, &known.kind, known.heads)
+                        == (line, &irregularity.kind, irregularity.heads)
                 };
                 if !case.irregularities.iter().any(is_known) {
-                    case.irregularities.push(Irregularity { line, ..it.clone() });
+                    case.irregularities.push(Irregularity { line, ..irregularity.clone() });
                 }
             }
         }
@@ -273,10 +287,10 @@ pub(crate) fn cases<'a>(
     results: impl Iterator<Item = &'a PackedResult>,
 ) -> Vec<(usize, PackedResult)> {
     let mut all = Results::default();
-    for (at, result) in (0..).zip(results) {
-        all.insert(Fingerprint(at), result.clone());
+    for (index, result) in (0..).zip(results) {
+        all.insert(Fingerprint(index), result.clone());
     }
-    let mut cases: Vec<_> = all.cases().map(|(at, case)| (at.0 as usize, case)).collect();
+    let mut cases: Vec<_> = all.cases().map(|(index, case)| (index.0 as usize, case)).collect();
     cases.sort_unstable_by_key(|it| it.0);
     cases
 }
@@ -288,14 +302,14 @@ fn identifiers(result: &ControlResult) -> &[Identifier] {
 /// Whether two results about the same container concern the same consignment. Containers are
 /// reused, and one container may hold several consignments.
 fn is_one_journey(a: &ControlResult, b: &ControlResult) -> bool {
-    let is_in_both = |own: &Identifier| {
-        own.scheme != ConsignmentScheme::Container
-            && b.identifiers.iter().any(|it| it.scheme == own.scheme)
+    let shares_specific_scheme = |identifier: &Identifier| {
+        identifier.scheme != ConsignmentScheme::Container
+            && b.identifiers.iter().any(|it| it.scheme == identifier.scheme)
     };
     a.controlled_ms.abs_diff(b.controlled_ms) <= CONTAINER_DAYS * DAY_MS
         && a.consignment.direction == b.consignment.direction
         && !a.consignment.has_other_importer(&b.consignment)
         // If both results have a more specific identifier, such as an MRN, only that identifier can
         // link them.
-        && !a.identifiers.iter().any(is_in_both)
+        && !a.identifiers.iter().any(shares_specific_scheme)
 }

@@ -1,4 +1,4 @@
-//! The card of an image classifier, and reading a card of any kind.
+//! The card of an image classifier, and [`AnyCard`], which holds a card of any kind.
 //!
 //! `schemas/records/model/4.json` is the schema. The Python SDK trains the classifier; a node only
 //! registers it.
@@ -44,8 +44,8 @@ pub struct Classifier {
     pub labels: Vec<Label>,
     /// Results on validation images.
     pub results: Vec<Validation>,
-    /// The federated run that trained the classifier. The manifest then lists only the member's own
-    /// scans.
+    /// The federated run that trained the classifier, if any. After a federated run, the manifest
+    /// lists only the member's own scans.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub federation: Option<Federation>,
 }
@@ -57,7 +57,7 @@ pub struct Federation {
     pub agreement: String,
     /// SHA-256 of the run's plan, which is the agreement's text.
     pub plan: String,
-    /// Whether each participant masked its sums.
+    /// Whether each participant masked its contribution, so that only the total is revealed.
     pub secure_aggregation: bool,
     /// The contributions, sorted by member.
     pub participants: Vec<Contribution>,
@@ -76,7 +76,7 @@ pub struct Contribution {
     pub labels: Vec<ContributedLabel>,
 }
 
-/// A label with the number of a participant's training images that show it.
+/// The number of training images that one participant has for a label.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ContributedLabel {
     /// The label.
@@ -108,7 +108,7 @@ pub struct Taxonomy {
 pub struct ImageSource {
     /// Owner of the images.
     pub member: String,
-    /// The agreement; `None` for own images.
+    /// The agreement; `None` for the images of the member that trained the classifier.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub agreement: Option<String>,
     /// Real images.
@@ -133,8 +133,8 @@ pub struct Label {
 /// The result of one method on a part of the validation images.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Validation {
-    /// `pooled` (the classifier), `local` (trained on own images only) or `histogram` (a baseline
-    /// on grey values).
+    /// `pooled` (the classifier), `local` (trained only on the member's own images) or `histogram`
+    /// (a baseline that uses grey values).
     pub method: String,
     /// Owners of the images: `all` or `own`.
     pub owner: String,
@@ -162,8 +162,8 @@ impl Classifier {
         overall.map(|it| it.auc)
     }
 
-    /// Returns the number of images in the sources: for training and, unless the run was federated,
-    /// for validation.
+    /// Returns the number of training and validation images. For a federated run, only training
+    /// images are counted.
     pub fn images(&self) -> u64 {
         let counts = self.sources.iter().flat_map(|it| [it.real, it.staged, it.synthetic]);
         counts.fold(0, u64::saturating_add)
@@ -178,7 +178,7 @@ pub enum AnyCard {
     Risk(Box<Card>),
     /// An image classifier, trained on reference data.
     Classifier(Box<ClassifierCard>),
-    /// A model that a team runs itself.
+    /// A model that runs outside the node.
     External(Box<ExternalCard>),
 }
 

@@ -20,7 +20,7 @@ use crate::{
 /// only in memory.
 pub(crate) type Key = u64;
 
-/// A consignment as it was declared. `None` is a field that is absent or withheld.
+/// A consignment as it was declared. A field is `None` if it is absent or withheld.
 #[derive(Clone, Debug, Encode, Decode)]
 pub struct Consignment {
     /// Start of the consignment's day in its own time zone, Unix time in milliseconds.
@@ -46,7 +46,7 @@ pub struct Consignment {
     pub(crate) office: Option<Key>,
     #[n(9)]
     pub(crate) transport: Option<Key>,
-    /// At least one line.
+    /// The lines of goods; never empty.
     #[n(10)]
     pub(crate) lines: Vec<Line>,
 }
@@ -88,13 +88,13 @@ pub(crate) struct Line {
     /// The customs value, unless it is zero.
     #[n(4)]
     pub(crate) value: Option<Money>,
-    /// The right code, if a control found the declared one wrong.
+    /// The correct HS code, if a control found that the declared code was wrong.
     #[n(5)]
     pub(crate) found_hs: Option<Hs>,
 }
 
 impl Consignment {
-    /// Reads a valid declaration at the border of `member`.
+    /// Reads a valid declaration that was submitted to `member`.
     pub fn of_declaration(declaration: &Value, member: &str) -> Consignment {
         Consignment::read(declaration, member, declaration["accepted"].as_str(), 0)
     }
@@ -108,7 +108,8 @@ impl Consignment {
         time: Option<&str>,
         latest_ms: u64,
     ) -> Consignment {
-        // Office codes are specific to an administration, while place codes are global.
+        // Qualify an office code with the member, because each administration has its own codes.
+        // Place codes are global.
         let office = document["office"].as_str().map(|office| (member, office));
         let office = office.or(document["place"].as_str().map(|place| ("", place)));
         let mut lines: Vec<Line> = entries(&document["lines"]).map(Line::read).collect();
@@ -116,8 +117,8 @@ impl Consignment {
             lines.push(Line::read(&Value::Null));
         }
         Consignment {
-            // Without a zone, this is the latest instant that is certainly not after the local
-            // midnight.
+            // Without a timestamp, the time zone is unknown. Go back 24 hours, which is at or
+            // before local midnight in every zone.
             day_ms: time.and_then(start_of_day).unwrap_or(latest_ms.saturating_sub(DAY_MS)),
             day: time.and_then(|it| Date::parse(it.get(..10)?)).unwrap_or(Date::of_ms(latest_ms)),
             direction: document["direction"].as_str().map(key),
@@ -137,14 +138,14 @@ impl Consignment {
         self.day
     }
 
-    /// Returns the canonical identifiers of the operators, which [`References::with_aliases`] must
-    /// know.
+    /// Returns the canonical identifiers of the operators. The function passed to
+    /// [`References::with_aliases`] is called with these identifiers.
     pub fn firms(&self) -> impl Iterator<Item = (Scheme, Arc<str>)> + use<> {
         let operators = [&self.importer, &self.exporter, &self.declarant].map(Clone::clone);
         operators.into_iter().flatten().map(|it| (it.scheme, it.firm))
     }
 
-    /// Whether both consignments name an importer, and these are different firms.
+    /// Whether both consignments have an importer, and the two importers are different firms.
     pub(crate) fn has_other_importer(&self, other: &Consignment) -> bool {
         let importers = self.importer.as_ref().zip(other.importer.as_ref());
         importers.is_some_and(|(a, b)| (a.scheme, &a.firm) != (b.scheme, &b.firm))
@@ -153,7 +154,7 @@ impl Consignment {
     /// Returns the keys of the operators under a feature version.
     pub(crate) fn operators(&self, version: Version, references: &References) -> Operators {
         match version.links_firms() {
-            true => self.keyed(|it| references.firm(it.scheme, &it.firm)),
+            true => self.operator_keys(|it| references.firm(it.scheme, &it.firm)),
             false => self.written_operators(),
         }
     }
@@ -161,10 +162,10 @@ impl Consignment {
     /// Returns the keys of the operators' identifiers as written, without linking the identifiers
     /// of one firm.
     pub(crate) fn written_operators(&self) -> Operators {
-        self.keyed(|it| it.written.unwrap_or_else(|| key((it.scheme.name(), &*it.firm))))
+        self.operator_keys(|it| it.written.unwrap_or_else(|| key((it.scheme.name(), &*it.firm))))
     }
 
-    fn keyed(&self, key: impl Fn(&Operator) -> Key) -> Operators {
+    fn operator_keys(&self, key: impl Fn(&Operator) -> Key) -> Operators {
         Operators {
             importer: self.importer.as_ref().map(&key),
             exporter: self.exporter.as_ref().map(&key),
@@ -189,22 +190,22 @@ impl Consignment {
         3 * u8::from(is_stated)
     }
 
-    /// Returns the consignment without some fields.
+    /// Returns a copy of the consignment with `fields` removed.
     pub(crate) fn without(&self, fields: Fields) -> Consignment {
-        let kept = |field| !fields.has(field);
+        let is_kept = |field| !fields.has(field);
         let line = |line: &Line| Line {
-            hs: line.hs.filter(|_| kept(Field::Hs)),
-            origin: line.origin.filter(|_| kept(Field::Origin)),
-            log_mass: line.log_mass.filter(|_| kept(Field::NetMass)),
-            value: line.value.filter(|_| kept(Field::Value)),
+            hs: line.hs.filter(|_| is_kept(Field::Hs)),
+            origin: line.origin.filter(|_| is_kept(Field::Origin)),
+            log_mass: line.log_mass.filter(|_| is_kept(Field::NetMass)),
+            value: line.value.filter(|_| is_kept(Field::Value)),
             ..*line
         };
         Consignment {
-            importer: self.importer.clone().filter(|_| kept(Field::Importer)),
-            exporter: self.exporter.clone().filter(|_| kept(Field::Exporter)),
-            declarant: self.declarant.clone().filter(|_| kept(Field::Declarant)),
-            departure: self.departure.filter(|_| kept(Field::Departure)),
-            office: self.office.filter(|_| kept(Field::Office)),
+            importer: self.importer.clone().filter(|_| is_kept(Field::Importer)),
+            exporter: self.exporter.clone().filter(|_| is_kept(Field::Exporter)),
+            declarant: self.declarant.clone().filter(|_| is_kept(Field::Declarant)),
+            departure: self.departure.filter(|_| is_kept(Field::Departure)),
+            office: self.office.filter(|_| is_kept(Field::Office)),
             lines: self.lines.iter().map(line).collect(),
             ..*self
         }
@@ -225,7 +226,7 @@ impl Line {
         }
     }
 
-    /// Returns the logarithm of `value` for each kilogram of this line.
+    /// Returns the logarithm of the value per kilogram: `value` divided by this line's mass.
     pub(crate) fn log_per_kg(&self, value: Money) -> Option<f32> {
         Some(value.log() - self.log_mass?)
     }
@@ -247,8 +248,8 @@ pub(crate) fn key(values: impl Hash) -> Key {
     hasher.finish()
 }
 
-/// Returns the first operator of a role. The identifier is normalized, so that results of different
-/// members link where the members use the same register.
+/// Returns the first operator with `role`. The identifier is normalized, so that it matches across
+/// members that use the same company register.
 fn operator(document: &Value, role: &str) -> Option<Operator> {
     let operator = entries(&document["operators"]).find(|it| it["role"] == role)?;
     let scheme: Scheme = operator["scheme"].as_str()?.parse().ok()?;

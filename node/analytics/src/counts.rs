@@ -19,10 +19,11 @@ use crate::{
     version::Version,
 };
 
-/// Days in which the weight of a result in a recent rate halves.
+/// Half-life of a result's weight in the `recent_*` features, in days.
 const HALF_LIFE_DAYS: f64 = 30.0;
 
-/// The day with the weight 1, in 2060. An `f64` holds the weights of 80 years before and after it.
+/// The day (in 2060) whose weight is 1. The weights of all days within 80 years of it fit in an
+/// `f64`.
 const EPOCH: Date = Date(32_872);
 
 /// Cap on the recovered amount as a multiple of the value, so that one wrong amount cannot dominate
@@ -34,19 +35,20 @@ const MAX_RECOVERED: f64 = 10.0;
 pub(crate) struct Counts {
     /// The feature version whose rules apply; at least 2.
     pub(crate) version: Version,
-    /// A member keeps its index after its last result is removed.
+    /// The members seen so far. A member stays listed after its last result is removed, so that
+    /// indices are stable.
     pub(crate) members: Vec<Member>,
     pub(crate) groups: HashMap<Key, Tally>,
-    /// The tally of all results that have a group's fields, by [`baseline_direction`] and kind of
-    /// group.
+    /// The baselines, by [`baseline_direction`] and kind of group. Each counts all results that
+    /// contain the fields needed for that kind of group.
     pub(crate) totals: BTreeMap<Option<Key>, [Tally; GROUPS]>,
     pub(crate) medians: Medians,
-    /// For the group of a declared HS subheading, the codes that controls found instead.
+    /// Maps a declared HS subheading to the codes that controls found instead, and how often.
     pub(crate) found_codes: HashMap<Key, BTreeMap<Hs, i64>>,
-    /// The number of findings that recovered an amount, and the sum of their ratios of recovered
-    /// amount to value. The key is a [`recovery_key`].
+    /// Maps a [`recovery_key`] to two values: the number of findings that recovered money, and the
+    /// sum of `recovered amount / value` over those findings.
     pub(crate) recovered: HashMap<Key, (i64, f64)>,
-    /// The number of results of each day, by the start of the day.
+    /// The number of results per day. The key is the start of the day.
     days_ms: BTreeMap<u64, i64>,
 }
 
@@ -61,7 +63,8 @@ pub(crate) struct Member {
 #[derive(Default)]
 pub(crate) struct Tally(pub(crate) Vec<Cell>);
 
-/// The controls of one group in one stratum.
+/// The controls of one group in one stratum. A stratum is a combination of member and kind of
+/// check.
 pub(crate) struct Cell {
     /// The member's index times [`CHECKS`], plus the kind of check.
     pub(crate) stratum: usize,
@@ -81,7 +84,7 @@ pub(crate) struct Findings {
 pub(crate) struct Sum {
     pub(crate) results: i64,
     pub(crate) shares: f64,
-    /// `results` and `shares` again, each result multiplied by the [`weight`] of its day.
+    /// Like `results` and `shares`, but each result is multiplied by the [`weight`] of its day.
     pub(crate) recent_results: f64,
     pub(crate) recent_shares: f64,
 }
@@ -112,8 +115,8 @@ pub(crate) fn median_key(hs6: Key, currency: Option<Currency>) -> Key {
     key((hs6, currency))
 }
 
-/// Returns the group in which a member's recovered amounts are compared: one HS subheading and
-/// origin, or all goods.
+/// Returns the key under which a member's recovered amounts are summed. `goods` is the key of an HS
+/// subheading and origin, or `None` for all goods.
 pub(crate) fn recovery_key(member: usize, goods: Option<Key>) -> Key {
     key((member, goods))
 }
@@ -152,7 +155,7 @@ impl Counts {
         // if the line's HS code has several successors.
         let mut parts: BTreeMap<(usize, Option<Key>), Part> = BTreeMap::new();
         let operators = consignment.operators(self.version, references);
-        for (at, line) in consignment.lines.iter().enumerate() {
+        for (index, line) in consignment.lines.iter().enumerate() {
             if let Some(value) = line.value {
                 change(&mut self.members[member].currencies, value.currency, sign);
             }
@@ -168,18 +171,18 @@ impl Counts {
                         self.count_found_code(hs6, found, sign);
                     }
                 }
-                if revenue.get(at).is_some_and(|it| *it > 0.0) {
+                if revenue.get(index).is_some_and(|it| *it > 0.0) {
                     recovering_goods.insert(keys[Group::Hs6Origin as usize]);
                 }
                 let keys = keys.into_iter().enumerate().filter(|it| it.1.is_some());
                 for key in keys.flat_map(|(group, key)| [(group, key), (group, None)]) {
                     let part = parts.entry(key).or_default();
-                    if part.lines.last() != Some(&at) {
-                        part.lines.push(at);
+                    if part.lines.last() != Some(&index) {
+                        part.lines.push(index);
                         for (finding, shares) in
                             part.findings.iter_mut().zip(shares.iter().flatten())
                         {
-                            *finding += shares[at];
+                            *finding += shares[index];
                         }
                     }
                 }
@@ -257,12 +260,13 @@ impl Tally {
         (stratum, weight): (usize, f64),
         sign: i64,
     ) {
-        let at = self.0.binary_search_by_key(&stratum, |it| it.stratum).unwrap_or_else(|at| {
-            self.0.reserve_exact(1);
-            self.0.insert(at, Cell { stratum, controls: Sum::default(), findings: None });
-            at
-        });
-        let cell = &mut self.0[at];
+        let index =
+            self.0.binary_search_by_key(&stratum, |it| it.stratum).unwrap_or_else(|index| {
+                self.0.reserve_exact(1);
+                self.0.insert(index, Cell { stratum, controls: Sum::default(), findings: None });
+                index
+            });
+        let cell = &mut self.0[index];
         let share = part.lines.len() as f64 / result.consignment.lines.len() as f64;
         cell.controls.count(share, weight, sign);
         if part.findings.iter().any(|share| *share > 0.0) {
@@ -273,7 +277,7 @@ impl Tally {
             }
         }
         if cell.controls.results == 0 {
-            self.0.remove(at);
+            self.0.remove(index);
         }
     }
 }
@@ -283,15 +287,19 @@ impl Findings {
         for (sum, share) in self.by_head.iter_mut().zip(part.findings).filter(|it| it.1 > 0.0) {
             sum.count(share, weight, sign);
         }
-        for it in &result.irregularities {
-            if it.line.is_some_and(|line| part.lines.binary_search(&line).is_err()) {
+        for irregularity in &result.irregularities {
+            if irregularity.line.is_some_and(|line| part.lines.binary_search(&line).is_err()) {
                 continue;
             }
-            match self.by_type.iter_mut().find(|known| known.0 == it.kind && known.1 == it.heads) {
+            match self
+                .by_type
+                .iter_mut()
+                .find(|known| known.0 == irregularity.kind && known.1 == irregularity.heads)
+            {
                 Some(known) => known.2 += sign,
                 None => {
                     self.by_type.reserve_exact(1);
-                    self.by_type.push((it.kind.clone(), it.heads, sign));
+                    self.by_type.push((irregularity.kind.clone(), irregularity.heads, sign));
                 }
             }
         }
@@ -305,14 +313,14 @@ impl Sum {
         let sign = sign as f64;
         // Removing a result leaves a rounding error. Reset the sum when no result is left, and
         // never let it become negative.
-        let added = |sum: f64, more: f64| {
+        let updated_sum = |sum: f64, more: f64| {
             if self.results == 0 { 0.0 } else { (sum + sign * more).max(0.0) }
         };
         *self = Sum {
             results: self.results,
-            shares: added(self.shares, share),
-            recent_results: added(self.recent_results, weight),
-            recent_shares: added(self.recent_shares, weight * share),
+            shares: updated_sum(self.shares, share),
+            recent_results: updated_sum(self.recent_results, weight),
+            recent_shares: updated_sum(self.recent_shares, weight * share),
         };
     }
 }

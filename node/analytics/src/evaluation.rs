@@ -1,7 +1,7 @@
 //! Time-based evaluation: each test case is scored with the results that were known before its day.
 //!
-//! During training, a model is fitted to the earlier results and tested on the last quarter of the
-//! member's own results. `review.rs` tests registered models later.
+//! During training, the newest 25 % of the member's own results form the test period, and a model
+//! is fitted to the earlier results. `review.rs` tests registered models later.
 
 use std::{
     cmp::Reverse,
@@ -30,7 +30,7 @@ use crate::{
     training::FEW_RANDOM_FINDINGS,
 };
 
-/// AUC of the lookup above which labels are suspected of leaking.
+/// If the [`Lookup`] baseline exceeds this AUC, the labels may have leaked.
 const LEAK_AUC: f64 = 0.9;
 /// The metrics are unreliable if the test cases have fewer findings than this.
 pub(crate) const FEW_TEST_FINDINGS: u64 = 30;
@@ -40,7 +40,7 @@ const MAX_ORIGINS: usize = 15;
 /// Declarations of a synthetic sample, each with the type of its irregularity if it has one.
 pub type Truth = [(Consignment, Option<String>)];
 
-/// The evaluation of the overall score, and those of the heads for threats.
+/// The evaluation of the overall score, and the evaluation of each threat's head.
 pub type Evaluations = (Evaluation, BTreeMap<Threat, ThreatEvaluation>);
 
 /// A test case.
@@ -48,7 +48,7 @@ pub(crate) struct Case<'a> {
     pub(crate) consignment: Consignment,
     /// For each head, whether the case has a finding.
     pub(crate) labels: [bool; HEADS],
-    /// `None` for a declaration of a sample.
+    /// The control result; `None` if the case is a declaration from a synthetic sample.
     pub(crate) result: Option<&'a ControlResult>,
 }
 
@@ -63,7 +63,7 @@ pub(crate) struct Prediction {
     known: DriftInput,
 }
 
-/// A member's test cases from one day on.
+/// A member's test cases in the period that starts on the day `from`.
 pub(crate) struct Test<'a> {
     pub(crate) member: &'a str,
     pub(crate) references: &'a Arc<References>,
@@ -74,12 +74,12 @@ pub(crate) struct Test<'a> {
 }
 
 impl TrainingSet {
-    /// Evaluates `holdout`, which was fitted to [`Part::BeforeTest`], against its baselines, and
-    /// stores it in `model` with the profile of the test period.
+    /// Evaluates `holdout`, a model fitted to [`Part::BeforeTest`], against the baselines. Stores
+    /// `holdout` and the profile of the test period in `model`.
     ///
-    /// The test cases are the declarations of `truth` if it is given, and otherwise the member's
-    /// own cases of that period. Returns `None` if there is no `holdout`, or if all test cases have
-    /// the same outcome.
+    /// The test cases are the declarations in `truth`, if any, and otherwise the member's own cases
+    /// in the test period. Returns `None` if there is no `holdout`, or if all test cases have the
+    /// same outcome.
     pub(crate) fn test(
         &self,
         model: &mut Model,
@@ -100,23 +100,23 @@ impl TrainingSet {
         };
         cases.retain(|case| case.consignment.day_ms >= from_ms);
         // Use the same order as a review, so that the same cases give the same bootstrap intervals.
-        cases.sort_by_key(|it| (it.consignment.day, it.result.map(|it| it.seed)));
+        cases.sort_by_key(|case| (case.consignment.day, case.result.map(|it| it.seed)));
         let earlier = self.cases().map(|it| it.1).filter(|it| !self.is_holdout(it));
         let lookup = Lookup::new(earlier, &cases);
         let test = Test { member: &self.member, references: &self.references, from, cases, lookup };
         let models: Vec<&Model> = [&*model].into_iter().chain(&holdout).collect();
-        let ranked = test.rank(&models, self.inputs.iter().map(Input::entry));
-        model.profile = test.profile(&ranked[0]);
+        let predictions = test.rank(&models, self.inputs.iter().map(Input::entry));
+        model.profile = test.profile(&predictions[0]);
         let Some(holdout) = holdout else { return Ok(None) };
 
-        let own: Vec<Input> = self.inputs.iter().filter(is_own).cloned().collect();
+        let own_inputs: Vec<Input> = self.inputs.iter().filter(is_own).cloned().collect();
         let mut local = None;
-        if own.len() < self.inputs.len()
-            && let Some(model) = self.local_model(own.clone(), parameters)?
+        if own_inputs.len() < self.inputs.len()
+            && let Some(model) = self.local_model(own_inputs.clone(), parameters)?
         {
-            local = test.rank(&[&model], own.iter().map(Input::entry)).pop();
+            local = test.rank(&[&model], own_inputs.iter().map(Input::entry)).pop();
         }
-        let evaluations = test.evaluate(&holdout, &ranked[1], local.as_deref());
+        let evaluations = test.evaluate(&holdout, &predictions[1], local.as_deref());
         model.holdout = Some((Box::new(holdout), from));
         Ok(evaluations)
     }
@@ -125,10 +125,10 @@ impl TrainingSet {
     /// training.
     fn local_model(
         &self,
-        own: Vec<Input>,
+        own_inputs: Vec<Input>,
         parameters: Parameters,
     ) -> Result<Option<Model>, ModelError> {
-        match TrainingSet::new(&self.member, own, self.references.clone(), self.max_rows) {
+        match TrainingSet::new(&self.member, own_inputs, self.references.clone(), self.max_rows) {
             Ok(local) if local.can_fit(OVERALL, Part::BeforeTest) => {
                 Ok(Some(local.fit(Part::BeforeTest, (parameters, &[]), &mut || ())?.0))
             }
@@ -138,23 +138,23 @@ impl TrainingSet {
 }
 
 impl Test<'_> {
-    /// Evaluates a model's scores against the baselines, and against those of a `local` model.
-    /// `None` unless the cases have both outcomes.
+    /// Compares a model's predictions with the baselines and with the `local` predictions. Returns
+    /// `None` if all cases have the same outcome.
     pub(crate) fn evaluate(
         &self,
         model: &Model,
-        ranked: &[Prediction],
+        predictions: &[Prediction],
         local: Option<&[Prediction]>,
     ) -> Option<Evaluations> {
         let Test { cases, lookup, from, .. } = self;
         let is_truth = cases.first()?.result.is_none();
-        let column = |ranked: &[Prediction], head: usize| -> Vec<f64> {
-            ranked.iter().map(|it| it.scores[head]).collect()
+        let column = |predictions: &[Prediction], head: usize| -> Vec<f64> {
+            predictions.iter().map(|it| it.scores[head]).collect()
         };
-        let pooled = column(ranked, OVERALL);
+        let pooled = column(predictions, OVERALL);
         let mut scores = vec![(Method::Pooled, pooled.clone())];
         scores.extend(local.map(|it| (Method::Local, column(it, OVERALL))));
-        scores.push((Method::HsOrigin, ranked.iter().map(|it| it.hs_origin).collect()));
+        scores.push((Method::HsOrigin, predictions.iter().map(|it| it.hs_origin).collect()));
         let looked_up =
             cases.iter().map(|it| lookup.rate(&it.consignment).unwrap_or(lookup.overall));
         scores.push((Method::Lookup, looked_up.collect()));
@@ -176,17 +176,17 @@ impl Test<'_> {
             gain: local.and_then(|(_, local)| estimate(&rankings[0].1, Some(local))),
             segments: segments(cases, &pooled, lookup),
             random: (!is_truth).then(|| random_controls(cases, &pooled)),
-            money: model.currency.and_then(|it| self.recovered(ranked, it)),
+            money: model.currency.and_then(|it| self.recovered(predictions, it)),
         };
-        let of_threat = |threat: Threat| {
+        let evaluate_threat = |threat: Threat| {
             let head = threat.head();
-            let metrics = estimate(&rank(&column(ranked, head), head), None)?;
+            let metrics = estimate(&rank(&column(predictions, head), head), None)?;
             let single = estimate(&rank(&pooled, head), None)?;
             let cases = cases.len() as u64;
             let findings = findings(head);
             Some((threat, ThreatEvaluation { cases, findings, metrics, single }))
         };
-        Some((evaluation, model.threats.iter().filter_map(|it| of_threat(it.0)).collect()))
+        Some((evaluation, model.threats.iter().filter_map(|it| evaluate_threat(it.0)).collect()))
     }
 
     /// Returns each model's prediction for each case. A prediction uses only the `results` that
@@ -217,19 +217,21 @@ impl Test<'_> {
     }
 
     /// Builds the profile from the unbiased cases, or from all cases if too few are unbiased.
-    fn profile(&self, ranked: &[Prediction]) -> Option<Profile> {
+    fn profile(&self, predictions: &[Prediction]) -> Option<Profile> {
         let is_unbiased = |case: &Case<'_>| case.result.is_none() || case.is_random();
         let has_enough = self.cases.iter().filter(|it| is_unbiased(it)).count() >= MIN_CASES;
-        let cases = self.cases.iter().zip(ranked).filter(|it| !has_enough || is_unbiased(it.0));
+        let cases =
+            self.cases.iter().zip(predictions).filter(|it| !has_enough || is_unbiased(it.0));
         Profile::new(
             &Vec::from_iter(cases.map(|(_, it)| (it.known, it.scores[OVERALL]))),
             has_enough,
         )
     }
 
-    /// Returns the shares of the recovered amounts that the top cases of three rankings hold.
-    fn recovered(&self, ranked: &[Prediction], currency: Currency) -> Option<Recovered> {
-        let cases = ranked.iter().any(|it| it.at_stake.is_some()).then_some(&self.cases)?;
+    /// Ranks the cases in three ways. For each ranking, returns the share of the recovered money
+    /// that comes from its top cases.
+    fn recovered(&self, predictions: &[Prediction], currency: Currency) -> Option<Recovered> {
+        let cases = predictions.iter().any(|it| it.at_stake.is_some()).then_some(&self.cases)?;
         let amount = |money: Option<Money>| {
             money.filter(|it| it.currency == currency).map_or(0.0, |it| it.amount)
         };
@@ -238,11 +240,11 @@ impl Test<'_> {
         };
         let amounts: Vec<f64> = cases.iter().map(|case| amount(converted(case))).collect();
         let total = Some(amounts.iter().sum::<f64>()).filter(|it| *it > 0.0)?;
-        let share = |percent: u8, by: &dyn Fn(&Prediction) -> f64| {
+        let share = |percent: u8, sort_key: &dyn Fn(&Prediction) -> f64| {
             let mut order: Vec<usize> = (0..cases.len()).collect();
-            order.sort_by(|a, b| by(&ranked[*b]).total_cmp(&by(&ranked[*a])));
+            order.sort_by(|a, b| sort_key(&predictions[*b]).total_cmp(&sort_key(&predictions[*a])));
             order.truncate((cases.len() * usize::from(percent)).div_ceil(100));
-            Figure(order.iter().map(|at| amounts[*at]).sum::<f64>() / total)
+            Figure(order.iter().map(|index| amounts[*index]).sum::<f64>() / total)
         };
         let shares = |percent| RecoveredShares {
             percent,
@@ -258,18 +260,18 @@ impl Test<'_> {
 impl Prediction {
     fn new(model: &Model, scorer: &Scorer<'_>, case: &Consignment) -> Prediction {
         let lines = scorer.measure(case);
-        let mut ranked = Prediction::default();
+        let mut prediction = Prediction::default();
         for (index, head) in model.heads() {
             let scores = predict(&lines, index, head);
-            ranked.scores[index] = scores.iter().copied().fold(0.0, f64::max);
+            prediction.scores[index] = scores.iter().copied().fold(0.0, f64::max);
             if index == Threat::Revenue.head() {
-                ranked.at_stake = scorer.at_stake(case, &lines, &scores);
-                ranked.value = scorer.value(case, &vec![1.0; lines.len()]);
+                prediction.at_stake = scorer.at_stake(case, &lines, &scores);
+                prediction.value = scorer.value(case, &vec![1.0; lines.len()]);
             }
         }
         let rates = lines.iter().map(|it| it.features[OVERALL][HS_ORIGIN]);
         let rates = rates.map(|rate| if rate.is_nan() { 1.0 } else { rate.into() });
-        Prediction { hs_origin: rates.fold(0.0, f64::max), known: known(&lines), ..ranked }
+        Prediction { hs_origin: rates.fold(0.0, f64::max), known: known(&lines), ..prediction }
     }
 }
 
@@ -314,10 +316,10 @@ fn performance((method, ranking): &(Method, Ranking)) -> Option<Performance> {
     Some(Performance { method: *method, metrics, curve })
 }
 
-/// Outcomes by HS subheading, departure, origin and mass. No real data can be predicted by this
-/// tuple alone, so a lookup that succeeds reveals duplicates or a leak.
+/// A baseline that looks up earlier outcomes by HS subheading, departure, origin and mass. These
+/// four fields cannot predict real outcomes, so a high AUC reveals duplicates or leaked labels.
 pub(crate) struct Lookup {
-    /// Lines and findings, for the keys of the test cases.
+    /// The numbers of earlier lines and findings, for each key that occurs in the test cases.
     seen: HashMap<Key, (f64, f64)>,
     overall: f64,
 }
@@ -364,42 +366,44 @@ fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &Lookup) -> Vec<Segment>
     let mut order: Vec<usize> = (0..cases.len()).collect();
     order.sort_by(|a, b| scores[*b].total_cmp(&scores[*a]));
     let mut selected = vec![false; cases.len()];
-    order.iter().take(cases.len().div_ceil(20)).for_each(|at| selected[*at] = true);
-    let segment = |kind: &str, origin: Option<String>, members: Vec<usize>| {
-        let ranking =
-            Ranking::new(members.iter().map(|at| (scores[*at], cases[*at].labels[OVERALL])));
+    order.iter().take(cases.len().div_ceil(20)).for_each(|index| selected[*index] = true);
+    let segment = |kind: &str, origin: Option<String>, indices: Vec<usize>| {
+        let ranking = Ranking::new(
+            indices.iter().map(|index| (scores[*index], cases[*index].labels[OVERALL])),
+        );
         Segment {
             kind: kind.into(),
             origin,
-            cases: members.len() as u64,
-            findings: members.iter().filter(|at| cases[**at].labels[OVERALL]).count() as u64,
-            selected: members.iter().filter(|at| selected[**at]).count() as u64,
+            cases: indices.len() as u64,
+            findings: indices.iter().filter(|index| cases[**index].labels[OVERALL]).count() as u64,
+            selected: indices.iter().filter(|index| selected[**index]).count() as u64,
             auc: ranking.curve().auc().map(Figure),
         }
     };
     let mut origins: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-    for (at, case) in cases.iter().enumerate() {
+    for (index, case) in cases.iter().enumerate() {
         for origin in case.consignment.lines.iter().filter_map(|line| line.origin) {
-            let members = origins.entry(String::from_utf8_lossy(&origin).into()).or_default();
-            if members.last() != Some(&at) {
-                members.push(at);
+            let indices = origins.entry(String::from_utf8_lossy(&origin).into()).or_default();
+            if indices.last() != Some(&index) {
+                indices.push(index);
             }
         }
     }
     let mut origins: Vec<_> = origins.into_iter().collect();
-    origins.sort_by_key(|(_, members)| Reverse(members.len()));
+    origins.sort_by_key(|(_, indices)| Reverse(indices.len()));
     let origins = origins.into_iter().take(MAX_ORIGINS);
-    let having =
-        |has: &dyn Fn(&Case<'_>) -> bool| (0..cases.len()).filter(|at| has(&cases[*at])).collect();
+    let indices_where = |predicate: &dyn Fn(&Case<'_>) -> bool| {
+        (0..cases.len()).filter(|index| predicate(&cases[*index])).collect()
+    };
     let others = [
         segment(
             "unbiased",
             None,
-            having(&|case| case.result.is_some_and(ControlResult::is_unbiased)),
+            indices_where(&|case| case.result.is_some_and(ControlResult::is_unbiased)),
         ),
-        segment("unseen", None, having(&|case| lookup.rate(&case.consignment).is_none())),
+        segment("unseen", None, indices_where(&|case| lookup.rate(&case.consignment).is_none())),
     ];
-    let by_origin = origins.map(|(origin, members)| segment("origin", Some(origin), members));
+    let by_origin = origins.map(|(origin, indices)| segment("origin", Some(origin), indices));
     others.into_iter().filter(|it| it.cases > 0).chain(by_origin).collect()
 }
 

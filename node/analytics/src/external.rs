@@ -1,5 +1,5 @@
-//! The card of an external model: a file that a team trained and runs itself, and that the node
-//! never parses.
+//! The card of an external model, which an analytics team trains and runs outside the node. The
+//! node never parses the model's file.
 //!
 //! `schemas/records/model/5.json` is the schema.
 
@@ -59,12 +59,12 @@ pub struct Metric {
 }
 
 impl OwnerRecordCount {
-    /// Counts records that are sorted by owner.
+    /// Counts the records of each owner. `records` must be sorted by owner.
     pub fn count(records: &[TrainingRecord]) -> Vec<OwnerRecordCount> {
-        let owned = |it: &[TrainingRecord]| OwnerRecordCount {
-            member: it[0].owner.clone(),
-            records: it.len() as u64,
+        let count_for_owner = |owner_records: &[TrainingRecord]| OwnerRecordCount {
+            member: owner_records[0].owner.clone(),
+            records: owner_records.len() as u64,
         };
-        records.chunk_by(|a, b| a.owner == b.owner).map(owned).collect()
+        records.chunk_by(|a, b| a.owner == b.owner).map(count_for_owner).collect()
     }
 }

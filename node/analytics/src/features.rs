@@ -1,4 +1,5 @@
-//! The definitions of the features: the columns of the table, and the groups behind the rates.
+//! Defines the features (the columns of the feature table), and the groups for which rates of
+//! findings are computed.
 
 use crate::{
     Consignment, FEATURE_VERSION,
@@ -7,7 +8,7 @@ use crate::{
     references::Code,
 };
 
-/// A set of results with a rate of findings.
+/// A way to group results, such as by importer. Each group has its own rate of findings.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Group {
     Importer,
@@ -44,18 +45,18 @@ pub(crate) fn keys(
         Some(key((hs.first(digits)?, edition.filter(|_| digits == 6))))
     });
     let origin = line.origin.map(key);
-    let alone = |value: Option<Key>| Some((value?, 0));
+    let single_field = |value: Option<Key>| Some((value?, 0));
     let values = [
-        alone(importer),
-        alone(exporter),
-        alone(declarant),
-        alone(hs6),
-        alone(hs4),
-        alone(hs2),
-        alone(origin),
-        alone(consignment.departure),
-        alone(consignment.office),
-        alone(consignment.transport),
+        single_field(importer),
+        single_field(exporter),
+        single_field(declarant),
+        single_field(hs6),
+        single_field(hs4),
+        single_field(hs2),
+        single_field(origin),
+        single_field(consignment.departure),
+        single_field(consignment.office),
+        single_field(consignment.transport),
         hs6.zip(origin),
         exporter.zip(hs6),
         importer.zip(hs4),
@@ -96,13 +97,13 @@ impl Group {
     }
 }
 
-/// The results behind a rate.
+/// The results from which a rate is computed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Scope {
     All,
     /// Only the results of the consignment's own member.
     Own,
-    /// All results, weighted by exponential decay with their age.
+    /// All results, with weights that decay exponentially with age.
     Recent,
 }
 
@@ -216,16 +217,16 @@ pub(crate) const MASS_VS_MEDIAN: usize = 18;
 /// Index of the feature `value_per_kg_vs_median`.
 pub(crate) const VALUE_VS_MEDIAN: usize = 19;
 
-/// The feature values of one line; NaN is missing. XGBoost compares `f32` values, so wider ones
-/// would send some rows of an imported model down another branch.
+/// The feature values of one line; NaN marks a missing value. The type is `f32`, as in XGBoost:
+/// with `f64`, some rows would take a different branch in an imported model.
 pub type Features = [f32; FEATURES.len()];
 
-/// The controls behind a rate, as a reason reports them.
+/// The counts from which a rate was computed. They are reported in the reasons for a score.
 #[derive(Default)]
 pub(crate) struct Evidence {
     pub(crate) controls: u64,
     pub(crate) findings: u64,
-    /// Administrations that made the findings.
+    /// Number of administrations that reported the findings.
     pub(crate) members: u64,
     /// Findings by type of irregularity.
     pub(crate) irregularities: std::collections::BTreeMap<std::sync::Arc<str>, i64>,

@@ -37,7 +37,7 @@ impl Field {
         Field::Value,
     ];
 
-    /// Returns the name in responses and cards.
+    /// Returns the field's name, as used in API responses and model cards.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Field::Importer => "importer",
@@ -58,9 +58,9 @@ impl Field {
 pub(crate) struct Fields(u16);
 
 impl Fields {
-    /// Returns the fields that have a property.
-    pub(crate) fn matching(mut has: impl FnMut(Field) -> bool) -> Fields {
-        Fields(Field::ALL.into_iter().filter(|it| has(*it)).map(|it| 1 << it as u16).sum())
+    /// Returns the fields for which `predicate` is true.
+    pub(crate) fn matching(mut predicate: impl FnMut(Field) -> bool) -> Fields {
+        Fields(Field::ALL.into_iter().filter(|it| predicate(*it)).map(|it| 1 << it as u16).sum())
     }
 
     pub(crate) fn has(self, field: Field) -> bool {
@@ -102,9 +102,9 @@ impl Presence {
         (self.results[0] + self.results[1]).unsigned_abs()
     }
 
-    /// Returns the shares of the clean results and of the findings that state a field, and the
-    /// significance of their difference in standard errors. `None` unless both outcomes occur.
-    fn shares(&self, field: Field) -> Option<([f64; 2], f64)> {
+    /// Returns a field's fill rates in clean results and in findings, and their difference measured
+    /// in standard errors. Returns `None` unless both outcomes occur.
+    fn fill_rates(&self, field: Field) -> Option<([f64; 2], f64)> {
         let [clean, found] = self.results.map(|it| it as f64);
         let stated = self.stated[field as usize].map(|it| it as f64 / 3.0);
         let shares = [stated[0] / clean, stated[1] / found];
@@ -116,7 +116,7 @@ impl Presence {
     /// Returns the fields whose presence leaks the outcome.
     pub(crate) fn leaking_fields(&self) -> Fields {
         Fields::matching(|field| {
-            self.shares(field).is_some_and(|([clean, found], errors)| {
+            self.fill_rates(field).is_some_and(|([clean, found], errors)| {
                 (clean - found).abs() >= MIN_FILL_RATE_GAP && errors >= MIN_STANDARD_ERRORS
             })
         })
@@ -131,8 +131,8 @@ impl Presence {
         let ignored = self.leaking_fields();
         let mut draw = || split_mix(&mut state) as f64 / u64::MAX as f64;
         let mut masked = result.consignment.without(Fields::matching(|field| {
-            let kept = if field == Field::Hs { 1.0 } else { 1.0 - masked_share };
-            draw() > kept * self.keep_probability(field, found) || ignored.has(field)
+            let kept_share = if field == Field::Hs { 1.0 } else { 1.0 - masked_share };
+            draw() > kept_share * self.keep_probability(field, found) || ignored.has(field)
         }));
         if draw() < masked_share {
             masked
@@ -143,10 +143,10 @@ impl Presence {
         masked
     }
 
-    /// Returns the share of an outcome's results that may keep a field, so that findings and clean
-    /// results state the field equally often.
+    /// Returns the probability of keeping `field` in a result with the outcome `found`. The
+    /// probability is chosen so that findings and clean results end up with the same fill rate.
     fn keep_probability(&self, field: Field, found: bool) -> f64 {
-        match self.shares(field) {
+        match self.fill_rates(field) {
             Some((shares, errors)) if errors >= MIN_STANDARD_ERRORS / 2.0 => {
                 (shares[usize::from(!found)] / shares[usize::from(found)]).min(1.0)
             }

@@ -22,7 +22,8 @@ pub struct Health {
     pub records: u64,
     /// Training records that are withdrawn, erased, or no longer covered by an agreement.
     pub uncovered: u64,
-    /// Members whose results are in the rates, but were not in the training data.
+    /// Members whose results now contribute to the rates of findings, but were not in the training
+    /// data.
     pub new_members: Vec<String>,
     /// Warnings for those who approve or use the model.
     pub warnings: Vec<Warning>,
@@ -33,7 +34,7 @@ impl TrainingRecords {
     /// time.
     ///
     /// # Errors
-    /// If the file is no manifest.
+    /// If the file is not a manifest.
     pub fn read(manifest: &[u8]) -> Result<TrainingRecords, decode::Error> {
         let mut decoder = Decoder::new(manifest);
         decoder.array()?;
@@ -52,31 +53,36 @@ impl TrainingRecords {
         self.0.values().map(Vec::len).sum()
     }
 
-    /// Returns the day after the newest control among the records that `history` has.
+    /// Returns the day after the newest control in the training data. Records that are missing from
+    /// `history` are ignored.
     pub fn unseen_from(&self, history: &History) -> Date {
         let results = self.0.values().flatten().filter_map(|it| history.results.get(*it));
         Date(results.map(|it| it.unpack().consignment.day.0 + 1).max().unwrap_or(0))
     }
 
-    /// Returns the number of each owner's records that `history` lacks.
+    /// Returns, for each owner, the number of training records that are missing from `history`.
     pub fn uncovered(&self, history: &History) -> Vec<u64> {
         let missing = |all: &Vec<_>| all.iter().filter(|it| !history.contains(**it)).count() as u64;
         self.0.values().map(missing).collect()
     }
 
-    /// Describes the model's health, with the numbers that [`uncovered`](Self::uncovered) returned.
+    /// Describes the model's health. `uncovered` is the result of [`Self::uncovered`].
     pub fn health(&self, history: &History, uncovered: &[u64]) -> Health {
         let records = self.records() as u64;
-        let gone = uncovered.iter().sum::<u64>();
-        let owners = || self.0.iter().zip(uncovered).filter(|(_, gone)| **gone > 0);
+        let missing_count = uncovered.iter().sum::<u64>();
+        let affected_owners =
+            || self.0.iter().zip(uncovered).filter(|(_, missing_count)| **missing_count > 0);
         let mut warnings = Vec::new();
-        if gone as f64 >= UNCOVERED_WARNING_SHARE * records as f64 && gone > 0
-            || owners().any(|((_, all), gone)| *gone == all.len() as u64)
+        if missing_count as f64 >= UNCOVERED_WARNING_SHARE * records as f64 && missing_count > 0
+            || affected_owners().any(|((_, all), missing_count)| *missing_count == all.len() as u64)
         {
             let message = format!(
-                "{gone} of the model's {records} training records are withdrawn, erased or no longer \
+                "{missing_count} of the model's {records} training records are withdrawn, erased or no longer \
                  covered by an agreement ({}). The rates no longer include them. Train a new model.",
-                join_names(owners().map(|((owner, _), gone)| format!("{gone} of {owner}")))
+                join_names(
+                    affected_owners()
+                        .map(|((owner, _), missing_count)| format!("{missing_count} of {owner}"))
+                )
             );
             warnings.push(Warning::new("uncovered-data", message));
         }
@@ -91,6 +97,6 @@ impl TrainingRecords {
             );
             warnings.push(Warning::new("new-members", message));
         }
-        Health { records, uncovered: gone, new_members, warnings }
+        Health { records, uncovered: missing_count, new_members, warnings }
     }
 }

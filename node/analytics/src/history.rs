@@ -29,15 +29,16 @@ impl Fingerprint {
 #[derive(Default)]
 pub struct History {
     pub(crate) results: Results,
-    /// Results with a label.
+    /// Number of results with a label.
     labelled: u64,
     pub(crate) references: Arc<References>,
     /// The counts of the cases, under the newest feature version.
     pub(crate) counts: Counts,
     hit_rates: HitRates,
-    /// The counts of individual results, computed when a model of feature version 2 first scores.
+    /// The counts for feature version 2, which counts results instead of cases. Computed on first
+    /// use.
     version2: OnceLock<Counts>,
-    /// Computed when a model of feature version 1 first scores.
+    /// The counts for feature version 1. Computed on first use.
     version1: OnceLock<version1::Counts>,
 }
 
@@ -77,7 +78,7 @@ impl History {
         }
     }
 
-    /// Whether the history has a version of a record.
+    /// Whether the history contains any version of `record`.
     pub fn contains(&self, record: Fingerprint) -> bool {
         self.results.get(record).is_some()
     }
@@ -98,7 +99,7 @@ impl History {
         self.hit_rates.rates()
     }
 
-    /// Returns the tables by which the results are counted.
+    /// Returns the reference tables and aliases used to count the results.
     pub fn references(&self) -> &Arc<References> {
         &self.references
     }
@@ -116,16 +117,16 @@ impl History {
 
     /// Returns the counts for a feature version, which must be 2 or later.
     pub(crate) fn counts(&self, version: Version) -> &Counts {
-        let of_results = || {
+        let count_results = || {
             let mut counts = Counts::new(version);
             self.results.iter().for_each(|it| counts.count(&it.unpack(), &self.references, 1));
             counts
         };
-        if version.0 == 2 { self.version2.get_or_init(of_results) } else { &self.counts }
+        if version.0 == 2 { self.version2.get_or_init(count_results) } else { &self.counts }
     }
 
-    /// Returns the most frequent currency in the member's results, or in all results if the member
-    /// has no values.
+    /// Returns the most frequent currency in the member's results. If none of them has a customs
+    /// value, uses the results of all members.
     pub(crate) fn usual_currency(&self, member: &str) -> Option<Currency> {
         Currency::most_used(self.counts.members.iter().flat_map(|it| {
             it.currencies.iter().map(|(currency, count)| (*it.id == *member, *currency, *count))
@@ -151,13 +152,13 @@ impl History {
         mut visit_day: impl FnMut(&History, &[usize]) -> Vec<T>,
     ) -> Vec<T> {
         // Sorting by the seed makes the order of the floating-point sums independent of record ids.
-        let place = |it: ControlResult| (it.known_ms, it.consignment.day_ms, it.seed);
-        let mut results = Vec::from_iter(results.map(|it| (place(it.1.unpack()), it)));
+        let sort_key = |it: ControlResult| (it.known_ms, it.consignment.day_ms, it.seed);
+        let mut results = Vec::from_iter(results.map(|it| (sort_key(it.1.unpack()), it)));
         results.sort_by_key(|it| it.0);
         let mut results = results.into_iter().peekable();
         let mut order: Vec<usize> = (0..cases.len()).collect();
-        order.sort_by_cached_key(|at| cases[*at].day_ms);
-        let mut seen = Vec::with_capacity(cases.len());
+        order.sort_by_cached_key(|index| cases[*index].day_ms);
+        let mut outputs = Vec::with_capacity(cases.len());
         for day in order.chunk_by(|a, b| cases[*a].day_ms == cases[*b].day_ms) {
             let day_ms = cases[day[0]].day_ms;
             while let Some((_, (record, result))) =
@@ -165,9 +166,9 @@ impl History {
             {
                 self.insert(record, result.clone());
             }
-            seen.extend(day.iter().copied().zip(visit_day(&self, day)));
+            outputs.extend(day.iter().copied().zip(visit_day(&self, day)));
         }
-        seen.sort_unstable_by_key(|it| it.0);
-        seen.into_iter().map(|it| it.1).collect()
+        outputs.sort_unstable_by_key(|it| it.0);
+        outputs.into_iter().map(|it| it.1).collect()
     }
 }

@@ -1,5 +1,5 @@
-//! Checks the holdout model of an imported model. The card shows the holdout model's metrics
-//! instead of the model's own.
+//! Checks the holdout model that comes with an imported model. A holdout model is trained without
+//! the test period, and the card shows its metrics.
 
 use crate::{History, Input, Model, ModelError, Row, TrainingSet, threat::OVERALL};
 
@@ -23,8 +23,8 @@ impl TrainingSet {
         let pairs =
             History::new(self.references.clone()).replay(results, &cases, |history, day| {
                 let scorer = history.scorer(model, &self.member);
-                let pair = |at: &usize| {
-                    let features = scorer.measure(cases[*at])[0].features[OVERALL];
+                let pair = |index: &usize| {
+                    let features = scorer.measure(cases[*index])[0].features[OVERALL];
                     [model, holdout].map(|it| it.overall.log_odds(&features))
                 };
                 day.iter().map(pair).collect()
@@ -40,26 +40,27 @@ impl TrainingSet {
                 "disagrees with the model: the correlation of their scores is {correlation:.2}, and must be at least {MIN_CORRELATION}"
             ));
         }
-        // The file does not say whether the rows were weighted, so the larger share counts.
+        // The file does not say whether the rows were weighted. Compute the share of rows before
+        // the test period both ways, and use the larger share.
         let rows = self.rows();
-        let before = |weight: fn(&Row<'_>) -> f64| {
-            let before: f64 = rows.iter().filter(|it| !it.holdout).map(weight).sum();
-            before / rows.iter().map(weight).sum::<f64>()
+        let before_test = |weight: fn(&Row<'_>) -> f64| {
+            let before_test: f64 = rows.iter().filter(|it| !it.holdout).map(weight).sum();
+            before_test / rows.iter().map(weight).sum::<f64>()
         };
-        let expected = before(|_| 1.0).max(before(|it| it.weight));
-        let trained = holdout.overall.trained_weight() / model.overall.trained_weight();
-        if expected < 0.9 && trained > 1.0 - (1.0 - expected) / 4.0 {
+        let expected_share = before_test(|_| 1.0).max(before_test(|it| it.weight));
+        let trained_share = holdout.overall.trained_weight() / model.overall.trained_weight();
+        if expected_share < 0.9 && trained_share > 1.0 - (1.0 - expected_share) / 4.0 {
             return refuse(format!(
                 "was trained on {:.0} % as many rows as the model, but only {:.0} % of the rows precede the test period",
-                100.0 * trained,
-                100.0 * expected
+                100.0 * trained_share,
+                100.0 * expected_share
             ));
         }
         Ok(correlation)
     }
 }
 
-/// Returns Pearson's correlation; 0 if one side is constant.
+/// Returns Pearson's correlation; 0 if either variable is constant.
 fn correlation(pairs: &[[f64; 2]]) -> f64 {
     let means =
         [0, 1].map(|side| pairs.iter().map(|it| it[side]).sum::<f64>() / pairs.len() as f64);

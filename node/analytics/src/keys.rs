@@ -1,4 +1,4 @@
-//! The keys of an XGBoost file whose effect on the scores is known.
+//! Rejects XGBoost files with unknown JSON keys, which might affect the scores.
 
 use serde_json::Value;
 
@@ -41,19 +41,19 @@ pub(crate) fn check(file: &[u8]) -> Result<(), ModelError> {
     check_at(&serde_json::from_slice(file).map_err(|it| ModelError(it.to_string()))?, "")
 }
 
-fn check_at(value: &Value, place: &str) -> Result<(), ModelError> {
-    if let Some(trees) = value.as_array().filter(|_| place.ends_with("/trees")) {
-        return trees.iter().try_for_each(|it| check_at(it, &format!("{place}/*")));
+fn check_at(value: &Value, pointer: &str) -> Result<(), ModelError> {
+    if let Some(trees) = value.as_array().filter(|_| pointer.ends_with("/trees")) {
+        return trees.iter().try_for_each(|it| check_at(it, &format!("{pointer}/*")));
     }
-    let Some((_, known)) = KNOWN_KEYS.iter().find(|it| it.0 == place) else { return Ok(()) };
+    let Some((_, known_keys)) = KNOWN_KEYS.iter().find(|it| it.0 == pointer) else { return Ok(()) };
     for (key, value) in value.as_object().into_iter().flatten() {
-        if !known.split(' ').any(|it| it == key) {
+        if !known_keys.split(' ').any(|it| it == key) {
             let message = format!(
-                "the key {key:?} in \"{place}\" may change the scores, and this release does not implement it"
+                "the key {key:?} in \"{pointer}\" may change the scores, and this release does not implement it"
             );
             return Err(ModelError(message));
         }
-        check_at(value, &format!("{place}/{key}"))?;
+        check_at(value, &format!("{pointer}/{key}"))?;
     }
     Ok(())
 }

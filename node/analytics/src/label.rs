@@ -27,9 +27,9 @@ const CONSIDERED_SATISFACTORY: &str = "A2";
 /// an imported history.
 pub(crate) const LATE_DAYS: u64 = 30;
 
-/// Minimum number of late entries on one day that count as an import. They must also make up
-/// [`IMPORTED_SHARE`] of the member's results, and their controls must span [`IMPORTED_DAYS`],
-/// which is longer than a laboratory's monthly batch.
+/// A member's late entries of one day count as an import if there are at least this many. They must
+/// also be at least [`IMPORTED_SHARE`] of the member's results, and their controls must span
+/// [`IMPORTED_DAYS`]. That span excludes a laboratory's monthly batch.
 const IMPORTED_RESULTS: usize = 20;
 const IMPORTED_SHARE: f64 = 0.05;
 const IMPORTED_DAYS: u64 = 45;
@@ -64,7 +64,8 @@ pub struct ControlResult {
     pub(crate) recovered: Option<Money>,
     #[n(10)]
     pub(crate) selection: Selection,
-    /// Seed of the random choices about this result. It is the same on every network.
+    /// Seed for sampling and masking this result. It depends only on the member and the content, so
+    /// it is the same on every network.
     #[n(11)]
     pub(crate) seed: u64,
     /// The scores that a risk system gave the consignment, each with the name of its model.
@@ -82,10 +83,10 @@ pub(crate) enum Check {
     Scan,
     #[n(2)]
     Documents,
-    /// Documents, after release.
+    /// A check of documents after the goods were released.
     #[n(3)]
     Audit,
-    /// Seals and other checks, or a withheld kind.
+    /// Any other check, such as of container seals. Also used if the kind is withheld.
     #[n(4)]
     Other,
 }
@@ -147,23 +148,24 @@ impl Selection {
 }
 
 impl ControlResult {
-    /// Reads a control result of `member`, from which any field may be withheld. `recorded_ms` is
-    /// its ledger time, which stands in for withheld times.
+    /// Reads a control result of `member`. Any field may be withheld. The ledger time `recorded_ms`
+    /// is used in place of withheld times.
     pub fn read(document: &Value, member: &str, recorded_ms: u64) -> ControlResult {
         let [controlled, entered] = ["controlled", "entered"].map(|it| document[it].as_str());
         let controlled_ms = controlled.and_then(parse_time);
-        // Clocks may put the entry before the control; a result must never precede its own day.
+        // Clock skew may put the time of entry before the control. Use the later time, so that a
+        // result is never known before its control.
         let entered_ms = entered.and_then(parse_time).unwrap_or(recorded_ms);
         let entered_ms = entered_ms.max(controlled_ms.unwrap_or(0));
         let consignment = Consignment::read(document, member, controlled.or(entered), entered_ms);
-        let irregularity = |it: &Value| {
-            let number = it["line"].as_u64().and_then(|it| u16::try_from(it).ok());
+        let irregularity = |entry: &Value| {
+            let number = entry["line"].as_u64().and_then(|it| u16::try_from(it).ok());
             let mut lines = consignment.lines.iter();
-            let kind = it["type"].as_str().unwrap_or("other");
+            let kind = entry["type"].as_str().unwrap_or("other");
             Irregularity {
                 line: number.and_then(|_| lines.position(|line| line.number == number)),
                 kind: kind.into(),
-                heads: Heads::of(kind, it["severity"] == "serious"),
+                heads: Heads::of(kind, entry["severity"] == "serious"),
             }
         };
         let name = document["selection"]["model"].as_str();
@@ -177,7 +179,7 @@ impl ControlResult {
             controlled_ms: controlled_ms.unwrap_or(entered_ms),
             known_ms: entered_ms,
             is_entry_assumed: false,
-            check: check(document),
+            check: most_thorough_check(document),
             outcome: outcome(document),
             irregularities: entries(&document["irregularities"]).map(irregularity).collect(),
             recovered: Money::read(&document["recovered"]),
@@ -214,15 +216,15 @@ impl ControlResult {
         (self.outcome != Outcome::Unknown).then_some(self.outcome == Outcome::Found)
     }
 
-    /// Whether the result is a finding for a head. A finding whose irregularities are withheld
-    /// belongs to no threat.
+    /// Whether the result has a finding of the kind that `head` scores. If the irregularities are
+    /// withheld, the finding counts only for the overall head.
     pub(crate) fn has_finding(&self, head: usize) -> bool {
         self.outcome == Outcome::Found
             && (head == OVERALL || self.irregularities.iter().any(|it| it.heads.has(head)))
     }
 
-    /// Returns each line's share in the finding of a head. The shares add up to 1, or to 0 without
-    /// a finding.
+    /// Divides the finding for `head` among the lines, and returns each line's share. The shares
+    /// add up to 1, or to 0 if there is no finding.
     pub(crate) fn shares(&self, head: usize) -> Vec<f64> {
         let mut shares = vec![0.0; self.consignment.lines.len()];
         if !self.has_finding(head) {
@@ -249,29 +251,29 @@ impl ControlResult {
 /// A single result does not show whether it was imported or came late from a laboratory, so
 /// `results` must include every result that the member may use.
 pub fn backdate_imported<'a>(results: impl Iterator<Item = &'a mut PackedResult>) {
-    let mut all: HashMap<Arc<str>, usize> = HashMap::new();
-    let mut late: HashMap<_, Vec<(u64, &mut PackedResult)>> = HashMap::new();
+    let mut count_by_member: HashMap<Arc<str>, usize> = HashMap::new();
+    let mut late_batches: HashMap<_, Vec<(u64, &mut PackedResult)>> = HashMap::new();
     for packed in results {
-        let it = packed.unpack();
-        *all.entry(it.member.clone()).or_default() += 1;
-        if it.known_ms - it.controlled_ms > LATE_DAYS * DAY_MS {
-            let batch = late.entry((it.member, it.known_ms / DAY_MS)).or_default();
-            batch.push((it.controlled_ms, packed));
+        let result = packed.unpack();
+        *count_by_member.entry(result.member.clone()).or_default() += 1;
+        if result.known_ms - result.controlled_ms > LATE_DAYS * DAY_MS {
+            let batch = late_batches.entry((result.member, result.known_ms / DAY_MS)).or_default();
+            batch.push((result.controlled_ms, packed));
         }
     }
-    late.retain(|(member, _), batch| {
+    late_batches.retain(|(member, _), batch| {
         let times = batch.iter().map(|it| it.0);
         let span_ms = times.clone().max().zip(times.min()).map_or(0, |(last, first)| last - first);
         span_ms >= IMPORTED_DAYS * DAY_MS
             && batch.len() >= IMPORTED_RESULTS
-            && batch.len() as f64 >= IMPORTED_SHARE * all[member] as f64
+            && batch.len() as f64 >= IMPORTED_SHARE * count_by_member[member] as f64
     });
-    for (known_ms, packed) in late.into_values().flatten() {
+    for (known_ms, packed) in late_batches.into_values().flatten() {
         *packed = ControlResult { known_ms, is_entry_assumed: true, ..packed.unpack() }.pack();
     }
 }
 
-fn check(document: &Value) -> Check {
+fn most_thorough_check(document: &Value) -> Check {
     // Types of control: EU code list CL716.
     let kind = |control: &Value| match control.as_str() {
         Some("40" | "42" | "43" | "44" | "45") => Check::Goods,

@@ -11,23 +11,25 @@
 //! one function computes the features for training and for scoring. Most features are rates of
 //! findings in a [`History`]. A [`TrainingSet`] replays the results in time order to compute its
 //! rows; a node keeps its history current, so a new finding changes scores without retraining. Both
-//! hold each result as a [`PackedResult`]; only the cases behind at most [`MAX_ROWS`] rows are
-//! unpacked for long.
+//! hold each result as a [`PackedResult`]. Only the cases sampled for training (at most
+//! [`MAX_ROWS`] rows) stay unpacked in memory.
 //!
 //! A [`Model`] has a [`Head`] of gradient-boosted trees for all findings and one for each
 //! [`Threat`], and is stored as XGBoost JSON. Its [`card::Card`] describes the training data and
-//! the evaluation. Of an image [`classifier`] and of an [`external`] model, this crate has only the
-//! card. [`review()`] tests trained models on later results, and [`DriftMonitor`] compares scored
-//! declarations with the test period.
+//! the evaluation. For image classifiers and external models, this crate defines only the card (see
+//! [`classifier`] and [`external`]). [`review()`] tests trained models on later results, and
+//! [`DriftMonitor`] compares scored declarations with the test period.
 //!
 //! # Invariants
 //! * A feature of a row depends only on results that were known before the row's day.
-//! * The results of one member about one consignment are one row and one count.
+//! * The results of one member about one consignment are merged into one case, which is counted
+//!   once.
 //! * The same results and parameters give the same model file, in whatever order the results come.
-//! * Removing a result from a history undoes adding it, except for rounding errors far below the
-//!   steps of a rate.
+//! * Removing a result from a history undoes adding it, except for rounding errors. These are far
+//!   smaller than the precision to which rates are rounded.
 //! * A model scores with the features of the version that it was trained on.
-//! * A model file is validated before `forust-ml`, which validates nothing, sees its trees.
+//! * A model file is validated before its trees are passed to `forust-ml`, which does no
+//!   validation.
 //!
 //! # What this crate must never depend on
 //! Storage, network, clocks, and randomness other than its own seeded generator.

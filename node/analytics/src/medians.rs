@@ -22,7 +22,7 @@ impl Medians {
         }
     }
 
-    /// Returns the number of a group's amounts.
+    /// Returns the number of amounts in a group.
     pub(crate) fn amounts(&self, group: Key) -> i64 {
         self.0.get(&group).map_or(0, |it| it.0)
     }
@@ -38,10 +38,10 @@ impl Medians {
     }
 }
 
-/// Adds `by` to a count, and removes the entry if the count reaches zero.
-pub(crate) fn change<K: Ord + Clone>(counts: &mut BTreeMap<K, i64>, key: K, by: i64) {
+/// Adds `delta` to a count, and removes the entry if the count reaches zero.
+pub(crate) fn change<K: Ord + Clone>(counts: &mut BTreeMap<K, i64>, key: K, delta: i64) {
     let count = counts.entry(key.clone()).or_default();
-    *count += by;
+    *count += delta;
     if *count == 0 {
         counts.remove(&key);
     }

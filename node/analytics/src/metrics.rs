@@ -7,7 +7,8 @@ use crate::card::{Budget, Estimate, Figure, Metrics};
 /// Inspection budgets, in percent of the cases.
 pub(crate) const BUDGETS: [u8; 4] = [1, 2, 5, 10];
 
-/// Bootstrap resamples; the 5th and the 196th value bound the 95 % interval.
+/// Number of bootstrap resamples. When sorted, the 5th and the 196th values are the ends of the
+/// 95 % interval.
 const RESAMPLES: usize = 200;
 
 /// The AUC, then precision and recall at each budget.
@@ -63,13 +64,13 @@ impl Curve {
     /// Returns the AUC; `None` unless both classes occur.
     pub(crate) fn auc(&self) -> Option<f64> {
         let (all, found) = self.total();
-        let strip = |pair: &[(f64, f64)]| {
+        let trapezoid_area = |pair: &[(f64, f64)]| {
             let (all_a, found_a) = pair[0];
             let (all_b, found_b) = pair[1];
             ((all_b - found_b) - (all_a - found_a)) * (found_a + found_b) / 2.0
         };
         let pairs = found * (all - found);
-        (pairs > 0.0).then(|| self.0.windows(2).map(strip).sum::<f64>() / pairs)
+        (pairs > 0.0).then(|| self.0.windows(2).map(trapezoid_area).sum::<f64>() / pairs)
     }
 
     /// Returns precision and recall when the top `percent` of the cases are selected.
@@ -94,10 +95,10 @@ impl Curve {
 /// paired differences between their metrics instead. `None` unless both classes occur.
 pub(crate) fn estimate(ranking: &Ranking, minus: Option<&Ranking>) -> Option<Metrics> {
     let values = |weights: &[u32]| -> Option<Values> {
-        let of = |ranking: &Ranking| ranking.weighted(|at| weights[at]).values();
-        let values = of(ranking)?;
-        let other = minus.map_or(Some(Values::default()), of)?;
-        Some(array::from_fn(|at| values[at] - other[at]))
+        let metrics_of = |ranking: &Ranking| ranking.weighted(|index| weights[index]).values();
+        let values = metrics_of(ranking)?;
+        let other = minus.map_or(Some(Values::default()), metrics_of)?;
+        Some(array::from_fn(|index| values[index] - other[index]))
     };
     let count = ranking.cases.len();
     let observed = values(&vec![1; count])?;
@@ -112,16 +113,17 @@ pub(crate) fn estimate(ranking: &Ranking, minus: Option<&Ranking>) -> Option<Met
         }
         resamples.extend(values(&weights));
     }
-    let estimate = |at: usize| {
-        let mut sorted: Vec<f64> = resamples.iter().map(|values| values[at]).collect();
+    let estimate = |index: usize| {
+        let mut sorted: Vec<f64> = resamples.iter().map(|values| values[index]).collect();
         sorted.sort_by(f64::total_cmp);
-        let [low, high] = [RESAMPLES / 40 - 1, RESAMPLES - RESAMPLES / 40].map(|at| sorted[at]);
-        Estimate { value: Figure(observed[at]), low: Figure(low), high: Figure(high) }
+        let [low, high] =
+            [RESAMPLES / 40 - 1, RESAMPLES - RESAMPLES / 40].map(|index| sorted[index]);
+        Estimate { value: Figure(observed[index]), low: Figure(low), high: Figure(high) }
     };
-    let budget = |(at, percent)| Budget {
+    let budget = |(index, percent)| Budget {
         percent,
-        precision: estimate(1 + 2 * at),
-        recall: estimate(2 + 2 * at),
+        precision: estimate(1 + 2 * index),
+        recall: estimate(2 + 2 * index),
     };
     Some(Metrics {
         auc: estimate(0),
@@ -129,7 +131,8 @@ pub(crate) fn estimate(ranking: &Ranking, minus: Option<&Ranking>) -> Option<Met
     })
 }
 
-/// SplitMix64, so that the intervals of a card can be reproduced with any release.
+/// Returns the next SplitMix64 random number. The generator is defined here so that every release
+/// computes the same intervals.
 pub(crate) fn split_mix(state: &mut u64) -> u64 {
     *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let mixed = (*state ^ (*state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -143,7 +146,8 @@ mod tests {
 
     #[test]
     fn metrics_equal_those_computed_by_definition() {
-        // Of the 6 pairs of a finding and a clean case, 4 are in order and one is tied.
+        // There are 6 ways to pair a finding with a clean case. The finding ranks higher in 4
+        // pairs, and one pair is tied.
         let cases = [(0.9, true), (0.7, false), (0.5, true), (0.5, false), (0.1, false)];
         let curve = Ranking::new(cases.into_iter()).curve();
         assert_eq!(curve.auc(), Some(4.5 / 6.0));

@@ -46,14 +46,14 @@ pub struct ModelError(pub(crate) String);
 pub struct Model {
     /// The version of the features that the model was trained on.
     pub(crate) version: u64,
-    /// Whether `version` follows only from the names of the features, because other software wrote
-    /// the file.
+    /// Whether `version` was inferred from the feature names, because other software wrote the
+    /// file.
     pub(crate) is_version_assumed: bool,
     /// The currency of the amounts that the model was trained on.
     pub(crate) currency: Option<Currency>,
     /// The head for all findings.
     pub(crate) overall: Head,
-    /// Sorted by threat.
+    /// The heads for individual threats, sorted by threat.
     pub(crate) threats: Vec<(Threat, Head)>,
     /// The optional fields on which some head relies.
     pub(crate) fields: Fields,
@@ -64,7 +64,7 @@ pub struct Model {
     pub(crate) holdout: Option<(Box<Model>, Date)>,
 }
 
-/// The trees of one score.
+/// A set of trees that computes one score: the overall score, or the score for one threat.
 pub struct Head(pub(crate) GradientBooster);
 
 /// A row to which a head is fitted.
@@ -78,8 +78,8 @@ impl Model {
     /// Reads a model in XGBoost's JSON format.
     ///
     /// # Errors
-    /// If the file is damaged, is not a binary classifier on the features of a version, or exceeds
-    /// a limit.
+    /// If the file is damaged, is not a binary classifier, matches no known feature version, or
+    /// exceeds a limit.
     pub fn read(file: &[u8]) -> Result<Model, ModelError> {
         xgboost::read(file)
     }
@@ -104,9 +104,11 @@ impl Model {
             holdout,
         };
         let shares = model.heads().flat_map(|(_, head)| FEATURES.iter().zip(head.importance()));
-        let relied: Vec<_> = shares.filter(|it| it.1 >= MIN_RELEVANT_GAIN).map(|it| it.0).collect();
-        model.fields =
-            Fields::matching(|field| relied.iter().any(|it| it.fields().contains(&field)));
+        let relevant_features: Vec<_> =
+            shares.filter(|it| it.1 >= MIN_RELEVANT_GAIN).map(|it| it.0).collect();
+        model.fields = Fields::matching(|field| {
+            relevant_features.iter().any(|it| it.fields().contains(&field))
+        });
         model
     }
 
@@ -124,14 +126,14 @@ impl Model {
         crate::keys::check(file)
     }
 
-    /// Sets the currency of a model whose file names none, because other software trained it.
+    /// Sets the currency, unless the model file specifies one. Files from other software do not.
     #[must_use]
     pub fn with_default_currency(self, currency: Option<Currency>) -> Model {
         Model { currency: self.currency.or(currency), ..self }
     }
 
-    /// Sets the feature version of a model whose file states none, if that version has the model's
-    /// columns.
+    /// Sets the feature version, unless the model file specifies one. Does nothing if `version` has
+    /// different columns from the model.
     #[must_use]
     pub fn with_default_version(self, version: u64) -> Model {
         let columns = |version| Feature::of_version(version).map(<[Feature]>::len);
@@ -168,32 +170,34 @@ impl Head {
     /// Trains a head. One thread does the work, which leaves the other cores to a node on the same
     /// machine.
     pub(crate) fn fit(rows: &[Example<'_>], parameters: Parameters) -> Result<Head, ModelError> {
-        // More findings in a group must never lower the score. forust keeps that promise only below
-        // splits on constrained columns, so each amount is offered twice: rising and falling.
-        let rising = (0..FEATURES.len()).map(|at| (at, Constraint::Positive));
+        // More findings in a group must never lower the score. `forust-ml` enforces this only if
+        // the splits higher in the tree are on constrained columns too. Each amount therefore gets
+        // two columns: one constrained to raise the score, and one to lower it.
+        let rising = (0..FEATURES.len()).map(|index| (index, Constraint::Positive));
         let amounts =
-            (0..FEATURES.len()).filter(|at| !matches!(FEATURES[*at].kind, Kind::Rate(..)));
-        let falling = amounts.map(|at| (at, Constraint::Negative));
+            (0..FEATURES.len()).filter(|index| !matches!(FEATURES[*index].kind, Kind::Rate(..)));
+        let falling = amounts.map(|index| (index, Constraint::Negative));
         let (features, constraints): (Vec<_>, Vec<_>) = rising.chain(falling).unzip();
-        // Row by row: the rows are scattered in memory, and a pass for each column would miss the
-        // cache for each value.
+        // Copy row by row. The rows are scattered in memory, so copying column by column would
+        // cause a cache miss for each value.
         let mut columns = vec![0.0; features.len() * rows.len()];
-        for (at, row) in rows.iter().enumerate() {
+        for (index, row) in rows.iter().enumerate() {
             for (column, feature) in features.iter().enumerate() {
-                columns[column * rows.len() + at] = f64::from(row.features[*feature]);
+                columns[column * rows.len() + index] = f64::from(row.features[*feature]);
             }
         }
         let (labels, weights): (Vec<f64>, Vec<f64>) =
             rows.iter().map(|row| (f64::from(row.label), row.weight)).unzip();
-        // A leaf needs about one expected finding, or a tenth of all if there are few.
+        // Require about one expected finding in each leaf. With fewer than ten findings in total,
+        // require a tenth of them.
         let findings: f64 = rows.iter().filter(|it| it.label).map(|it| it.weight).sum();
-        let rarer = findings.min(weights.iter().sum::<f64>() - findings);
+        let rarer_class_weight = findings.min(weights.iter().sum::<f64>() - findings);
         let monotone = constraints.into_iter().enumerate().collect();
         let mut booster = GradientBooster::default()
             .set_iterations(parameters.trees)
             .set_max_depth(parameters.depth)
             .set_learning_rate(parameters.learning_rate)
-            .set_min_leaf_weight((rarer / 10.0).min(1.0) as f32)
+            .set_min_leaf_weight((rarer_class_weight / 10.0).min(1.0) as f32)
             .set_monotone_constraints(Some(monotone))
             .set_tiled_histograms(true)
             .set_parallel(false);

@@ -1,5 +1,5 @@
-//! Hit rates of the cases that models selected, beside those of random controls. A finding belongs
-//! to the method that selected its consignment's first control.
+//! Hit rates of controls selected by models and of random controls. A finding is credited to the
+//! method that selected the consignment for its first control.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -30,8 +30,8 @@ pub(crate) struct HitRates(BTreeMap<Key, HitRate>);
 type Key = (Arc<str>, u32, u32, Option<String>);
 
 impl HitRates {
-    /// Adds a case (`by` 1) or removes it (`by` -1).
-    pub(crate) fn count(&mut self, case: &ControlResult, by: i64) {
+    /// Adds a case (`sign` 1) or removes it (`sign` -1).
+    pub(crate) fn count(&mut self, case: &ControlResult, sign: i64) {
         let model = match &case.selection {
             Selection::Model(name) => Some(name.clone()),
             Selection::Random => None,
@@ -45,9 +45,9 @@ impl HitRates {
             ..HitRate::default()
         });
         let count = if case.label().is_some() { &mut rate.controls } else { &mut rate.unlabelled };
-        *count = count.saturating_add_signed(by);
+        *count = count.saturating_add_signed(sign);
         if case.label() == Some(true) {
-            rate.findings = rate.findings.saturating_add_signed(by);
+            rate.findings = rate.findings.saturating_add_signed(sign);
         }
         if rate.controls + rate.unlabelled > 0 {
             self.0.insert(key, rate);

@@ -19,10 +19,10 @@ impl ControlResult {
 }
 
 impl PackedResult {
-    /// Returns the result.
+    /// Decodes the result.
     ///
     /// # Panics
-    /// Never: the bytes are those of a result.
+    /// Never: the bytes are always a valid encoding.
     pub fn unpack(&self) -> ControlResult {
         decode(&self.0).expect("the bytes are those of a result")
     }
@@ -32,7 +32,7 @@ impl PackedResult {
         self.0
     }
 
-    /// Reads the next item of a decoder.
+    /// Reads the next result from `decoder`.
     pub(crate) fn read(decoder: &mut Decoder<'_>) -> Result<PackedResult, decode::Error> {
         let start = decoder.position();
         decoder.decode::<ControlResult>()?;

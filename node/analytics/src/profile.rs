@@ -1,8 +1,8 @@
 //! Detects input drift: declarations that differ from those on which the model was tested.
 //!
-//! For example, an export that drops the leading zeros of identifiers is still valid, but every
-//! operator in it looks new and average. Only a large number of declarations reveals that. The
-//! margins are wide, because controls are a biased sample of all declarations.
+//! For example, a data file that has lost the leading zeros of its identifiers is still valid, but
+//! every operator in it looks new and gets an average rate. Such an error shows only across many
+//! declarations. The tolerances are wide, because controls are a biased sample of all declarations.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,8 @@ use crate::{
     fields::Field,
 };
 
-/// The fields whose values are looked up, each with its group.
+/// The fields that are checked for known values, each with its group. A value is known if it
+/// occurred in an earlier control.
 pub(crate) const COMPARED_FIELDS: [(Field, Group); 7] = [
     (Field::Importer, Group::Importer),
     (Field::Exporter, Group::Exporter),
@@ -26,7 +27,7 @@ pub(crate) const COMPARED_FIELDS: [(Field, Group); 7] = [
     (Field::Origin, Group::Origin),
 ];
 
-/// The features whose amounts are compared.
+/// Indices of the numeric features that are compared with the test period.
 pub(crate) const AMOUNTS: [usize; 3] = [VALUE, MASS_VS_MEDIAN, VALUE_VS_MEDIAN];
 
 /// The declarations whose score or amount is above, or below, a quantile of the test period.
@@ -40,7 +41,12 @@ struct Band {
     is_above: bool,
 }
 
-const fn half(name: &'static str, words: &'static str, amount: usize, is_above: bool) -> Band {
+const fn median_band(
+    name: &'static str,
+    words: &'static str,
+    amount: usize,
+    is_above: bool,
+) -> Band {
     Band { name, words, amount: Some(amount), quantile: 0.5, is_above }
 }
 
@@ -59,17 +65,17 @@ const BANDS: [Band; 8] = [
         quantile: 0.9,
         is_above: true,
     },
-    half("high-value", "have a value above its median", 0, true),
-    half("low-value", "have a value below its median", 0, false),
-    half("heavy", "are heavy for their goods", 1, true),
-    half("light", "are light for their goods", 1, false),
-    half("dear", "have a high price for their goods", 2, true),
-    half("cheap", "have a low price for their goods", 2, false),
+    median_band("high-value", "have a value above its median", 0, true),
+    median_band("low-value", "have a value below its median", 0, false),
+    median_band("heavy", "are heavy for their goods", 1, true),
+    median_band("light", "are light for their goods", 1, false),
+    median_band("dear", "have a high price for their goods", 2, true),
+    median_band("cheap", "have a low price for their goods", 2, false),
 ];
 
 impl Band {
-    fn measure(&self, known: &DriftInput, score: f64) -> Option<f64> {
-        self.amount.map_or(Some(score), |at| known.amounts[at].map(f64::from))
+    fn measure(&self, input: &DriftInput, score: f64) -> Option<f64> {
+        self.amount.map_or(Some(score), |at| input.amounts[at].map(f64::from))
     }
 
     /// Whether `measure` is beyond the band's `threshold`. The comparison has a tolerance,
@@ -82,7 +88,7 @@ impl Band {
 
     /// Whether the band's share is about the same in selected controls as in all declarations. This
     /// is false for scores and values, which tend to be higher in selected controls.
-    fn survives_selection(&self) -> bool {
+    fn is_unaffected_by_selection(&self) -> bool {
         self.amount.is_some_and(|at| AMOUNTS[at] != VALUE)
     }
 }
@@ -93,8 +99,8 @@ pub(crate) const MIN_CASES: usize = 30;
 /// A share is unusual if it is below this fraction of the expected share.
 const FAR_BELOW: f64 = 0.25;
 
-/// A shortfall is significant only if at least this many known values were expected. `MIN_IN_BAND`
-/// is the same limit for the declarations in a band.
+/// A low count of known values is reported only if at least this many were expected. `MIN_IN_BAND`
+/// is the equivalent limit for the declarations in a band.
 const MIN_KNOWN: f64 = 8.0;
 const MIN_IN_BAND: f64 = 20.0;
 
@@ -114,16 +120,18 @@ pub struct DriftInput {
 /// The distributions of a model's inputs and scores in its test period.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Profile {
-    /// By field: the share of the stated values that were known.
+    /// Maps each field to the share of its values that had occurred in earlier controls.
     known: BTreeMap<String, f64>,
     /// The threshold of each band and the share of the cases in the band, by band name.
     bands: BTreeMap<String, (f64, f64)>,
-    /// Whether the cases resemble all declarations. Selected controls score higher.
+    /// Whether the test cases are representative of all declarations. Controls selected for their
+    /// risk are not: they score higher.
     is_unbiased: bool,
 }
 
 impl Profile {
-    /// Describes test cases; `None` if they are too few.
+    /// Builds the profile from the input and score of each test case. Returns `None` if there are
+    /// too few cases.
     pub(crate) fn new(cases: &[(DriftInput, f64)], is_unbiased: bool) -> Option<Profile> {
         let bands = BANDS.iter().filter_map(|band| {
             let mut all: Vec<f64> =
@@ -162,7 +170,8 @@ pub struct DriftMonitor {
 /// A share among the scored declarations, compared with the same share in the test period.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Comparison {
-    /// The name of a field (the share is that of known values), or of a band of scores or amounts.
+    /// The name of a field or of a band (a range of scores or amounts). For a field, the share of
+    /// known values is compared.
     pub name: &'static str,
     /// The numerator: declarations that have a known value, or are in the band.
     pub count: u64,
@@ -206,64 +215,71 @@ impl DriftMonitor {
         }
     }
 
-    /// Compares the known values of each field that the model relies on.
+    /// Compares the share of known values with the test period, for each field that the model
+    /// relies on.
     pub fn values(&self, model: &Model) -> Vec<Comparison> {
-        let compare = |(at, (field, _)): (usize, &(Field, Group))| {
+        let compare = |(index, (field, _)): (usize, &(Field, Group))| {
             let profile = model.profile.as_ref().filter(|_| model.fields.has(*field))?;
-            let count = self.known[at];
-            let of = self.stated[at];
+            let count = self.known[index];
+            let total = self.stated[index];
             let expected = *profile.known.get(field.name())?;
-            let is_unusual = is_far_below(count, expected * of as f64, MIN_KNOWN);
-            Some(Comparison { name: field.name(), count, of, expected, is_unusual })
+            let is_unusual = is_far_below(count, expected * total as f64, MIN_KNOWN);
+            Some(Comparison { name: field.name(), count, of: total, expected, is_unusual })
         };
         COMPARED_FIELDS.iter().enumerate().filter_map(compare).collect()
     }
 
     /// Compares the distributions of the scores and of the amounts.
     pub fn scores(&self, model: &Model) -> Vec<Comparison> {
-        let compare = |(at, band): (usize, &Band)| {
+        let compare = |(index, band): (usize, &Band)| {
             let profile = model.profile.as_ref()?;
-            let count = self.in_band[at];
-            let of = self.measured[at];
+            let count = self.in_band[index];
+            let total = self.measured[index];
             let (_, expected) = *profile.bands.get(band.name)?;
-            let is_low = (profile.is_unbiased || band.survives_selection())
-                && is_far_below(count, expected * of as f64, MIN_IN_BAND);
+            let is_low = (profile.is_unbiased || band.is_unaffected_by_selection())
+                && is_far_below(count, expected * total as f64, MIN_IN_BAND);
             let is_high = band.amount.is_none()
-                && of as f64 >= 2.0 * MIN_IN_BAND
-                && count as f64 > f64::max(expected / FAR_BELOW, 0.5) * of as f64;
-            Some(Comparison { name: band.name, count, of, expected, is_unusual: is_low || is_high })
+                && total as f64 >= 2.0 * MIN_IN_BAND
+                && count as f64 > f64::max(expected / FAR_BELOW, 0.5) * total as f64;
+            Some(Comparison {
+                name: band.name,
+                count,
+                of: total,
+                expected,
+                is_unusual: is_low || is_high,
+            })
         };
         BANDS.iter().enumerate().filter_map(compare).collect()
     }
 
     /// Returns the warnings `unknown-values` and `unusual-scores`, where they apply.
     pub fn warnings(&self, model: &Model) -> Vec<Warning> {
-        let unusual = |all: Vec<Comparison>, say: fn(&str) -> String| {
-            let describe = |it: Comparison| {
-                let what = say(it.name);
-                let expected = 100.0 * it.expected;
+        let describe_unusual = |all: Vec<Comparison>, phrase_for: fn(&str) -> String| {
+            let describe = |comparison: Comparison| {
+                let phrase = phrase_for(comparison.name);
+                let expected = 100.0 * comparison.expected;
                 format!(
-                    "{} of {} declarations {what} (expected about {expected:.0} %)",
-                    it.count, it.of
+                    "{} of {} declarations {phrase} (expected about {expected:.0} %)",
+                    comparison.count, comparison.of
                 )
             };
             let all: Vec<_> = all.into_iter().filter(|it| it.is_unusual).map(describe).collect();
             (!all.is_empty()).then(|| all.join("; "))
         };
-        let values = unusual(self.values(model), |field| format!("have a known {field}"));
-        let values = values.map(|it| {
+        let values = describe_unusual(self.values(model), |field| format!("have a known {field}"));
+        let values = values.map(|details| {
             let message = format!(
-                "In one batch, only {it}. A value that occurs in no control result counts as average, so these \
+                "In one batch, only {details}. A value that occurs in no control result counts as average, so these \
                  scores can be far too low. Check leading zeros, schemes and the direction."
             );
             Warning::new("unknown-values", message)
         });
-        let scores = unusual(self.scores(model), |name| {
+        let scores = describe_unusual(self.scores(model), |name| {
             BANDS.iter().filter(|it| it.name == name).map(|it| it.words).collect()
         });
-        let scores = scores.map(|it| {
+        let scores = scores.map(|details| {
             let message = format!(
-                "The scores or amounts are unlike those of the model's test period. In one batch, {it}. Unless these declarations were \
+                "The scores or amounts are unlike those of the model's test period. In one batch, {details}. Unless these declarations were \
                  preselected, check their units, currencies and codes."
             );
             Warning::new("unusual-scores", message)
@@ -272,6 +288,6 @@ impl DriftMonitor {
     }
 }
 
-fn is_far_below(count: u64, expected: f64, fewest: f64) -> bool {
-    expected >= fewest && (count as f64) < FAR_BELOW * expected
+fn is_far_below(count: u64, expected: f64, min_expected: f64) -> bool {
+    expected >= min_expected && (count as f64) < FAR_BELOW * expected
 }

@@ -2,8 +2,8 @@
 //!
 //! A rate is a group's actual findings divided by its expected findings. Each control is expected
 //! to have the hit rate of its stratum: the controls with the same member, kind of check and
-//! direction. The rate of some goods therefore does not change because a partner selects better, or
-//! because a kind of check finds less.
+//! direction. Goods therefore do not look riskier merely because a partner selects its controls
+//! better, or uses a more thorough check.
 
 use std::{
     array,
@@ -25,8 +25,8 @@ use crate::{
 /// groups towards 1.
 const SMOOTHING: f64 = 1.0;
 
-/// Rates are rounded to powers of this ratio. An average group then has exactly 1, so a model
-/// cannot infer the date from small drifts in the rate.
+/// Rates are rounded to powers of this ratio. The rate of an average group is then exactly 1, so a
+/// model cannot infer the date from small drifts in the rate.
 const STEP: f64 = 1.2;
 
 /// Maximum number of corrected HS codes that a score lists for the declared code.
@@ -36,7 +36,7 @@ const MAX_FOUND_CODES: usize = 3;
 /// and head.
 type HitRates = Vec<[[[f64; HEADS]; 2]; GROUPS]>;
 
-/// Counts, with the hit rates that follow from them.
+/// The counts, and the hit rates computed from them.
 pub(crate) struct Rates<'a> {
     counts: &'a Counts,
     references: &'a References,
@@ -44,12 +44,12 @@ pub(crate) struct Rates<'a> {
     hit_rates: BTreeMap<Option<Key>, HitRates>,
     /// By member: the fields that are ignored because their presence depends on the outcome.
     ignored: Vec<Fields>,
-    /// Weight of the newest control's day. Results age as newer ones arrive, so a pause changes no
-    /// score.
+    /// Weight of the day of the newest control. Age is measured from that day, so scores do not
+    /// change while no results arrive.
     newest: f64,
 }
 
-/// A line at the border of a member.
+/// A declared line whose features are to be computed for one member.
 pub(crate) struct Subject<'a> {
     consignment: &'a Consignment,
     line: &'a Line,
@@ -61,14 +61,18 @@ pub(crate) struct Subject<'a> {
 impl<'a> Rates<'a> {
     pub(crate) fn new(counts: &'a Counts, references: &'a References) -> Rates<'a> {
         let strata = counts.members.len() * CHECKS;
-        let hit_rates = counts.totals.iter().map(|(at, it)| (*at, hit_rates(it, strata))).collect();
+        let hit_rates = counts
+            .totals
+            .iter()
+            .map(|(direction, it)| (*direction, hit_rates(it, strata)))
+            .collect();
         let ignored = counts.members.iter().map(|it| it.presence.leaking_fields()).collect();
         let newest = weight(counts.newest_day_ms().unwrap_or(0));
         Rates { counts, references, hit_rates, ignored, newest }
     }
 
-    /// Ignores the fields that `ignored` returns for each member, instead of those that the counts
-    /// show.
+    /// Overrides the ignored fields, which are otherwise derived from the counts. `ignored` returns
+    /// the fields to ignore for a member.
     pub(crate) fn ignoring(self, ignored: impl Fn(&str) -> Fields) -> Rates<'a> {
         Rates { ignored: self.counts.members.iter().map(|it| ignored(&it.id)).collect(), ..self }
     }
@@ -113,8 +117,8 @@ impl<'a> Rates<'a> {
         array::from_fn(|head| array::from_fn(|at| columns[at][head]))
     }
 
-    /// Compares the value per kilogram with the median, in the currency that has the most earlier
-    /// prices.
+    /// Compares the value per kilogram with the median. Uses the currency in which the most earlier
+    /// prices are known.
     fn value_vs_median(
         &self,
         subject: &Subject<'_>,
@@ -131,8 +135,9 @@ impl<'a> Rates<'a> {
         Some(subject.line.log_per_kg(value)? - medians.of(group)?)
     }
 
-    /// Returns a group's findings over the expected ones, for each head. A line that lacks the
-    /// group's fields gets the rate of a wider group, or else 1 like an unknown group.
+    /// Returns a group's actual findings divided by its expected findings, for each head. If the
+    /// line lacks the group's fields, a wider group is used. If there is no wider group, the rate
+    /// is 1.
     fn rate(&self, subject: &Subject<'_>, group: Group, scope: Scope) -> [f32; HEADS] {
         if subject.keys[group as usize].is_none() {
             return group.wider().map_or([1.0; HEADS], |wider| self.rate(subject, wider, scope));
@@ -164,26 +169,29 @@ impl<'a> Rates<'a> {
         scope: Scope,
     ) -> impl Iterator<Item = &Cell> {
         let tally = subject.keys[group as usize].and_then(|key| self.counts.groups.get(&key));
-        let own = subject.member;
+        let own_member = subject.member;
         tally.into_iter().flat_map(|it| &it.0).filter(move |cell| {
             let member = cell.stratum / CHECKS;
-            (scope != Scope::Own || own == Some(member))
+            (scope != Scope::Own || own_member == Some(member))
                 && !self.ignored[member].has_any(group.fields())
         })
     }
 
-    /// Returns the index of the feature that explains the feature `at`. This is the wider group's
-    /// feature if the line falls back to a wider group.
-    pub(crate) fn source(subject: &Subject<'_>, at: usize) -> usize {
-        let Kind::Rate(group, scope) = FEATURES[at].kind else { return at };
+    /// Returns the index of the feature to cite as the reason for the feature `feature_index`. The
+    /// two differ if the line falls back to a wider group.
+    pub(crate) fn source(subject: &Subject<'_>, feature_index: usize) -> usize {
+        let Kind::Rate(group, scope) = FEATURES[feature_index].kind else { return feature_index };
         let mut groups = std::iter::successors(Some(group), |it| it.wider());
         let index =
             |group, scope| FEATURES.iter().position(|it| it.kind == Kind::Rate(group, scope));
         let known = groups.find(|it| subject.keys[*it as usize].is_some());
-        known.and_then(|group| index(group, scope).or(index(group, Scope::All))).unwrap_or(at)
+        known
+            .and_then(|group| index(group, scope).or(index(group, Scope::All)))
+            .unwrap_or(feature_index)
     }
 
-    /// Returns the controls behind a rate of a head; `None` if the line lacks the fields for it.
+    /// Returns the counts from which a group's rate for `head` is computed; `None` if the line
+    /// lacks the group's fields.
     pub(crate) fn evidence(
         &self,
         subject: &Subject<'_>,
@@ -221,23 +229,29 @@ impl<'a> Rates<'a> {
     }
 
     /// Estimates the share of a line's value that a revenue finding would recover. The estimate is
-    /// the member's mean for the same goods, smoothed with its mean for all goods, which weighs as
-    /// one finding. It is 1 if no finding states an amount.
+    /// the member's mean for the same goods. For smoothing, the mean for all goods is included as
+    /// one extra finding. Returns 1 if no finding has a recovered amount.
     pub(crate) fn recovered_share(&self, subject: &Subject<'_>) -> f64 {
         let sums =
             |goods| self.counts.recovered.get(&recovery_key(subject.member?, goods)).copied();
-        let known = sums(None).filter(|_| self.counts.version.estimates_recovery());
-        let Some(all) = known.map(|(findings, sum)| sum / findings as f64) else { return 1.0 };
+        let overall_sums = sums(None).filter(|_| self.counts.version.estimates_recovery());
+        let Some(overall_mean) = overall_sums.map(|(findings, sum)| sum / findings as f64) else {
+            return 1.0;
+        };
         let goods = subject.keys[Group::Hs6Origin as usize].and_then(|it| sums(Some(it)));
-        goods.map_or(all, |(findings, sum)| (sum + all) / (findings as f64 + 1.0)).max(0.0)
+        goods
+            .map_or(overall_mean, |(findings, sum)| (sum + overall_mean) / (findings as f64 + 1.0))
+            .max(0.0)
     }
 
-    /// Whether a line's group has a control; `None` if the line lacks the fields for it.
+    /// Whether any control has been counted in the line's group; `None` if the line lacks the
+    /// group's fields.
     pub(crate) fn knows(&self, subject: &Subject<'_>, group: Group) -> Option<bool> {
         Some(self.counts.groups.contains_key(&subject.keys[group as usize]?))
     }
 
-    /// Returns the codes that controls found under a line's HS subheading, the most frequent first.
+    /// Returns the HS codes to which earlier controls corrected the line's subheading, the most
+    /// frequent first.
     pub(crate) fn found_codes(&self, subject: &Subject<'_>) -> Vec<String> {
         let codes =
             subject.keys[Group::Hs6 as usize].and_then(|it| self.counts.found_codes.get(&it));

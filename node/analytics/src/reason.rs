@@ -1,4 +1,4 @@
-//! The reasons of a score, in numbers and in sentences.
+//! The reasons for a score, as numbers and as sentences.
 
 use std::cmp::Reverse;
 
@@ -23,11 +23,11 @@ pub struct Reason {
     pub value: Option<f64>,
     /// The currency, if `value` is the logarithm of an amount of money.
     pub currency: Option<Currency>,
-    /// Controls behind a rate.
+    /// If the feature is a rate, the number of controls from which it was computed.
     pub controls: u64,
     /// Controls among these with a finding.
     pub findings: u64,
-    /// Administrations that made these findings.
+    /// Number of administrations that reported these findings.
     pub members: u64,
     /// The most frequent types of irregularities among these findings.
     pub irregularities: Vec<String>,
@@ -36,8 +36,8 @@ pub struct Reason {
 }
 
 impl Reason {
-    /// Creates a reason. `is_stated` tells whether the line has the feature's fields, even if it
-    /// has no `value`.
+    /// Creates a reason. `is_stated` is true if the line contains the fields that the feature
+    /// needs. `value` can still be `None`, for example without an exchange rate.
     pub(crate) fn new(
         (feature, threat): (&Feature, Option<Threat>),
         contribution: f64,
@@ -76,23 +76,23 @@ impl Reason {
             (None, ..) => format!("The declaration does not fully state the {subject}."),
             (Some(_), Kind::Rate(_, scope), _) => self.rate_sentence(subject, *scope, threat),
             (Some(log), ..) if is_relative => {
-                let ratio = amount(log.exp(), 2);
+                let ratio = format_significant(log.exp(), 2);
                 format!("The {subject} is {ratio} times the median of this HS subheading.")
             }
             (Some(log), _, currency) => {
                 let unit = currency.map_or_else(|| "kg".into(), String::from);
-                format!("The {subject} is about {} {unit}.", amount(log.exp(), 3))
+                format!("The {subject} is about {} {unit}.", format_significant(log.exp(), 3))
             }
         }
     }
 
     fn rate_sentence(&self, subject: &str, scope: Scope, threat: Option<Threat>) -> String {
         let Reason { controls, findings, members, .. } = *self;
-        let own = if scope == Scope::Own { " by your administration" } else { "" };
+        let by_own_member = if scope == Scope::Own { " by your administration" } else { "" };
         let (earlier, about) =
             if scope == Scope::Recent { ("recent", "Recently, about ") } else { ("earlier", "") };
         if controls == 0 {
-            return format!("No {earlier} control of this {subject}{own} is known.");
+            return format!("No {earlier} control of this {subject}{by_own_member} is known.");
         }
         let plural = |count| if count == 1 { "" } else { "s" };
         let finding = match threat {
@@ -104,7 +104,7 @@ impl Reason {
             Some(Threat::Serious) => "a serious finding",
         };
         let mut text = format!(
-            "{about}{findings} of {controls} control{} of this {subject}{own} had {finding}",
+            "{about}{findings} of {controls} control{} of this {subject}{by_own_member} had {finding}",
             plural(controls)
         );
         if findings > 0 && scope == Scope::All {
@@ -118,9 +118,9 @@ impl Reason {
     }
 }
 
-/// Formats a positive number with this many significant digits, or as a whole number if it has
-/// more.
-fn amount(number: f64, digits: u8) -> String {
+/// Formats a positive number with `digits` significant digits. Digits before the decimal point are
+/// never dropped.
+fn format_significant(number: f64, digits: u8) -> String {
     // A number just below a power of ten is rounded up to it, and then needs one decimal less.
     let magnitude = (number * (1.0 + 0.5 * 0.1_f64.powi(digits.into()))).log10().floor();
     let decimals = (f64::from(digits) - 1.0 - magnitude).clamp(0.0, 9.0) as usize;
@@ -133,7 +133,7 @@ mod tests {
 
     #[test]
     fn amounts_show_no_more_digits_than_they_have() {
-        let ratios = [0.0712, 0.71, 0.999, 1.04, 19440.5].map(|it| amount(it, 2));
+        let ratios = [0.0712, 0.71, 0.999, 1.04, 19440.5].map(|it| format_significant(it, 2));
         assert_eq!(ratios, ["0.071", "0.71", "1.0", "1.0", "19440"]);
     }
 }

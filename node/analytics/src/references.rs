@@ -121,7 +121,8 @@ impl From<Hs> for String {
     }
 }
 
-/// An HS code with the last edition that has it, if a later edition changed the code.
+/// An HS code, and the year of the last edition before the code changed. The year is `None` if no
+/// later edition changed the code.
 pub(crate) type Code = (Hs, Option<u16>);
 
 /// The exchange rates and the HS correlations that a member uses, as its node serves them.
@@ -131,11 +132,11 @@ pub struct PublishedTables {
     pub exchange_rates: Vec<ExchangeRates>,
     /// The correlation tables.
     pub correlations: Vec<Correlation>,
-    /// For each version that cannot be used, its name and the cause.
+    /// The names of the table versions that cannot be used, each with the reason.
     pub unusable: Vec<String>,
 }
 
-/// The exchange rates from one day on.
+/// One version of the exchange rates, valid from a given day.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct ExchangeRates {
     /// The first day, `YYYY-MM-DD`.
@@ -152,7 +153,7 @@ pub struct ExchangeRates {
 pub struct Correlation {
     /// The years of the older and of the newer edition.
     pub editions: [u16; 2],
-    /// The successors of codes of the older edition.
+    /// Maps a code of the older edition to the codes that replace it.
     pub changes: BTreeMap<String, BTreeSet<String>>,
 }
 
@@ -167,7 +168,8 @@ pub struct References {
     base: Option<Currency>,
     /// The value of each currency in a common unit, by the first day on which the rates apply.
     exchange_rates: BTreeMap<Date, BTreeMap<Currency, f64>>,
-    /// By the older edition: the newer edition, and the successors of each subheading that changed.
+    /// Maps an edition to the next edition, and to the successors of each subheading that changed
+    /// between the two.
     correlations: BTreeMap<u16, (u16, BTreeMap<Hs, Vec<Hs>>)>,
 }
 
@@ -191,8 +193,9 @@ impl References {
         references
     }
 
-    /// Adds the declared aliases. `aliases` returns one id for all canonical identifiers that
-    /// declarations link, and `None` for any other. Its results must not change.
+    /// Adds the declared aliases. `aliases` maps a canonical identifier to its firm's id, or to
+    /// `None` if the identifier has no alias. It must always return the same result for the same
+    /// identifier.
     #[must_use]
     pub fn with_aliases(
         self,
@@ -201,12 +204,13 @@ impl References {
         References { aliases: Some(Box::new(aliases)), ..self }
     }
 
-    /// Returns the key of the firm that has a canonical identifier.
+    /// Returns the key of the firm with this canonical identifier.
     pub(crate) fn firm(&self, scheme: Scheme, identifier: &str) -> Key {
         self.linked(scheme, identifier).map_or_else(|| key((scheme.name(), identifier)), key)
     }
 
-    /// Returns the id that the declared aliases give to a canonical identifier.
+    /// Returns the firm id for a canonical identifier; `None` if the identifier has no declared
+    /// alias.
     pub(crate) fn linked(&self, scheme: Scheme, identifier: &str) -> Option<Hash> {
         self.aliases.as_ref()?(scheme, identifier)
     }
@@ -224,7 +228,7 @@ impl References {
         self.correlations.insert(*older, (*newer, changed));
     }
 
-    /// Converts an amount with the rates of a day; `None` without a rate.
+    /// Converts an amount at the exchange rates valid on `day`; `None` if a rate is missing.
     pub(crate) fn convert(&self, money: Money, currency: Currency, day: Date) -> Option<Money> {
         if money.currency == currency {
             return Some(money);
@@ -241,11 +245,11 @@ impl References {
 
     /// Whether correlation tables lead from one edition to a later one.
     pub(crate) fn correlates(&self, older: u16, newer: u16) -> bool {
-        self.path(Some(older)).any(|(_, (to, _))| *to == newer)
+        self.correlation_chain(Some(older)).any(|(_, (to, _))| *to == newer)
     }
 
-    /// Returns the correlations from an edition on, in order.
-    fn path(
+    /// Returns the chain of correlation tables that starts at `edition`, oldest first.
+    fn correlation_chain(
         &self,
         edition: Option<u16>,
     ) -> impl Iterator<Item = (&u16, &(u16, BTreeMap<Hs, Vec<Hs>>))> {
@@ -255,11 +259,16 @@ impl References {
 
     /// Returns the code under which the goods of a subheading are looked up.
     pub(crate) fn code(&self, hs: Hs, edition: Option<u16>) -> Code {
-        (hs, self.path(edition).find(|(_, (_, it))| it.contains_key(&hs)).map(|it| *it.0))
+        (
+            hs,
+            self.correlation_chain(edition)
+                .find(|(_, (_, it))| it.contains_key(&hs))
+                .map(|it| *it.0),
+        )
     }
 
-    /// Returns the codes under which a result counts: its own, and their successors in later
-    /// editions.
+    /// Returns the codes under which a result is counted: the declared code, and its successors in
+    /// later editions.
     pub(crate) fn lineage(&self, hs: Hs, edition: Option<u16>) -> Vec<Code> {
         let mut codes = vec![self.code(hs, edition)];
         let mut next = 0;

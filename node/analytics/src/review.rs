@@ -22,17 +22,18 @@ use crate::{
     verdict::Judgement,
 };
 
-/// A month has an AUC only if it has at least this many findings and this many clean results.
+/// A month's AUC is computed only if the month has at least this many findings and this many clean
+/// results.
 const MIN_MONTHLY_CASES: u64 = 5;
 
-/// Days by which the training data of two holdout models may differ in a comparison.
+/// Two holdout models are compared only if their training periods end at most this many days apart.
 const SAME_AGE_DAYS: u32 = 14;
 
 /// Maximum number of bins in a calibration plot. Each bin has at least `MIN_BIN` cases.
 const MAX_BINS: usize = 10;
 const MIN_BIN: usize = 30;
 
-/// The days of the controls on which models are tested, both included.
+/// The period of the controls on which models are tested. The first and the last day are included.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Period {
     /// The first day. The default is the day after the training data ends.
@@ -102,7 +103,7 @@ pub struct SubsetStats {
     pub findings: u64,
     /// Mean score of the cases.
     pub mean_score: Figure,
-    /// The AUC of a month with at least five cases of each outcome.
+    /// The AUC. Present only if the subset is a month with at least five cases of each outcome.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub auc: Option<Estimate>,
 }
@@ -116,23 +117,25 @@ struct CaseSummary<'a> {
     case: &'a PackedResult,
 }
 
-/// Returns the member's labelled cases in time order, and how often they state each field.
+/// Returns the member's labelled cases in time order, and how often each field is filled in.
 fn case_summaries<'a>(
     member: &str,
     cases: &'a [(usize, PackedResult)],
 ) -> (Vec<CaseSummary<'a>>, Presence) {
-    let mut own = Vec::new();
+    let mut summaries = Vec::new();
     let mut presence = Presence::default();
     for (_, case) in cases {
-        let it = case.unpack();
-        let Some(has_finding) = it.label().filter(|_| *it.member == *member) else { continue };
-        presence.count(&it, has_finding, 1);
-        let day = it.consignment.day;
-        let rows = it.consignment.lines.len();
-        own.push(CaseSummary { day, seed: it.seed, has_finding, rows, case });
+        let unpacked = case.unpack();
+        let Some(has_finding) = unpacked.label().filter(|_| *unpacked.member == *member) else {
+            continue;
+        };
+        presence.count(&unpacked, has_finding, 1);
+        let day = unpacked.consignment.day;
+        let rows = unpacked.consignment.lines.len();
+        summaries.push(CaseSummary { day, seed: unpacked.seed, has_finding, rows, case });
     }
-    own.sort_by_key(|it| (it.day, it.seed));
-    (own, presence)
+    summaries.sort_by_key(|it| (it.day, it.seed));
+    (summaries, presence)
 }
 
 /// Tests models on the controls of `member`. `results` must include every result that the member
@@ -143,60 +146,63 @@ pub fn review(
     candidates: &[Candidate],
     (period, today): (Period, Date),
 ) -> Review {
-    let all = cases(results.iter());
-    let (mut own, presence) = case_summaries(member, &all);
-    own.retain(|it| period.until.is_none_or(|until| it.day <= until));
-    let (from, models) = fair_start(&own, candidates, period);
-    // The baselines of an external model need only the rates.
+    let all_cases = cases(results.iter());
+    let (mut own_cases, presence) = case_summaries(member, &all_cases);
+    own_cases.retain(|it| period.until.is_none_or(|until| it.day <= until));
+    let (from, models) = choose_start_and_models(&own_cases, candidates, period);
+    // Use a model without trees in place of an external model. The baselines need only the rates of
+    // findings.
     let blank = Model::blank();
     let models: Vec<&Model> = models.into_iter().map(|it| it.unwrap_or(&blank)).collect();
-    own.retain(|it| it.day >= from);
-    let omitted = oldest_to_skip(own.iter().map(|it| it.rows), MAX_ROWS);
-    let own: Vec<_> = own[omitted..].iter().map(|it| it.case.unpack()).collect();
+    own_cases.retain(|it| it.day >= from);
+    let omitted = oldest_to_skip(own_cases.iter().map(|it| it.rows), MAX_ROWS);
+    let own_cases: Vec<_> = own_cases[omitted..].iter().map(|it| it.case.unpack()).collect();
 
-    let from = own.first().map_or(from, |it| it.consignment.day);
-    let from_ms = own.iter().map(|it| it.consignment.day_ms).min().unwrap_or(0);
-    let cases: Vec<_> = own.iter().map(|it| Case::controlled(it, &presence)).collect();
-    let earlier = all.into_iter().map(|it| it.1.unpack());
+    let from = own_cases.first().map_or(from, |it| it.consignment.day);
+    let from_ms = own_cases.iter().map(|it| it.consignment.day_ms).min().unwrap_or(0);
+    let cases: Vec<_> = own_cases.iter().map(|it| Case::controlled(it, &presence)).collect();
+    let earlier = all_cases.into_iter().map(|it| it.1.unpack());
     let earlier = earlier.filter(|it| it.label().is_some() && it.known_ms < from_ms);
     let lookup = Lookup::new(earlier, &cases);
     let mut test = Test { member, references, from, cases, lookup };
-    let mut ranked = test.rank(&models, (0..).map(Fingerprint).zip(results));
-    let judge = |(model, ranked): (&Candidate, &Vec<Prediction>)| {
-        let scored =
-            test.cases.iter().zip(ranked).zip(&own).filter_map(|((case, ranked), result)| {
-                let Some(it) = model.external() else {
-                    return Some((case, Some(ranked.scores[OVERALL])));
+    let mut predictions = test.rank(&models, (0..).map(Fingerprint).zip(results));
+    let judge = |(model, predictions): (&Candidate, &Vec<Prediction>)| {
+        let scored = test.cases.iter().zip(predictions).zip(&own_cases).filter_map(
+            |((case, predictions), result)| {
+                let Some(external_model) = model.external() else {
+                    return Some((case, Some(predictions.scores[OVERALL])));
                 };
-                (result.controlled_ms >= it.judged_from_ms).then(|| (case, result.score(&it.name)))
-            });
+                (result.controlled_ms >= external_model.judged_from_ms)
+                    .then(|| (case, result.score(&external_model.name)))
+            },
+        );
         Judgement::new(&Vec::from_iter(scored), model, today)
     };
-    let judgements: Vec<Judgement> = candidates.iter().zip(&ranked).map(judge).collect();
-    let mut warnings = external_warnings(&own, candidates);
+    let judgements: Vec<Judgement> = candidates.iter().zip(&predictions).map(judge).collect();
+    let mut warnings = external_warnings(&own_cases, candidates);
     let shortened = format!(
         "A test takes at most {MAX_ROWS} lines, so it omits {omitted} controls up to {from}. Choose an earlier last day to test them."
     );
     warnings.extend((omitted > 0).then(|| Warning::new("shortened-test", shortened)));
-    take_scores(&mut test, &mut ranked, candidates);
-    let own: Vec<_> = test.cases.iter().filter_map(|it| it.result).collect();
-    let ranking = |ranked: &[Prediction]| {
+    apply_external_scores(&mut test, &mut predictions, candidates);
+    let own_cases: Vec<_> = test.cases.iter().filter_map(|it| it.result).collect();
+    let ranking = |predictions: &[Prediction]| {
         Ranking::new(
-            ranked
+            predictions
                 .iter()
                 .zip(&test.cases)
                 .map(|(it, case)| (it.scores[OVERALL], case.labels[OVERALL])),
         )
     };
-    let findings = own.iter().filter(|it| it.has_finding(OVERALL)).count() as u64;
-    let reviewed = |(at, judgement): (usize, Judgement)| {
-        let ranked = &ranked[at];
+    let findings = own_cases.iter().filter(|it| it.has_finding(OVERALL)).count() as u64;
+    let reviewed = |(index, judgement): (usize, Judgement)| {
+        let predictions = &predictions[index];
         let scored: Vec<_> =
-            test.cases.iter().zip(ranked.iter().map(|it| it.scores[OVERALL])).collect();
-        let (evaluation, threats) = test.evaluate(models[at], ranked, None).unzip();
+            test.cases.iter().zip(predictions.iter().map(|it| it.scores[OVERALL])).collect();
+        let (evaluation, threats) = test.evaluate(models[index], predictions, None).unzip();
         ReviewedModel {
-            model: candidates[at].name().into(),
-            holdout: candidates[at].model().is_some_and(|it| !std::ptr::eq(it, models[at])),
+            model: candidates[index].name().into(),
+            holdout: candidates[index].model().is_some_and(|it| !std::ptr::eq(it, models[index])),
             judgement,
             evaluation,
             threats: threats.unwrap_or_default(),
@@ -204,15 +210,15 @@ pub fn review(
             selected: Controls::new(scored.iter().filter(|it| !it.0.is_random())),
         }
     };
-    let assumed = results.iter().filter(|it| it.unpack().is_entry_assumed).count() as u64;
-    warnings.extend(assumed_entries(assumed, results.len() as u64));
+    let assumed_count = results.iter().filter(|it| it.unpack().is_entry_assumed).count() as u64;
+    warnings.extend(assumed_entries(assumed_count, results.len() as u64));
     Review {
         from: test.from.to_string(),
-        until: own.last().map(|it| it.consignment.day.to_string()),
-        cases: own.len() as u64,
+        until: own_cases.last().map(|it| it.consignment.day.to_string()),
+        cases: own_cases.len() as u64,
         findings,
         models: judgements.into_iter().enumerate().map(reviewed).collect(),
-        difference: match &ranked[..] {
+        difference: match &predictions[..] {
             [a, b] if findings >= FEW_TEST_FINDINGS => estimate(&ranking(a), Some(&ranking(b))),
             _ => None,
         },
@@ -223,24 +229,25 @@ pub fn review(
 /// Returns warnings about the unverified and missing scores of external models.
 fn external_warnings(cases: &[ControlResult], candidates: &[Candidate]) -> Vec<Warning> {
     let mut warnings = Vec::new();
-    for it in candidates.iter().filter_map(Candidate::external) {
-        let judged = if it.judged_from_ms > 0 {
+    for external_model in candidates.iter().filter_map(Candidate::external) {
+        let verdict_note = if external_model.judged_from_ms > 0 {
             " The verdict counts only the controls after the registration."
         } else {
             ""
         };
         let message = format!(
             "The team supplied the scores of {}. The node cannot prove that a score preceded its control, or that the \
-             manifest lists all training data.{judged}",
-            it.name
+             manifest lists all training data.{verdict_note}",
+            external_model.name
         );
         warnings.push(Warning::new("unverified-scores", message));
-        let unscored: Vec<_> = cases.iter().filter(|case| case.score(&it.name).is_none()).collect();
+        let unscored: Vec<_> =
+            cases.iter().filter(|case| case.score(&external_model.name).is_none()).collect();
         let message = format!(
             "{} of {} controls have no score of {}, and are not in the figures; {} of them are irregular.",
             unscored.len(),
             cases.len(),
-            it.name,
+            external_model.name,
             unscored.iter().filter(|it| it.has_finding(OVERALL)).count()
         );
         warnings.extend((!unscored.is_empty()).then(|| Warning::new("missing-scores", message)));
@@ -248,15 +255,20 @@ fn external_warnings(cases: &[ControlResult], candidates: &[Candidate]) -> Vec<W
     warnings
 }
 
-/// Puts the external models' scores into `ranked`, and keeps only the cases that have them all.
-fn take_scores(test: &mut Test<'_>, ranked: &mut [Vec<Prediction>], candidates: &[Candidate]) {
+/// Copies the external models' scores into `predictions`. Removes every case that lacks one of
+/// these scores.
+fn apply_external_scores(
+    test: &mut Test<'_>,
+    predictions: &mut [Vec<Prediction>],
+    candidates: &[Candidate],
+) {
     let mut is_scored = vec![true; test.cases.len()];
-    for (model, ranked) in candidates.iter().zip(&mut *ranked) {
+    for (model, predictions) in candidates.iter().zip(&mut *predictions) {
         let Some(model) = model.external() else { continue };
-        for (at, case) in test.cases.iter().enumerate() {
+        for (index, case) in test.cases.iter().enumerate() {
             match case.result.and_then(|it| it.score(&model.name)) {
-                Some(score) => ranked[at].scores[OVERALL] = score,
-                None => is_scored[at] = false,
+                Some(score) => predictions[index].scores[OVERALL] = score,
+                None => is_scored[index] = false,
             }
         }
     }
@@ -264,7 +276,7 @@ fn take_scores(test: &mut Test<'_>, ranked: &mut [Vec<Prediction>], candidates: 
         let mut is_kept = is_kept.iter();
         all.retain(|_| is_kept.next() == Some(&true));
     }
-    ranked.iter_mut().for_each(|it| keep(it, &is_scored));
+    predictions.iter_mut().for_each(|it| keep(it, &is_scored));
     keep(&mut test.cases, &is_scored);
     test.from = test.cases.first().map_or(test.from, |it| it.consignment.day);
 }
@@ -275,10 +287,11 @@ pub(crate) fn allows_holdouts(models: usize, period: Period) -> bool {
     models > 1 || period != Period::default()
 }
 
-/// Returns the first day of the test, and for each candidate the built-in model that has not seen
-/// the cases from that day on.
-fn fair_start<'a>(
-    own: &[CaseSummary<'_>],
+/// Returns the first day of the test, and the model to test for each candidate. A candidate that
+/// was trained on cases of the test period is replaced by its holdout model. The model is `None`
+/// for an external candidate.
+fn choose_start_and_models<'a>(
+    own_cases: &[CaseSummary<'_>],
     candidates: &'a [Candidate],
     period: Period,
 ) -> (Date, Vec<Option<&'a Model>>) {
@@ -286,27 +299,27 @@ fn fair_start<'a>(
         candidates.iter().map(start).chain(period.from).max().unwrap_or(Date(0))
     };
     let mut from = latest(&Candidate::unseen_from);
-    let findings = own.iter().filter(|it| it.day >= from && it.has_finding);
+    let findings = own_cases.iter().filter(|it| it.day >= from && it.has_finding);
     if (findings.count() as u64) < FEW_TEST_FINDINGS && allows_holdouts(candidates.len(), period) {
         let earliest = |model: &Candidate| {
             model.holdout().map_or(model.unseen_from(), |it| it.1.min(model.unseen_from()))
         };
         let newest_start = candidates.iter().map(earliest).max().unwrap_or(from);
-        // A much older model does not use its holdout model, which would lose the comparison only
-        // because of its age.
-        let start = latest(&|it| {
-            if earliest(it).0 + SAME_AGE_DAYS >= newest_start.0 {
-                earliest(it)
+        // If one candidate is much older, test the model itself. Its holdout model is older still,
+        // and would lose only because of its age.
+        let start = latest(&|candidate| {
+            if earliest(candidate).0 + SAME_AGE_DAYS >= newest_start.0 {
+                earliest(candidate)
             } else {
-                it.unseen_from()
+                candidate.unseen_from()
             }
         });
-        from = if own.last().is_some_and(|it| it.day >= start) { start } else { from };
+        from = if own_cases.last().is_some_and(|it| it.day >= start) { start } else { from };
     }
-    let fair = |model: &'a Candidate| {
+    let model_to_test = |model: &'a Candidate| {
         model.holdout().filter(|_| from < model.unseen_from()).map(|it| &*it.0).or(model.model())
     };
-    (from, candidates.iter().map(fair).collect())
+    (from, candidates.iter().map(model_to_test).collect())
 }
 
 impl Controls {
@@ -320,17 +333,17 @@ impl Controls {
                 .push((*score, case.labels[OVERALL]));
         }
         let mut all: Vec<_> = months.values().flatten().copied().collect();
-        // A stable sort by the score alone leaves the outcomes of equal scores mixed.
+        // Sort by score only, with a stable sort, so that cases with equal scores are not grouped
+        // by outcome.
         all.sort_by(|a, b| a.0.total_cmp(&b.0));
         let bins = (all.len() / MIN_BIN).min(MAX_BINS);
         let bin =
             |at: usize| SubsetStats::new(&all[at * all.len() / bins..(at + 1) * all.len() / bins]);
         let month = |(month, cases): (String, Vec<(f64, bool)>)| {
-            let portion = SubsetStats::new(&cases);
-            let has_enough =
-                portion.findings.min(portion.cases - portion.findings) >= MIN_MONTHLY_CASES;
+            let stats = SubsetStats::new(&cases);
+            let has_enough = stats.findings.min(stats.cases - stats.findings) >= MIN_MONTHLY_CASES;
             let metrics = has_enough.then(|| estimate(&Ranking::new(cases.into_iter()), None));
-            (month, SubsetStats { auc: metrics.flatten().map(|it| it.auc), ..portion })
+            (month, SubsetStats { auc: metrics.flatten().map(|it| it.auc), ..stats })
         };
         Controls {
             calibration: (0..bins).map(bin).collect(),

@@ -1,5 +1,5 @@
-//! Limits the number of rows in training and in tests. The rates in the rows' features are always
-//! computed from all results.
+//! Limits the number of rows in training and in tests by sampling. Features are still computed from
+//! all results.
 
 use std::collections::BTreeMap;
 
@@ -9,11 +9,11 @@ use crate::{
     threat::{HEADS, OVERALL},
 };
 
-/// Maximum number of rows that `model train` fits or a test scores. A row is one line of a case.
+/// Maximum number of rows used to train or to test a model. A row is one line of a case.
 pub const MAX_ROWS: usize = 200_000;
 
-/// Cases that are sampled at one rate. A rare threat, a small member and its random controls each
-/// have strata of their own.
+/// A class of cases that are sampled with the same probability. Separate strata keep rare threats,
+/// the member's own cases and its random controls in the sample.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Stratum {
     findings: [bool; HEADS],
@@ -21,7 +21,7 @@ struct Stratum {
     is_own_random: bool,
 }
 
-/// The rows of each stratum of a member's training set.
+/// The number of rows in each stratum of a member's training set.
 pub(crate) struct Strata<'a> {
     member: &'a str,
     rows: BTreeMap<Stratum, usize>,
@@ -33,10 +33,10 @@ impl<'a> Strata<'a> {
     }
 
     pub(crate) fn count(&mut self, case: &ControlResult) {
-        *self.rows.entry(self.of(case)).or_default() += case.consignment.lines.len();
+        *self.rows.entry(self.stratum_of(case)).or_default() += case.consignment.lines.len();
     }
 
-    fn of(&self, case: &ControlResult) -> Stratum {
+    fn stratum_of(&self, case: &ControlResult) -> Stratum {
         let is_own = *case.member == *self.member;
         Stratum {
             findings: std::array::from_fn(|head| case.has_finding(head)),
@@ -63,7 +63,7 @@ impl<'a> Strata<'a> {
                 quotas.insert(strata[at], Quota { kept, all: rows[at], credit: rows[at] / 2 });
             }
         }
-        move |case| quotas.get_mut(&self.of(case))?.take()
+        move |case| quotas.get_mut(&self.stratum_of(case))?.take()
     }
 }
 
@@ -85,11 +85,11 @@ impl Quota {
 /// Divides `total` as equally as possible, without giving any part more than its entry in `needs`.
 fn divide(mut total: usize, needs: &[usize]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..needs.len()).collect();
-    order.sort_by_key(|at| needs[*at]);
+    order.sort_by_key(|index| needs[*index]);
     let mut parts = vec![0; needs.len()];
-    for (served, at) in order.into_iter().enumerate() {
-        parts[at] = needs[at].min(total / (needs.len() - served));
-        total -= parts[at];
+    for (served, index) in order.into_iter().enumerate() {
+        parts[index] = needs[index].min(total / (needs.len() - served));
+        total -= parts[index];
     }
     parts
 }

@@ -19,7 +19,8 @@ use crate::{
 /// The scores of a declaration.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct Score {
-    /// Score of the riskiest line, from 0 to 1. Scores rank; they are not probabilities.
+    /// Score of the riskiest line, from 0 to 1. Scores are meant for ranking; they are not
+    /// probabilities.
     pub score: f64,
     /// Number of the riskiest line.
     pub line: u16,
@@ -29,11 +30,11 @@ pub struct Score {
     pub threats: Vec<ThreatScore>,
     /// The money at stake; `None` without a head for revenue, or without comparable amounts.
     pub at_stake: Option<AtStake>,
-    /// Fields on which the model relies, and which some line lacks.
+    /// Fields that the model relies on but that are missing or incomplete in at least one line.
     pub absent: Vec<&'static str>,
     /// Fields that are stated, but cannot be compared with earlier results.
     pub unchecked: Vec<&'static str>,
-    /// Whether the rates include controls of a later day than the declaration.
+    /// Whether the score uses controls that took place after the day of the declaration.
     pub later_results: bool,
     /// The input that is compared with the test period, for [`DriftMonitor`](crate::DriftMonitor).
     #[serde(skip)]
@@ -51,7 +52,8 @@ pub struct ThreatScore {
     pub line: u16,
     /// The features that moved this score most.
     pub reasons: Vec<Reason>,
-    /// For revenue, the HS codes that controls found under the line's declared code.
+    /// For the revenue threat, the HS codes to which earlier controls corrected the line's declared
+    /// code.
     pub found_codes: Vec<String>,
 }
 
@@ -68,7 +70,7 @@ pub struct AtStake {
     pub basis: &'static str,
 }
 
-/// A history, prepared to compute the features of one version at a member's border.
+/// Computes features and scores from a history, for one member and one feature version.
 pub struct Scorer<'a> {
     history: &'a History,
     member: &'a str,
@@ -91,13 +93,13 @@ pub(crate) struct MeasuredLine<'a> {
 }
 
 impl History {
-    /// Prepares to score with a model at the border of `member`.
+    /// Returns a scorer for `model` and the declarations that `member` receives.
     pub fn scorer<'a>(&'a self, model: &Model, member: &'a str) -> Scorer<'a> {
         self.features(model.version, model.currency, member)
     }
 
-    /// Prepares to compute the features of a version. Amounts are in `currency`, or else in the
-    /// member's usual one.
+    /// Returns a scorer that computes the features of `version`. Amounts are converted to
+    /// `currency`, which defaults to the member's most frequent currency.
     pub fn features<'a>(
         &'a self,
         version: u64,
@@ -116,7 +118,7 @@ impl History {
 }
 
 impl Scorer<'_> {
-    /// Returns the number of results behind the rates.
+    /// Returns the number of results from which the rates are computed.
     pub fn results(&self) -> u64 {
         match self.counts {
             Counts::Version1(counts) => counts.results(),
@@ -124,7 +126,7 @@ impl Scorer<'_> {
         }
     }
 
-    /// Computes the features of each line for the overall score, with the line's number.
+    /// Returns each line's number and its features for the overall score.
     pub fn by_line(&self, declaration: &Consignment) -> Vec<(u16, Features)> {
         let lines = self.measure(declaration).into_iter();
         lines.map(|it| (it.line.number.unwrap_or(1), it.features[OVERALL])).collect()
@@ -149,15 +151,15 @@ impl Scorer<'_> {
         consignment.lines.iter().map(measure).collect()
     }
 
-    /// Scores a declaration by its riskiest line, with at most `reasons` reasons for each score.
-    /// `model` is the one that this scorer was prepared for.
+    /// Scores a declaration by its riskiest line. Each score lists at most `reasons` reasons.
+    /// `model` must be the model for which this scorer was created.
     pub fn score(&self, model: &Model, declaration: &Consignment, reasons: usize) -> Score {
         let lines = self.measure(declaration);
-        let rank = |at: usize, head: &Head| {
-            let scores = predict(&lines, at, head);
+        let rank = |index: usize, head: &Head| {
+            let scores = predict(&lines, index, head);
             let worst = (0..scores.len()).reduce(|a, b| if scores[b] > scores[a] { b } else { a });
             let worst = worst.expect("a consignment has at least one line");
-            let reasons = self.explain((declaration, &lines[worst]), (at, head), reasons);
+            let reasons = self.explain((declaration, &lines[worst]), (index, head), reasons);
             (scores[worst], lines[worst].line, reasons, scores)
         };
         let mut at_stake = None;
@@ -182,10 +184,10 @@ impl Scorer<'_> {
             |field| declaration.lines.iter().any(|it| declaration.completeness(it, field) < 3);
         let is_unchecked = |MeasuredLine { line, features, .. }: &MeasuredLine<'_>| {
             line.value.is_some()
-                && [VALUE, VALUE_VS_MEDIAN].iter().all(|at| features[OVERALL][*at].is_nan())
+                && [VALUE, VALUE_VS_MEDIAN].iter().all(|index| features[OVERALL][*index].is_nan())
         };
         let unchecked = Fields::matching(|it| it == Field::Value && lines.iter().any(is_unchecked));
-        let relied = model.fields.iter();
+        let relevant_fields = model.fields.iter();
         Score {
             score,
             line: line.number.unwrap_or(1),
@@ -196,7 +198,7 @@ impl Scorer<'_> {
                 currency,
                 basis: "value",
             }),
-            absent: relied.filter(|it| is_absent(*it)).map(Field::name).collect(),
+            absent: relevant_fields.filter(|it| is_absent(*it)).map(Field::name).collect(),
             unchecked: unchecked.iter().map(Field::name).collect(),
             later_results: self.has_later_results(declaration),
             known: known(&lines),
@@ -210,8 +212,8 @@ impl Scorer<'_> {
         self.history.counts.newest_day_ms().is_some_and(|it| it >= next_ms)
     }
 
-    /// Returns the money at stake with these scores for revenue. Scoring and the card's test both
-    /// use this formula.
+    /// Returns the money at stake, given each line's revenue score. Scoring and evaluation both use
+    /// this formula.
     pub(crate) fn at_stake(
         &self,
         consignment: &Consignment,
@@ -226,8 +228,11 @@ impl Scorer<'_> {
 
     /// Returns the sum of the lines' values, each multiplied by its factor.
     pub(crate) fn value(&self, consignment: &Consignment, factors: &[f64]) -> Option<Money> {
-        let amounts =
-            consignment.lines.iter().zip(factors).filter_map(|(it, by)| Some((it.value?, by)));
+        let amounts = consignment
+            .lines
+            .iter()
+            .zip(factors)
+            .filter_map(|(it, multiplier)| Some((it.value?, multiplier)));
         let sum = |currency| {
             let converted = |(money, factor): (Money, &f64)| {
                 Some(
@@ -244,58 +249,61 @@ impl Scorer<'_> {
     fn explain(
         &self,
         (consignment, MeasuredLine { line, features, .. }): (&Consignment, &MeasuredLine<'_>),
-        (at_head, head): (usize, &Head),
-        reasons: usize,
+        (head_index, head): (usize, &Head),
+        max_reasons: usize,
     ) -> Vec<Reason> {
-        if reasons == 0 {
+        if max_reasons == 0 {
             return Vec::new();
         }
-        let features = &features[at_head];
+        let features = &features[head_index];
         let subject = match &self.counts {
             Counts::Version1(_) => None,
             Counts::Later(rates) => Some((rates, rates.subject(consignment, line, self.member))),
         };
         let mut contributions = [0.0; FEATURES.len()];
-        for (at, part) in (0..FEATURES.len()).zip(head.contributions(features)) {
-            contributions[subject.as_ref().map_or(at, |it| Rates::source(&it.1, at))] += part;
+        for (feature_index, part) in (0..FEATURES.len()).zip(head.contributions(features)) {
+            contributions[subject
+                .as_ref()
+                .map_or(feature_index, |it| Rates::source(&it.1, feature_index))] += part;
         }
         let mut ranked: Vec<_> =
             contributions.into_iter().enumerate().filter(|it| it.1 != 0.0).collect();
         ranked.sort_by(|a, b| b.1.abs().total_cmp(&a.1.abs()));
-        let reason = |(at, contribution): (usize, f64)| {
-            let feature = &FEATURES[at];
+        let reason = |(feature_index, contribution): (usize, f64)| {
+            let feature = &FEATURES[feature_index];
             let evidence = match (&self.counts, &subject, feature.kind) {
                 (Counts::Version1(counts), ..) => {
-                    Some(counts.evidence(consignment, line, self.member, at))
+                    Some(counts.evidence(consignment, line, self.member, feature_index))
                 }
                 (_, Some((rates, subject)), Kind::Rate(group, scope)) => {
-                    rates.evidence(subject, (group, scope), at_head)
+                    rates.evidence(subject, (group, scope), head_index)
                 }
                 _ => Some(Evidence::default()),
             };
-            let value = Some(features[at]).filter(|it| !it.is_nan() && evidence.is_some());
+            let value =
+                Some(features[feature_index]).filter(|it| !it.is_nan() && evidence.is_some());
             let is_stated =
                 feature.fields().iter().all(|it| consignment.completeness(line, *it) > 0);
             let currency = self.currency.or(line.value.map(|it| it.currency));
             Reason::new(
-                (feature, Threat::ALL.into_iter().find(|it| it.head() == at_head)),
+                (feature, Threat::ALL.into_iter().find(|it| it.head() == head_index)),
                 contribution,
                 (value, is_stated),
                 currency,
                 evidence.unwrap_or_default(),
             )
         };
-        ranked.into_iter().take(reasons).map(reason).collect()
+        ranked.into_iter().take(max_reasons).map(reason).collect()
     }
 }
 
 /// Returns a head's score of each line.
-pub(crate) fn predict(lines: &[MeasuredLine<'_>], at: usize, head: &Head) -> Vec<f64> {
-    lines.iter().map(|line| head.predict(&line.features[at])).collect()
+pub(crate) fn predict(lines: &[MeasuredLine<'_>], head_index: usize, head: &Head) -> Vec<f64> {
+    lines.iter().map(|line| head.predict(&line.features[head_index])).collect()
 }
 
-/// Returns the inputs of a declaration that drift detection compares. A field is known if it is
-/// known for any line.
+/// Returns a declaration's input to drift detection. A field counts as known if its value on any
+/// line occurred in an earlier control.
 pub(crate) fn known(lines: &[MeasuredLine<'_>]) -> DriftInput {
     DriftInput {
         values: std::array::from_fn(|at| lines.iter().filter_map(|it| it.known[at]).max()),

@@ -46,35 +46,39 @@ impl Selections {
         model: &Candidate,
     ) -> Option<(Verdict, Selections)> {
         let count = |days: u32, selection: &Selection| {
-            let is_in = |it: &&Case<'_>| {
-                age(it, cases) < days && it.result.is_some_and(|it| it.selection == *selection)
+            let is_counted = |case: &&Case<'_>| {
+                age(case, cases) < days && case.result.is_some_and(|it| it.selection == *selection)
             };
-            let taken = cases.iter().map(|it| it.0).filter(is_in);
-            taken.fold((0, 0), |(all, found), it| (all + 1, found + u64::from(it.labels[OVERALL])))
+            let counted_cases = cases.iter().map(|it| it.0).filter(is_counted);
+            counted_cases
+                .fold((0, 0), |(all, found), it| (all + 1, found + u64::from(it.labels[OVERALL])))
         };
         let card = model.card().and_then(|it| it.evaluation.as_ref());
         let recall = card.and_then(|it| it.metrics(true).or(it.metrics(false))?.at(BUDGET));
-        let promised = recall.map_or(0.0, |it| it.recall.low.0 * 100.0 / f64::from(BUDGET));
-        let own = Selection::Model(model.name().into());
+        let expected_lift = recall.map_or(0.0, |it| it.recall.low.0 * 100.0 / f64::from(BUDGET));
+        let model_selection = Selection::Model(model.name().into());
         let compare = |days: u32, (controls, findings): (u64, u64)| {
-            let (selected, hits) = count(days, &own);
+            let (selected, hits) = count(days, &model_selection);
             let selections = Selections { days, selected, hits, controls, findings };
             match selections.interval()? {
                 (low, _) if low > 1.0 => Some((Verdict::Works, selections)),
-                (_, high) if high < promised.clamp(LIFTS.0, LIFTS.1) => {
+                (_, high) if high < expected_lift.clamp(LIFTS.0, LIFTS.1) => {
                     Some((Verdict::NotBetterThanRandom, selections))
                 }
                 _ => None,
             }
         };
         let random = count(MAX_AGE_DAYS, &Selection::Random);
-        // The random controls of the card are too old to show that the model works.
-        let by_card = || {
+        // Fall back to the random controls on the card, but only for a negative verdict. They are
+        // too old to show that the model works.
+        let compare_with_card = || {
             let tested = card?.random.as_ref()?;
             compare(RECENT_DAYS, (tested.cases, tested.findings))
                 .filter(|it| it.0 != Verdict::Works)
         };
-        compare(RECENT_DAYS, random).or_else(|| compare(MAX_AGE_DAYS, random)).or_else(by_card)
+        compare(RECENT_DAYS, random)
+            .or_else(|| compare(MAX_AGE_DAYS, random))
+            .or_else(compare_with_card)
     }
 
     /// Returns the 95 % confidence interval of the lift. It is computed on the log scale, with 0.5
@@ -92,7 +96,7 @@ impl Selections {
 impl fmt::Display for Selections {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Selections { days, selected, hits, controls, findings } = *self;
-        let percent = |part: u64, whole: u64| 100.0 * part as f64 / whole as f64;
+        let percent = |part: u64, total: u64| 100.0 * part as f64 / total as f64;
         write!(
             f,
             "its {selected} selections of the newest {days} days have a hit rate of {:.1} %, and {controls} random controls {:.1} %",

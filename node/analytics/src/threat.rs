@@ -14,7 +14,7 @@ pub(crate) const HEADS: usize = 1 + Threat::ALL.len();
 /// Index of the head for all findings.
 pub(crate) const OVERALL: usize = 0;
 
-/// A group of findings. The groups overlap.
+/// A group of findings. A finding can belong to several threats.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Threat {
@@ -31,7 +31,7 @@ pub enum Threat {
 }
 
 impl Threat {
-    /// All threats, in the order of responses and cards.
+    /// All threats, in the order in which responses and cards list them.
     pub const ALL: [Threat; 5] =
         [Threat::Revenue, Threat::Restricted, Threat::Narcotics, Threat::Weapons, Threat::Serious];
 
@@ -58,13 +58,13 @@ impl fmt::Display for Threat {
     }
 }
 
-/// The heads for which an irregularity is a finding.
+/// A bit set of the heads that count an irregularity as a finding.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 #[cbor(transparent)]
 pub(crate) struct Heads(#[n(0)] u8);
 
 impl Heads {
-    /// Returns the heads of a type of irregularity.
+    /// Returns the heads that count this type of irregularity as a finding.
     pub(crate) fn of(irregularity: &str, is_serious: bool) -> Heads {
         static CATEGORIES: LazyLock<BTreeMap<String, Category>> = LazyLock::new(|| {
             let codes = CodeList::named("irregularity-types").codes.into_iter();

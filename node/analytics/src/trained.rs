@@ -1,4 +1,4 @@
-//! A whole training run: the model, its evaluation, and what its card says about the data.
+//! Runs a complete training: fits the model, evaluates it, and summarizes the data for the card.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,8 +18,8 @@ use crate::{
     xgboost,
 };
 
-/// The card warns when this share of the results is late, or this share of the values has no
-/// exchange rate.
+/// Threshold for two warnings: the share of results that come from an imported history, and the
+/// share of values that have no exchange rate.
 const WARNING_SHARE: f64 = 0.01;
 
 /// Maximum number of names in one warning.
@@ -35,7 +35,7 @@ pub struct TrainingOutput {
     pub file: Vec<u8>,
     /// The random controls on which the scores are calibrated, if there are enough.
     pub calibration: Option<Calibration>,
-    /// The evaluation, unless none was possible.
+    /// The evaluation; `None` if the model could not be evaluated.
     pub evaluation: Option<Evaluation>,
     /// The heads for threats.
     pub threats: Vec<ThreatCard>,
@@ -44,7 +44,7 @@ pub struct TrainingOutput {
     pub warnings: Vec<Warning>,
 }
 
-/// The reason why training gave no model.
+/// The reason why training failed.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum TrainingError {
     /// The trees have no split.
@@ -76,7 +76,8 @@ impl TrainingSet {
     ) -> Result<TrainingOutput, TrainingError> {
         let (mut model, calibration) = self.fit(Part::All, (parameters, &self.threats), step)?;
         let varying = self.varying_features();
-        // If no feature varies, the trees can split only on randomly hidden fields, which is noise.
+        // Reject the model if no feature varies. Its splits then reflect only the fields that
+        // training hides at random.
         if model.overall.depth() == 0 || varying.is_empty() {
             return Err(TrainingError::NoSplits);
         }
@@ -129,16 +130,19 @@ impl TrainingSet {
         (file, mut model): (&[u8], Model),
         mut holdout: Option<Model>,
     ) -> Result<TrainingOutput, ModelError> {
-        // A feature table from an earlier release has different rows, so its model cannot be
-        // calibrated on these.
+        // Calibrate only a model with the current feature version and currency. Any other model was
+        // trained on different feature values.
         let is_current = (model.version, model.currency) == (FEATURE_VERSION, self.currency);
         let calibration = is_current.then(|| self.calibrate(&mut model, Part::All)).flatten();
         if let Some(holdout) = holdout.as_mut().filter(|_| is_current) {
             self.calibrate(holdout, Part::BeforeTest);
         }
-        let size = &holdout.as_ref().unwrap_or(&model).overall;
-        let parameters =
-            Parameters { trees: size.trees(), depth: size.depth().max(1), ..Parameters::default() };
+        let reference_head = &holdout.as_ref().unwrap_or(&model).overall;
+        let parameters = Parameters {
+            trees: reference_head.trees(),
+            depth: reference_head.depth().max(1),
+            ..Parameters::default()
+        };
         let evaluation = self.test(&mut model, holdout, parameters, None)?.map(|it| it.0);
         let file = if is_current { xgboost::amend(file, &model)? } else { file.to_vec() };
         Ok(TrainingOutput {
@@ -206,22 +210,25 @@ impl TrainingSet {
     /// Returns the warnings about sampling and about missing reference tables. [`Data::warnings`]
     /// returns the other warnings about the data.
     pub fn warnings(&self) -> Vec<Warning> {
-        [self.sampled(), self.mixed_editions(), self.unconverted()].into_iter().flatten().collect()
+        [self.sampling_warning(), self.mixed_editions_warning(), self.exchange_rate_warning()]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
-    fn sampled(&self) -> Option<Warning> {
-        let kept = self.sample.len();
+    fn sampling_warning(&self) -> Option<Warning> {
+        let sample_size = self.sample.len();
         let cases = self.cases().len();
         let findings = self.sample.iter().filter(|it| it.case.has_finding(OVERALL)).count();
         let message = format!(
-            "The trees were fitted to a weighted sample: {kept} of {cases} cases, with {findings} of \
+            "The trees were fitted to a weighted sample: {sample_size} of {cases} cases, with {findings} of \
              {} findings. Training takes about {} lines at most. The rates count all results.",
             self.findings[OVERALL], self.max_rows
         );
-        (kept < cases).then(|| Warning::new("sampled", message))
+        (sample_size < cases).then(|| Warning::new("sampled", message))
     }
 
-    fn mixed_editions(&self) -> Option<Warning> {
+    fn mixed_editions_warning(&self) -> Option<Warning> {
         let consignments = self.inputs.iter().map(|it| it.result.unpack().consignment);
         let coded = consignments.filter(|it| it.lines.iter().any(|line| line.hs.is_some()));
         let mut editions: BTreeSet<u16> = coded.filter_map(|it| it.edition).collect();
@@ -235,7 +242,7 @@ impl TrainingSet {
         Some(Warning::new("mixed-editions", message))
     }
 
-    fn unconverted(&self) -> Option<Warning> {
+    fn exchange_rate_warning(&self) -> Option<Warning> {
         let currency = self.currency?;
         let mut values = 0;
         let mut missing = BTreeMap::new();

@@ -23,21 +23,21 @@ pub(crate) const FEW_FINDINGS: u64 = 50;
 /// Minimum number of findings among random controls for calibrating or evaluating a model on them.
 pub(crate) const FEW_RANDOM_FINDINGS: u64 = 20;
 
-/// Share of the results in which training hides each optional field, so that the model learns what
-/// an omission means. A larger share costs recall on complete declarations, and gains nothing on
-/// incomplete ones.
+/// Training hides each optional field in this share of the results, so that the model learns to
+/// handle missing fields. A larger share lowers recall on complete declarations, and does not
+/// improve it on incomplete ones.
 const MASKED_SHARE: f64 = 0.03;
 
-/// Weight, in controls, of the prior that pulls the member's own hit rate towards the overall hit
-/// rate.
+/// The member's hit rate is smoothed by adding this many imaginary controls that have the overall
+/// hit rate.
 const PRIOR_CONTROLS: f64 = 10.0;
 
 /// A control result that may be used for training.
 #[derive(Clone, Debug)]
 pub struct Input {
-    /// The version on the ledger.
+    /// The record and its version on the ledger.
     pub record: TrainingRecord,
-    /// The agreement that allows training; `None` for an own result.
+    /// The agreement that allows training; `None` if the result belongs to the member that trains.
     pub agreement: Option<String>,
     /// Whether the agreement shares findings only. Such results would inflate every rate.
     pub findings_only: bool,
@@ -46,7 +46,7 @@ pub struct Input {
 }
 
 impl Input {
-    /// Returns the result as a [`History`] takes it.
+    /// Returns the fingerprint and the result, as [`History::replay`] expects them.
     pub fn entry(&self) -> (Fingerprint, &PackedResult) {
         (Fingerprint::of(&self.record), &self.result)
     }
@@ -66,9 +66,9 @@ pub enum DataError {
 /// The rows that a model is fitted to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Part {
-    /// All rows: the model that is used.
+    /// All rows, for the final model.
     All,
-    /// Rows known before the test period: the model that is evaluated.
+    /// The rows known before the test period, for the holdout model that is evaluated.
     BeforeTest,
 }
 
@@ -113,42 +113,42 @@ pub struct TrainingSet {
     /// The cases to train on: all cases, or a sample if their rows exceed `max_rows`.
     pub(crate) sample: Vec<SampledCase>,
     pub(crate) max_rows: usize,
-    /// For each head, the cases with a finding.
+    /// For each head, the number of cases with a finding.
     pub(crate) findings: [u64; HEADS],
     pub(crate) references: Arc<References>,
     pub(crate) currency: Option<Currency>,
     pub(crate) presence: BTreeMap<Arc<str>, Presence>,
-    /// The threats with enough findings.
+    /// The threats that have enough findings to get a head.
     pub(crate) threats: Vec<Threat>,
     /// The start of the test period, as Unix time in milliseconds and as a date. The period covers
-    /// the last quarter of the member's own results, but at most `max_rows` rows.
+    /// the newest 25 % of the member's own cases, but at most `max_rows` rows.
     pub(crate) test: Option<(u64, Date)>,
     pub(crate) unlabelled: u64,
     pub(crate) findings_only: u64,
 }
 
 impl TrainingSet {
-    /// Computes the rows of `member`'s training set. Beyond about `max_rows`, the rows are a
-    /// weighted sample.
+    /// Computes the rows of `member`'s training set. If there are more than `max_rows`, takes a
+    /// weighted sample of about that size.
     ///
     /// # Errors
-    /// If there are no labels, or labels of one class only.
+    /// If there are no labels, or all labels are the same.
     pub fn new(
         member: &str,
         mut inputs: Vec<Input>,
         references: Arc<References>,
         max_rows: usize,
     ) -> Result<TrainingSet, DataError> {
-        let read = inputs.len() as u64;
+        let input_count = inputs.len() as u64;
         inputs.retain(|it| !it.findings_only);
-        let findings_only = read - inputs.len() as u64;
+        let findings_only = input_count - inputs.len() as u64;
         inputs.retain(|it| it.result.unpack().label().is_some());
-        let unlabelled = read - findings_only - inputs.len() as u64;
+        let unlabelled = input_count - findings_only - inputs.len() as u64;
         inputs.sort_by(|a, b| a.record.cmp(&b.record));
         let cases = cases(inputs.iter().map(|it| &it.result));
         let statistics = CaseStatistics::new(member, cases.iter().map(|it| it.1.unpack()));
         match statistics.findings[OVERALL] {
-            _ if cases.is_empty() => return Err(DataError::NoResults(read)),
+            _ if cases.is_empty() => return Err(DataError::NoResults(input_count)),
             0 => return Err(DataError::OneClass(false)),
             all if all == cases.len() as u64 => return Err(DataError::OneClass(true)),
             _ => {}
@@ -158,15 +158,15 @@ impl TrainingSet {
             let case = case.unpack();
             Some(SampledCase { input: *input, weight: weight(&case)?, case, features: Vec::new() })
         });
-        let own = statistics.own;
-        let start =
-            oldest_to_skip(own.iter().map(|case| case.lines), max_rows).max(own.len() * 3 / 4);
+        let own_cases = statistics.own;
+        let start = oldest_to_skip(own_cases.iter().map(|case| case.lines), max_rows)
+            .max(own_cases.len() * 3 / 4);
         let has_enough = |it: &Threat| statistics.findings[it.head()] >= FEW_FINDINGS;
         let currencies =
             statistics.values.into_iter().map(|((is_own, it), count)| (is_own, it, count));
         let mut set = TrainingSet {
             member: member.into(),
-            test: own.get(start).map(|case| (case.day_ms, case.day)),
+            test: own_cases.get(start).map(|case| (case.day_ms, case.day)),
             currency: Currency::most_used(currencies),
             threats: Threat::ALL.into_iter().filter(has_enough).collect(),
             sample: sample.collect(),
@@ -211,12 +211,12 @@ impl TrainingSet {
         })
     }
 
-    /// Returns the currency of the amounts among the features.
+    /// Returns the currency of the monetary features.
     pub fn currency(&self) -> Option<Currency> {
         self.currency
     }
 
-    /// Returns the lines for the overall score, sorted by owner and record.
+    /// Returns the training rows for the overall score, sorted by owner and record.
     pub fn rows(&self) -> Vec<Row<'_>> {
         self.rows_of(None, Part::All)
     }
@@ -238,7 +238,7 @@ impl TrainingSet {
                 rows.push(((&*result.member, result.check), row));
             }
         }
-        even_hit_rates(&mut rows, &self.member);
+        equalize_hit_rates(&mut rows, &self.member);
         rows.into_iter().map(|it| it.1).collect()
     }
 
@@ -250,15 +250,16 @@ impl TrainingSet {
         self.sample.iter().filter(move |it| part == Part::All || !self.is_holdout(&it.case))
     }
 
-    /// Returns the start of the test period, Unix time in milliseconds; `None` without own results.
+    /// Returns the start of the test period, Unix time in milliseconds; `None` if the member has no
+    /// results of its own.
     pub fn test_from_ms(&self) -> Option<u64> {
         self.test.map(|(from_ms, _)| from_ms)
     }
 
     /// Whether a part has both outcomes, so that a head can be fitted to it.
     pub(crate) fn can_fit(&self, head: usize, part: Part) -> bool {
-        let has = |found| self.part(part).any(|it| it.case.has_finding(head) == found);
-        has(false) && has(true)
+        let has_outcome = |found| self.part(part).any(|it| it.case.has_finding(head) == found);
+        has_outcome(false) && has_outcome(true)
     }
 
     /// Trains a model on `part`, which must have both outcomes. The model has the overall head, and
@@ -287,18 +288,19 @@ impl TrainingSet {
         Ok((model, calibration))
     }
 
-    /// Shifts the log-odds, so that the mean score of the member's random controls of goods equals
-    /// their hit rate, if these controls have enough of both outcomes.
+    /// Calibrates the model on the member's random examinations of goods: shifts the log-odds until
+    /// their mean score equals their hit rate. Does nothing and returns `None` if either outcome is
+    /// too rare.
     pub(crate) fn calibrate(&self, model: &mut Model, part: Part) -> Option<Calibration> {
         let head = &model.overall;
         let random = self.part(part).filter(|SampledCase { case, .. }| {
             *case.member == *self.member
                 && (&case.selection, case.check) == (&Selection::Random, Check::Goods)
         });
-        let scored = |it: &'_ SampledCase| {
-            let lines = it.features[..it.case.consignment.lines.len()].iter();
+        let scored = |sampled: &'_ SampledCase| {
+            let lines = sampled.features[..sampled.case.consignment.lines.len()].iter();
             let log_odds = lines.map(|line| head.log_odds(line)).fold(f64::MIN, f64::max);
-            (log_odds, it.case.has_finding(OVERALL), it.weight)
+            (log_odds, sampled.case.has_finding(OVERALL), sampled.weight)
         };
         let cases: Vec<(f64, bool, f64)> = random.map(scored).collect();
         let found: f64 = cases.iter().filter(|it| it.1).map(|it| it.2).sum();
@@ -329,7 +331,7 @@ impl TrainingSet {
 struct CaseStatistics<'a> {
     findings: [u64; HEADS],
     presence: BTreeMap<Arc<str>, Presence>,
-    /// Lines with a value, by whether they are the member's own, and by currency.
+    /// The number of lines with a customs value. The key is `(belongs to this member, currency)`.
     values: BTreeMap<(bool, Currency), i64>,
     /// The member's own cases, oldest first.
     own: Vec<OwnCase>,
@@ -377,22 +379,24 @@ impl CaseStatistics<'_> {
     }
 }
 
-/// Changes the weights so that every stratum has the hit rate of `member`'s examinations of goods.
+/// Reweights the rows so that every stratum (member and kind of check) has the same hit rate. The
+/// target is the hit rate of `member`'s examinations of goods.
 ///
-/// The first tree then gets the same gradients as if each row had the log-odds of its stratum as an
-/// offset. Unlike an offset, weights need nothing but a column, so other software can use them too.
-fn even_hit_rates(rows: &mut [((&str, Check), Row<'_>)], member: &str) {
+/// For the first tree, this is equivalent to adding the log-odds of each row's stratum as an
+/// offset. Weights are used instead because other software can read them from a column of the
+/// feature table.
+fn equalize_hit_rates(rows: &mut [((&str, Check), Row<'_>)], member: &str) {
     let mut strata: BTreeMap<(&str, Check), [f64; 2]> = BTreeMap::new();
     for (stratum, row) in rows.iter() {
         strata.entry(*stratum).or_default()[usize::from(row.label)] += row.weight;
     }
-    let rate = |is_in: &dyn Fn((&str, Check)) -> bool, prior: f64, controls: f64| {
-        let parts = strata.iter().filter(|it| is_in(*it.0)).map(|it| it.1);
+    let rate = |includes: &dyn Fn((&str, Check)) -> bool, prior: f64, controls: f64| {
+        let parts = strata.iter().filter(|it| includes(*it.0)).map(|it| it.1);
         let (clean, found) = parts.fold((0.0, 0.0), |sum, it| (sum.0 + it[0], sum.1 + it[1]));
         (found + prior * controls) / (clean + found + controls)
     };
-    let own = rate(&|it| it.0 == member, rate(&|_| true, 0.5, 1.0), PRIOR_CONTROLS);
-    let target = rate(&|it| it == (member, Check::Goods), own, PRIOR_CONTROLS);
+    let member_rate = rate(&|it| it.0 == member, rate(&|_| true, 0.5, 1.0), PRIOR_CONTROLS);
+    let target = rate(&|it| it == (member, Check::Goods), member_rate, PRIOR_CONTROLS);
     for (stratum, row) in rows {
         let [clean, found] = strata[stratum];
         let rate = (found + target) / (clean + found + 1.0);

@@ -16,33 +16,34 @@ use crate::{
     threat::OVERALL,
 };
 
-/// A verdict uses the cases of this many days. Earlier cases are added until there are
-/// [`RECENT_FINDINGS`] findings.
+/// A verdict uses the cases of the newest `RECENT_DAYS` days. Earlier cases are added until there
+/// are [`RECENT_FINDINGS`] findings.
 pub(crate) const RECENT_DAYS: u32 = 90;
 const RECENT_FINDINGS: u64 = 100;
 
-/// Age beyond which a case says nothing about the present, in days before the newest case.
+/// A case is outdated if it is this many days older than the newest case.
 pub(crate) const MAX_AGE_DAYS: u32 = 365;
 
-/// Days after a model's selection during which that model counts as in use.
+/// A model counts as in use for this many days after it selected a control.
 const IN_USE_DAYS: u32 = 30;
 
-/// Maximum share of each outcome's cases that may lack a score. A larger gap could hide the cases
-/// that the model got wrong.
+/// At most this share of the findings, and of the clean cases, may lack a score. More missing
+/// scores could hide the cases that the model got wrong.
 const MAX_UNSCORED: f64 = 0.05;
 
 /// The AUC and the recall that are expected of a model whose card has no evaluation.
 const DEFAULT_EXPECTED_METRICS: [f64; 2] = [0.65, 0.15];
 
-/// The share of the cases, in percent, at which a model must find more than random choice.
+/// The inspection budget, in percent of the cases, at which a model's recall must beat random
+/// choice.
 const BUDGET: u8 = 5;
 
 /// Minimum number of cases for testing the recall. [`BUDGET`] then selects ten cases, enough to
 /// distinguish the model from chance.
 const MIN_RANKED: u64 = 200;
 
-/// A model is clearly worse than its card if its AUC has fallen by this much, and by
-/// [`STANDARD_ERRORS`] of the difference.
+/// A model is clearly worse than its card if its AUC has fallen by at least this much. The fall
+/// must also be at least [`STANDARD_ERRORS`] times its standard error.
 const MIN_LOSS: f64 = 0.05;
 const STANDARD_ERRORS: f64 = 2.58;
 
@@ -75,15 +76,15 @@ impl Verdict {
     }
 }
 
-/// The newest cases, on which a verdict rests.
+/// The newest cases, on which a verdict is based.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct RecentCases {
     /// Day of the first case.
     pub from: String,
     /// Day of the last case.
     pub until: String,
-    /// Whether they are random controls. Otherwise they are all controls of the days on which no
-    /// model was in use.
+    /// True if the cases are random controls. False if they are all the controls from days on which
+    /// no model was in use.
     pub random: bool,
     /// Number of cases.
     pub cases: u64,
@@ -119,42 +120,49 @@ impl RecentCases {
         // poorly within either group.
         let selected = cases.iter().filter_map(|it| it.0.result);
         let selected = selected.filter(|it| matches!(it.selection, Selection::Model(_)));
-        let in_use: Vec<u32> = selected.map(|it| it.consignment.day.0).collect();
-        let is_filtered = |day: u32| {
-            let earlier = &in_use[..in_use.partition_point(|it| *it <= day)];
+        let selection_days: Vec<u32> = selected.map(|it| it.consignment.day.0).collect();
+        let is_model_in_use = |day: u32| {
+            let earlier = &selection_days[..selection_days.partition_point(|it| *it <= day)];
             earlier.last().is_some_and(|it| day - it < IN_USE_DAYS)
         };
-        let is_fair = |case: &Case<'_>| {
-            if random { case.is_random() } else { !is_filtered(case.consignment.day.0) }
+        let is_unbiased = |case: &Case<'_>| {
+            if random { case.is_random() } else { !is_model_in_use(case.consignment.day.0) }
         };
         let age = |case: &Case<'_>| age(case, cases);
-        let fair =
-            cases.iter().rev().filter(|it| is_fair(it.0) && (any_age || age(it.0) < MAX_AGE_DAYS));
-        let is_current = any_age || fair.clone().next().is_some_and(|it| age(it.0) < RECENT_DAYS);
-        let mut taken = Vec::new();
+        let unbiased_cases = cases
+            .iter()
+            .rev()
+            .filter(|it| is_unbiased(it.0) && (any_age || age(it.0) < MAX_AGE_DAYS));
+        let is_current =
+            any_age || unbiased_cases.clone().next().is_some_and(|it| age(it.0) < RECENT_DAYS);
+        let mut recent_cases = Vec::new();
         let mut findings = 0;
-        for it in fair.filter(|_| is_current) {
-            if findings >= RECENT_FINDINGS && age(it.0) >= RECENT_DAYS {
+        for scored_case in unbiased_cases.filter(|_| is_current) {
+            if findings >= RECENT_FINDINGS && age(scored_case.0) >= RECENT_DAYS {
                 break;
             }
-            findings += u64::from(it.0.labels[OVERALL]);
-            taken.push(it);
+            findings += u64::from(scored_case.0.labels[OVERALL]);
+            recent_cases.push(scored_case);
         }
-        taken.reverse();
+        recent_cases.reverse();
         let ranking = Ranking::new(
-            taken.iter().filter_map(|(case, score)| score.zip(Some(case.labels[OVERALL]))),
+            recent_cases.iter().filter_map(|(case, score)| score.zip(Some(case.labels[OVERALL]))),
         );
         let is_scored = |outcome: bool| {
-            let cases = taken.iter().filter(|it| it.0.labels[OVERALL] == outcome);
+            let cases = recent_cases.iter().filter(|it| it.0.labels[OVERALL] == outcome);
             cases.clone().filter(|it| it.1.is_none()).count() as f64
                 <= MAX_UNSCORED * cases.count() as f64
         };
         let can_rank = findings >= FEW_TEST_FINDINGS && is_scored(true) && is_scored(false);
         RecentCases {
-            from: taken.first().map_or_else(String::new, |it| it.0.consignment.day.to_string()),
-            until: taken.last().map_or_else(String::new, |it| it.0.consignment.day.to_string()),
+            from: recent_cases
+                .first()
+                .map_or_else(String::new, |it| it.0.consignment.day.to_string()),
+            until: recent_cases
+                .last()
+                .map_or_else(String::new, |it| it.0.consignment.day.to_string()),
             random,
-            cases: taken.len() as u64,
+            cases: recent_cases.len() as u64,
             findings,
             metrics: can_rank.then(|| estimate(&ranking, None)).flatten(),
         }
@@ -178,8 +186,9 @@ impl Judgement {
     pub(crate) fn new(cases: &[ScoredCase<'_>], model: &Candidate, today: Date) -> Judgement {
         let judge = |any_age| Judgement::of_ranking(cases, model, any_age);
         let mut judgement = judge(false);
-        // Old controls cannot show that a model works now, but one that failed does not recover
-        // during a gap.
+        // Without enough recent cases, use outdated cases, but only for a negative verdict. They
+        // cannot show that a model works now, but a failed model does not recover merely because
+        // controls have paused.
         if judgement.recent.metrics.is_none() {
             judgement = Some(judge(true)).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
         }
@@ -225,19 +234,19 @@ impl Judgement {
         let [random, all] = [true, false].map(|random| RecentCases::new(cases, random, any_age));
         // Selected and random controls differ, so each kind is compared with the same kind on the
         // card.
-        let loss = [&random, &all].into_iter().find_map(|recent| {
+        let auc_comparison = [&random, &all].into_iter().find_map(|recent| {
             Some((recent, recent.metrics.as_ref()?.auc, card?.metrics(recent.random)?.auc))
         });
-        let worse = loss.filter(|(_, now, then)| is_clearly_below(*now, *then)).map(|(recent, now, then)| {
+        let worse = auc_comparison.filter(|(_, now, on_card)| is_clearly_below(*now, *on_card)).map(|(recent, now, on_card)| {
             let message = format!(
-                "The model is clearly worse than its card: its AUC has fallen from {then} to {now} on {recent}. \
+                "The model is clearly worse than its card: its AUC has fallen from {on_card} to {now} on {recent}. \
                  Train a new model."
             );
             Warning::new(Verdict::WorseThanCard.name(), message)
         });
-        let is_better =
+        let prefers_random =
             (random.metrics.is_some(), random.findings) >= (all.metrics.is_some(), all.findings);
-        let recent = if random.metrics.is_some() || is_better { random } else { all };
+        let recent = if random.metrics.is_some() || prefers_random { random } else { all };
         let Some(metrics) = &recent.metrics else {
             let mut summary = format!(
                 "There are too few cases to tell whether the model still works. That needs {FEW_TEST_FINDINGS} findings \
@@ -259,19 +268,21 @@ impl Judgement {
                 warnings: Vec::new(),
             };
         };
-        // The card usually rests on more cases. If the new interval includes both random choice and
-        // the card's value, the result is inconclusive.
+        // Compare with the card, which is usually based on more cases. If the new interval includes
+        // both the value for random choice and the card's value, the result is inconclusive.
         let expected =
             card.filter(|it| it.findings >= FEW_TEST_FINDINGS && it.weakness().is_none());
         let expected =
             expected.and_then(|it| it.metrics(recent.random).or(it.metrics(!recent.random)));
-        let expected = expected
-            .map(|it| Vec::from_iter(tested_metrics(it, recent.cases).map(|it| it.0.value.0)));
+        let expected = expected.map(|card_metrics| {
+            Vec::from_iter(tested_metrics(card_metrics, recent.cases).map(|it| it.0.value.0))
+        });
         let is_undecided = expected
             .or(card.is_none().then(|| DEFAULT_EXPECTED_METRICS.into()))
             .is_some_and(|expected| {
                 let mut tested_metrics = tested_metrics(metrics, recent.cases).zip(expected);
-                tested_metrics.all(|((now, chance), then)| now.low.0 > chance || now.high.0 >= then)
+                tested_metrics
+                    .all(|((now, chance), on_card)| now.low.0 > chance || now.high.0 >= on_card)
             });
         let weak =
             weakness(metrics, recent.cases, &format!("On {recent}")).filter(|_| !is_undecided);
@@ -294,7 +305,7 @@ impl Judgement {
     }
 }
 
-/// Returns the days from a case to the newest of `cases`.
+/// Returns how many days older `case` is than the newest of `cases`.
 pub(crate) fn age(case: &Case<'_>, cases: &[ScoredCase<'_>]) -> u32 {
     cases.last().map_or(0, |newest| newest.0.consignment.day.0 - case.consignment.day.0)
 }
@@ -310,8 +321,8 @@ impl Evaluation {
         }
     }
 
-    /// Returns the warning for a model that was not clearly better than random choice in a test
-    /// with enough findings.
+    /// Returns a warning if the test had enough findings and the model was not clearly better than
+    /// random choice.
     pub fn weakness(&self) -> Option<Warning> {
         let metrics =
             &self.of(Method::Pooled).filter(|_| self.findings >= FEW_TEST_FINDINGS)?.metrics;
@@ -346,9 +357,9 @@ fn weakness(metrics: &Metrics, count: u64, cases: &str) -> Option<Warning> {
     is_weak.then(|| Warning::new(Verdict::NotBetterThanRandom.name(), message))
 }
 
-fn is_clearly_below(now: Estimate, then: Estimate) -> bool {
+fn is_clearly_below(now: Estimate, on_card: Estimate) -> bool {
     let error = |it: Estimate| (it.high.0 - it.low.0) / (2.0 * 1.96);
-    // Not `hypot`, which would need glibc 2.35.
-    let error = (error(now).powi(2) + error(then).powi(2)).sqrt();
-    then.value.0 - now.value.0 >= MIN_LOSS.max(STANDARD_ERRORS * error)
+    // Avoid `hypot`, which would need glibc 2.35.
+    let error = (error(now).powi(2) + error(on_card).powi(2)).sqrt();
+    on_card.value.0 - now.value.0 >= MIN_LOSS.max(STANDARD_ERRORS * error)
 }

@@ -5,7 +5,7 @@
 //! exceptions: version 1 has its own code in `version1.rs`, and `history.rs` counts single results
 //! instead of cases for versions 1 and 2.
 
-/// Version of the definitions with which models are trained.
+/// The feature version with which new models are trained.
 pub const FEATURE_VERSION: u64 = 3;
 
 /// A feature version from 1 to [`FEATURE_VERSION`].
@@ -19,7 +19,8 @@ impl Default for Version {
 }
 
 impl Version {
-    /// Whether all identifiers of a firm share their rates. Otherwise each identifier has its own.
+    /// Whether results under different identifiers of one firm are counted together. Otherwise each
+    /// identifier has its own rates.
     pub(crate) fn links_firms(self) -> bool {
         self.0 >= 3
     }

@@ -18,7 +18,7 @@ use crate::{
 /// Number of features that are rates of findings; these come first.
 const RATES: usize = 15;
 
-/// Weight of the overall rate in a group's rate, in controls.
+/// A group's rate is smoothed by adding this many imaginary controls that have the overall rate.
 const SMOOTHING: f64 = 10.0;
 
 /// Statistics of a set of control results.
@@ -51,8 +51,8 @@ fn groups(consignment: &Consignment, line: &Line, member: &str) -> [Option<Key>;
     })
 }
 
-/// Returns the logarithms of the mass and of the value per kilogram, each with the group in which
-/// it is comparable.
+/// Returns the logarithms of the mass and of the value per kilogram. Each comes with the key of the
+/// median that it is compared with.
 fn amounts(line: &Line) -> [Option<(Key, f32)>; 2] {
     let hs6 = line.hs.and_then(|it| it.first(6));
     let value = |value| Some((key((hs6?, line.value?.currency)), line.log_per_kg(value)?));
@@ -83,17 +83,17 @@ impl Counts {
         self.overall.controls += sign;
         self.overall.findings += sign * i64::from(found);
         // For each group, the lines with a finding.
-        let mut touched: BTreeMap<Key, Vec<usize>> = BTreeMap::new();
-        for (at, (line, label)) in result.consignment.lines.iter().zip(labels).enumerate() {
+        let mut findings_by_group: BTreeMap<Key, Vec<usize>> = BTreeMap::new();
+        for (index, (line, label)) in result.consignment.lines.iter().zip(labels).enumerate() {
             let Some(found) = label else { continue };
             for key in groups(&result.consignment, line, &result.member).into_iter().flatten() {
-                touched.entry(key).or_default().extend(found.then_some(at));
+                findings_by_group.entry(key).or_default().extend(found.then_some(index));
             }
             for (key, amount) in amounts(line).into_iter().flatten() {
                 self.medians.count(key, amount, sign);
             }
         }
-        for (key, found) in touched {
+        for (key, found) in findings_by_group {
             let tally = self.groups.entry(key).or_default();
             tally.count(result, &found, sign);
             if tally.controls == 0 {
@@ -102,8 +102,8 @@ impl Counts {
         }
     }
 
-    /// Computes the features of a line at the border of `member`. The columns of later versions are
-    /// missing.
+    /// Computes the features of a line declared to `member`. Columns that were added in later
+    /// versions are NaN.
     pub(crate) fn features(
         &self,
         consignment: &Consignment,
@@ -112,26 +112,26 @@ impl Counts {
     ) -> Features {
         let mut features = [f32::NAN; FEATURES.len()];
         let rates = groups(consignment, line, member).map(|key| Some(self.relative_rate(key?)));
-        let against = amounts(line).map(|it| Some(it?.1 - self.medians.of(it?.0)?));
+        let vs_median = amounts(line).map(|it| Some(it?.1 - self.medians.of(it?.0)?));
         let value = line.value.map(|it| (it.log(), line.log_per_kg(it)));
         let amounts = [line.log_mass, value.map(|it| it.0), value.and_then(|it| it.1)];
-        let values = rates.into_iter().chain(amounts).chain(against);
+        let values = rates.into_iter().chain(amounts).chain(vs_median);
         for (feature, value) in features.iter_mut().zip(values) {
             *feature = value.unwrap_or(f32::NAN);
         }
         features
     }
 
-    /// Returns the controls behind the feature with the index `at`.
+    /// Returns the counts from which the feature at `index` is computed.
     pub(crate) fn evidence(
         &self,
         consignment: &Consignment,
         line: &Line,
         member: &str,
-        at: usize,
+        index: usize,
     ) -> Evidence {
         let tally =
-            groups(consignment, line, member).get(at).and_then(|key| self.groups.get(&(*key)?));
+            groups(consignment, line, member).get(index).and_then(|key| self.groups.get(&(*key)?));
         tally.map_or_else(Evidence::default, |tally| Evidence {
             controls: tally.controls.unsigned_abs(),
             findings: tally.findings.unsigned_abs(),
@@ -149,8 +149,8 @@ impl Counts {
 }
 
 impl Tally {
-    /// Counts a result. `found` has the sorted indices of its lines that are findings in this
-    /// group.
+    /// Counts a result. `found` lists the indices of the result's lines that are in this group and
+    /// have a finding, in ascending order.
     fn count(&mut self, result: &ControlResult, found: &[usize], sign: i64) {
         self.controls += sign;
         if found.is_empty() {
@@ -158,9 +158,9 @@ impl Tally {
         }
         self.findings += sign;
         change(&mut self.finders, result.member.clone(), sign);
-        for it in &result.irregularities {
-            if it.line.is_none_or(|line| found.binary_search(&line).is_ok()) {
-                change(&mut self.irregularities, it.kind.clone(), sign);
+        for irregularity in &result.irregularities {
+            if irregularity.line.is_none_or(|line| found.binary_search(&line).is_ok()) {
+                change(&mut self.irregularities, irregularity.kind.clone(), sign);
             }
         }
     }

@@ -1,8 +1,8 @@
 //! The model file: XGBoost's JSON format (`gbtree`, `binary:logistic`, numeric splits).
 //!
-//! The top-level model gives the overall score. Two additional keys, which XGBoost ignores, hold
-//! more complete XGBoost models: `threats` has the head of each threat, and `holdout` has the model
-//! whose evaluation is on the card.
+//! The top-level model gives the overall score. Further models in the same format are nested under
+//! two keys that XGBoost ignores: `threats` contains the head of each threat, and `holdout`
+//! contains the model whose evaluation is on the card.
 
 use std::collections::BTreeMap;
 
@@ -26,29 +26,29 @@ const CHECKSUM: &str = "precinto_sha256";
 /// Attribute with the currency of the amounts.
 const CURRENCY: &str = "precinto_currency";
 
-/// Attribute with the feature version. Files of versions 1 and 2 lack it, and differ in their
-/// columns.
+/// Attribute with the feature version. Files of versions 1 and 2 lack it, and are recognized by
+/// their feature names.
 const VERSION: &str = "precinto_feature_version";
 
-/// Attribute with the input and the scores of the test period, as JSON.
+/// Attribute with the distributions of inputs and scores in the test period, as JSON.
 const PROFILE: &str = "precinto_profile";
 
 /// Attribute of the holdout model with the first day of its test.
 const TESTED_FROM: &str = "precinto_tested_from";
 
-/// Attribute with the SHA-256 of an imported file, as its software wrote it.
+/// Attribute with the SHA-256 that an imported file had before it was amended.
 const IMPORTED: &str = "precinto_imported_sha256";
 
-/// Smallest cover of a node: TreeSHAP divides by covers.
+/// Smallest allowed cover (sum of Hessians) of a tree node. TreeSHAP divides by the cover.
 const MIN_COVER: f32 = 1e-9;
 /// Largest cover of a node, and largest absolute leaf value.
 const MAX_MAGNITUDE: f32 = 1e12;
 
 /// Maximum number of quotes and opening brackets in a file; a tree has about 65.
 ///
-/// This bounds the memory for parsing, because strings and lists take far more memory than their
-/// JSON. Only numbers (8 bytes of memory for at least 2 of JSON) and nodes (72 for at least 16)
-/// still grow with the file.
+/// This limits the memory for parsing, because strings and lists take far more memory than their
+/// JSON. The rest is proportional to the file size: a number takes 8 bytes of memory for at least 2
+/// bytes of JSON, and a tree node takes 72 bytes for at least 16.
 const MAX_DELIMITERS: usize = 200 * MAX_TREES;
 
 /// XGBoost's index for "no child".
@@ -113,8 +113,8 @@ struct Nodes {
     loss_changes: Vec<f32>,
 }
 
-fn ensure(holds: bool, problem: impl FnOnce() -> String) -> Result<(), ModelError> {
-    if holds { Ok(()) } else { Err(ModelError(problem())) }
+fn ensure(condition: bool, problem: impl FnOnce() -> String) -> Result<(), ModelError> {
+    if condition { Ok(()) } else { Err(ModelError(problem())) }
 }
 
 /// Reads and validates a file.
@@ -131,11 +131,11 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
             "the file does not match its checksum: it was damaged or altered".into()
         })?;
     }
-    let is_of = |version: &u64| {
+    let matches_version = |version: &u64| {
         let features = Feature::of_version(*version).unwrap_or_default();
         learner.feature_names.iter().eq(features.iter().map(|it| it.name))
     };
-    let known = |stated: &String| {
+    let parse_version = |stated: &String| {
         let version = stated.parse().ok().filter(|it| Feature::of_version(*it).is_some());
         version.ok_or_else(|| {
             ModelError(format!(
@@ -143,8 +143,9 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
             ))
         })
     };
-    let stated = learner.attributes.get(VERSION).map(known).transpose()?;
-    let version = stated.or_else(|| (1..FEATURE_VERSION).find(is_of)).unwrap_or(FEATURE_VERSION);
+    let stated = learner.attributes.get(VERSION).map(parse_version).transpose()?;
+    let version =
+        stated.or_else(|| (1..FEATURE_VERSION).find(matches_version)).unwrap_or(FEATURE_VERSION);
     let is_version_assumed = stated.is_none() && !learner.attributes.contains_key(CHECKSUM);
     let currency = learner.attributes.get(CURRENCY).and_then(|it| Currency::parse(it));
     let head = |(threat, file): (Threat, HeadFile)| match read_head(file.learner, version) {
@@ -179,7 +180,7 @@ fn read_head(learner: Learner, version: u64) -> Result<Head, ModelError> {
     })?;
     let features = Feature::of_version(version).unwrap_or_default();
     let names: Vec<_> = features.iter().map(|it| it.name).collect();
-    // Not `names.join`: LLVM 22 may unroll it, and then an optimized build never ends.
+    // Avoid `names.join` here: LLVM 22 may unroll it, and an optimized build then never finishes.
     ensure(learner.feature_names == names, || {
         format!("the model's feature names must be, in this order: {names:?}")
     })?;
@@ -199,29 +200,34 @@ fn read_head(learner: Learner, version: u64) -> Result<Head, ModelError> {
         let values = nodes.split_conditions.iter_mut().zip(&nodes.left_children);
         values.filter(|it| *it.1 == NO_CHILD).for_each(|it| *it.0 *= weight);
     }
-    // Early stopping leaves the later trees in the file. Models of version 1 have always scored
-    // with them.
+    // Drop the trees after the best iteration, which early stopping leaves in the file. Models of
+    // feature version 1 keep them, so that their scores do not change.
     if let Some(best) = learner.attributes.get("best_iteration").filter(|_| version > 1) {
         let parallel = gbtree_model_param.get("num_parallel_tree").and_then(Value::as_str);
         let counts = best.parse::<u16>().ok().zip(parallel.unwrap_or("1").parse::<u16>().ok());
-        let used = counts.map(|(best, parallel)| (usize::from(best) + 1) * usize::from(parallel));
-        let wrong = || ModelError(format!("best_iteration {best:?} is not a round of the model"));
-        trees.truncate(used.filter(|it| *it <= trees.len()).ok_or_else(wrong)?);
+        let used_trees =
+            counts.map(|(best, parallel)| (usize::from(best) + 1) * usize::from(parallel));
+        let invalid_iteration =
+            || ModelError(format!("best_iteration {best:?} is not a round of the model"));
+        trees.truncate(used_trees.filter(|it| *it <= trees.len()).ok_or_else(invalid_iteration)?);
     }
     ensure((1..=MAX_TREES).contains(&trees.len()), || {
         format!("the model has {} trees; it must have 1 to {MAX_TREES}", trees.len())
     })?;
     let mut booster = GradientBooster::default().set_base_score((base / (1.0 - base)).ln());
-    for (at, nodes) in trees.iter().enumerate() {
+    for (index, nodes) in trees.iter().enumerate() {
         booster.trees.push(
-            nodes.tree(names.len()).map_err(|error| ModelError(format!("tree {at}: {error}")))?,
+            nodes
+                .tree(names.len())
+                .map_err(|error| ModelError(format!("tree {index}: {error}")))?,
         );
     }
     Ok(Head(booster))
 }
 
 impl Nodes {
-    /// Converts the nodes that the root leads to. XGBoost leaves pruned nodes in the arrays.
+    /// Builds a tree from the nodes that are reachable from the root. XGBoost leaves pruned nodes
+    /// in the arrays.
     fn tree(&self, features: usize) -> Result<Tree, ModelError> {
         let count = self.left_children.len();
         let lengths = [
@@ -234,43 +240,47 @@ impl Nodes {
             self.loss_changes.len(),
         ];
         ensure(count > 0 && lengths == [count; 7], || "the node arrays differ in length".into())?;
-        // Breadth first: each node's index in the file, its depth, and its parent's cover.
+        // Traverse breadth first. A queue entry is a node's index in the file, its depth, and its
+        // parent's cover.
         let mut queue = vec![(0, 0, MAX_MAGNITUDE)];
         let mut nodes = Vec::new();
         let mut reached = vec![false; count];
-        while let Some(&(at, depth, parent_cover)) = queue.get(nodes.len()) {
-            ensure(!std::mem::replace(&mut reached[at], true), || {
-                format!("node {at} is reached twice: the tree has a cycle or a shared node")
+        while let Some(&(node_index, depth, parent_cover)) = queue.get(nodes.len()) {
+            ensure(!std::mem::replace(&mut reached[node_index], true), || {
+                format!("node {node_index} is reached twice: the tree has a cycle or a shared node")
             })?;
             ensure(depth <= MAX_DEPTH, || format!("the tree is deeper than {MAX_DEPTH}"))?;
-            let value = self.split_conditions[at];
-            let cover = self.sum_hessian[at];
+            let value = self.split_conditions[node_index];
+            let cover = self.sum_hessian[node_index];
             ensure((MIN_COVER..=parent_cover * 1.01).contains(&cover), || {
-                format!("node {at} has the impossible cover {cover}")
+                format!("node {node_index} has the impossible cover {cover}")
             })?;
-            let children = [self.left_children[at], self.right_children[at]];
+            let children = [self.left_children[node_index], self.right_children[node_index]];
             let is_leaf = children == [NO_CHILD; 2];
             let left = queue.len();
             let limit = if is_leaf { MAX_MAGNITUDE } else { f32::MAX };
-            ensure(value.abs() <= limit && self.loss_changes[at].is_finite(), || {
-                format!("node {at} has a value that is out of range")
+            ensure(value.abs() <= limit && self.loss_changes[node_index].is_finite(), || {
+                format!("node {node_index} has a value that is out of range")
             })?;
-            let feature = if is_leaf { 0 } else { self.split_indices[at] };
+            let feature = if is_leaf { 0 } else { self.split_indices[node_index] };
             ensure(feature < features, || {
-                format!("node {at} refers to the unknown feature {feature}")
+                format!("node {node_index} refers to the unknown feature {feature}")
             })?;
-            ensure(self.split_type[at] == 0, || format!("node {at} has a categorical split"))?;
+            ensure(self.split_type[node_index] == 0, || {
+                format!("node {node_index} has a categorical split")
+            })?;
             for child in children.into_iter().filter(|_| !is_leaf) {
                 let index = usize::try_from(child).ok().filter(|it| *it < count);
-                let wrong = || ModelError(format!("node {at} has the invalid child index {child}"));
-                queue.push((index.ok_or_else(wrong)?, depth + 1, cover));
+                let invalid_child =
+                    || ModelError(format!("node {node_index} has the invalid child index {child}"));
+                queue.push((index.ok_or_else(invalid_child)?, depth + 1, cover));
             }
             nodes.push(json!({
                 "num": nodes.len(), "depth": depth, "is_leaf": is_leaf, "hessian_sum": cover,
                 "weight_value": if is_leaf { value } else { 0.0 },
                 "split_value": f64::from(value), "split_feature": feature,
-                "split_gain": self.loss_changes[at], "left_child": left, "right_child": left + 1,
-                "missing_node": left + usize::from(self.default_left[at] == 0),
+                "split_gain": self.loss_changes[node_index], "left_child": left, "right_child": left + 1,
+                "missing_node": left + usize::from(self.default_left[node_index] == 0),
             }));
         }
         // forust does not export its node type; serde is the only way to build a tree.
@@ -287,8 +297,8 @@ pub(crate) fn write(model: &Model) -> Vec<u8> {
     finish(file, model)
 }
 
-/// Writes an imported file again, with the calibration and the test of `model`, which was read from
-/// it. The trees and all unknown keys stay as they are.
+/// Adds the calibration and the test results of `model` to the imported file from which `model` was
+/// read. The trees and all unknown keys are unchanged.
 pub(crate) fn amend(imported: &[u8], model: &Model) -> Result<Vec<u8>, ModelError> {
     let mut file: Value =
         serde_json::from_slice(imported).map_err(|it| ModelError(it.to_string()))?;
@@ -382,7 +392,8 @@ fn write_tree((id, tree): (usize, &Tree)) -> Value {
         } else {
             parents[node.left_child] = at;
             parents[node.right_child] = at;
-            // Thresholds are feature values, which are `f32`, or `f64::MAX`.
+            // A threshold is either an `f32` feature value or `f64::MAX`. Clamp it, so that
+            // `f64::MAX` does not become infinity.
             let threshold = (node.split_value as f32).clamp(f32::MIN, f32::MAX);
             (node.split_feature, threshold, node.split_gain, node.missing_node == node.left_child)
         };

@@ -9,7 +9,7 @@ pub(crate) fn now_ms() -> u64 {
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Returns the current time in RFC 3339, to the second, as records write times.
+/// Returns the current time in the format that records use: RFC 3339 with whole seconds.
 pub(crate) fn now_rfc3339() -> String {
     jiff::Timestamp::from_second((now_ms() / 1000) as i64).unwrap_or_default().to_string()
 }

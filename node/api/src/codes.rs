@@ -9,7 +9,7 @@
 pub struct CodeInfo {
     /// Stable kebab-case code.
     pub code: &'static str,
-    /// HTTP status of a response that carries it.
+    /// HTTP status of a response with this code.
     pub status: u16,
     /// The kind of problem, the same for every occurrence.
     pub title: &'static str,
@@ -33,7 +33,8 @@ pub const TOO_MANY_ITEMS: &str = "too-many-items";
 pub const IDEMPOTENCY_KEY_REUSED: &str = "idempotency-key-reused";
 /// An uploaded file cannot be read as a table.
 pub const BAD_FILE: &str = "bad-file";
-/// An XML message of another sender was to be imported as the member's own list.
+/// The XML message comes from another administration, so it cannot be imported as this member's
+/// authorizations.
 pub const PARTNER_MESSAGE: &str = "partner-message";
 /// The bearer token is missing, unknown or expired.
 pub const UNAUTHORIZED: &str = "unauthorized";
@@ -71,7 +72,7 @@ pub const UNKNOWN_TOKEN: &str = "unknown-token";
 pub const LAST_ADMIN_ACCOUNT: &str = "last-admin-account";
 /// The request needs a session, not a token.
 pub const NO_SESSION: &str = "no-session";
-/// Reads cannot be recorded.
+/// The node cannot write to its audit trail, so it refuses reads.
 pub const AUDIT_UNAVAILABLE: &str = "audit-unavailable";
 /// No such path.
 pub const UNKNOWN_PATH: &str = "unknown-path";
@@ -83,15 +84,15 @@ pub const CHANNEL_CLOSED: &str = "channel-closed";
 pub const METHOD_NOT_ALLOWED: &str = "method-not-allowed";
 /// The node does not have the block.
 pub const UNKNOWN_BLOCK: &str = "unknown-block";
-/// Too few members have yet signed a history that contains the subject of the proof.
+/// Not enough members have signed a checkpoint that covers the data to be proven.
 pub const NOT_ATTESTED: &str = "not-attested";
 /// The node started from a snapshot, and lacks the earlier history.
 pub const HISTORY_NOT_HELD: &str = "history-not-held";
-/// A proof would be larger than a bundle may be.
+/// The proof would exceed the size limit of a proof bundle.
 pub const PROOF_TOO_LARGE: &str = "proof-too-large";
 /// The node does not have the contract module.
 pub const UNKNOWN_MODULE: &str = "unknown-module";
-/// The node has no evidence of this number.
+/// The node has no evidence entry with this number.
 pub const UNKNOWN_EVIDENCE: &str = "unknown-evidence";
 /// The node has signed no checkpoint yet.
 pub const NO_CHECKPOINT: &str = "no-checkpoint";
@@ -121,7 +122,7 @@ pub const OUTCOME_UNKNOWN: &str = "outcome-unknown";
 pub const ENDORSEMENT_FAILED: &str = "endorsement-failed";
 /// The node has stopped executing blocks.
 pub const NODE_HALTED: &str = "node-halted";
-/// Half of the members signed another history than this node computed.
+/// Half of the members signed a history that differs from this node's.
 pub const HISTORY_DISPUTED: &str = "history-disputed";
 /// The node's disk is full.
 pub const DISK_FULL: &str = "disk-full";
@@ -135,7 +136,7 @@ pub const TOO_MANY_WEBHOOKS: &str = "too-many-webhooks";
 pub const UNKNOWN_WEBHOOK: &str = "unknown-webhook";
 /// The batch was not submitted because other rows are bad.
 pub const NOT_SUBMITTED: &str = "not-submitted";
-/// Not a transaction or statement in its deterministic encoding.
+/// The bytes are not a deterministically encoded transaction or statement.
 pub const MALFORMED: &str = "malformed";
 /// The node has not yet executed the block to which a cursor refers.
 pub const NODE_BEHIND: &str = "node-behind";
@@ -151,7 +152,7 @@ pub const UNKNOWN_AGREEMENT: &str = "unknown-agreement";
 pub const UNKNOWN_FILE: &str = "unknown-file";
 /// The owner's node did not deliver the file.
 pub const FILE_NOT_HERE: &str = "file-not-here";
-/// A file of which the node cannot render a preview.
+/// The node cannot render a preview of the file.
 pub const NO_PREVIEW: &str = "no-preview";
 /// A file was stored completely, and its content is now gone or damaged.
 pub const FILE_MISSING: &str = "file-missing";
@@ -159,7 +160,7 @@ pub const FILE_MISSING: &str = "file-missing";
 pub const FILE_LOST: &str = "file-lost";
 /// Data in the vault is not what was written.
 pub const VAULT_DAMAGED: &str = "vault-damaged";
-/// No other member's node has delivered an access report that this transaction notarizes.
+/// This node has not received an access report for this transaction from another member.
 pub const UNKNOWN_READING: &str = "unknown-reading";
 /// A chunk of a file is out of order, or has the wrong length.
 pub const WRONG_CHUNK: &str = "wrong-chunk";
@@ -187,7 +188,7 @@ pub const EVALUATION_RUNNING: &str = "evaluation-running";
 pub const RATES_LOADING: &str = "rates-loading";
 /// The node is still indexing the records that an earlier release stored.
 pub const INDEX_INCOMPLETE: &str = "index-incomplete";
-/// The channel's governance contract has no proposals.
+/// The channel's governance contract does not support proposals.
 pub const GOVERNANCE_NOT_ENABLED: &str = "governance-not-enabled";
 /// The node does not accept a contract module.
 pub const MODULE_REFUSED: &str = "module-refused";
@@ -198,13 +199,13 @@ pub const WOULD_LOSE_HISTORY: &str = "would-lose-history";
 /// The request needs a newer version of a contract than the channel has.
 pub const CONTRACT_OUTDATED: &str = "contract-outdated";
 /// The node withholds an operator's benefits because of a linked operator, but the ledger does not
-/// record that. A proof would wrongly show the benefits as due.
+/// record that. A proof would wrongly show that the operator is entitled to the benefits.
 pub const WITHHOLDING_NOT_RECORDED: &str = "withholding-not-recorded";
-/// A change follows a version that is no longer the newest.
+/// The change is based on a version that is no longer the newest.
 pub const NOT_NEWEST: &str = "not-newest";
-/// The record has no replaced version.
+/// The record has no earlier version that a correction has replaced.
 pub const NOTHING_REPLACED: &str = "nothing-replaced";
-/// An agreement with the owner has not ended.
+/// An agreement with the owner of the records is still in force.
 pub const AGREEMENT_IN_FORCE: &str = "agreement-in-force";
 
 const fn info(

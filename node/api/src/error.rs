@@ -37,7 +37,8 @@ pub(crate) struct ApiError {
     retryable: bool,
     /// Value of `Retry-After` for a retryable error, in seconds.
     retry_after_s: u32,
-    /// Boxed like the next two, because clippy refuses an error of 128 bytes or more in a `Result`.
+    /// The id of the failed transaction. This field and the next two are boxed, because clippy
+    /// refuses an error of 128 bytes or more in a `Result`.
     transaction: Option<Box<str>>,
     field: Option<Box<str>>,
     loading: Option<Box<LoadProgress>>,
@@ -68,7 +69,8 @@ impl ApiError {
     pub(crate) fn new(code: impl Into<String>, detail: impl Into<String>) -> ApiError {
         let code: String = code.into();
         ApiError {
-            // Execution reports this temporary condition like any other rejection.
+            // A pending recovery is temporary, so mark it as retryable. Execution reports it as an
+            // ordinary rejection.
             retryable: code == RECOVERY_PENDING,
             code,
             detail: detail.into(),
@@ -98,7 +100,7 @@ impl ApiError {
         ApiError { cause: cause.into(), ..self }
     }
 
-    /// The account lacks `role`.
+    /// Creates the error for an account that lacks `role`.
     pub(crate) fn role(account: &str, role: Role) -> ApiError {
         let detail = format!("account {account:?} does not have the role `{role}`");
         ApiError::new(codes::ROLE_REQUIRED, detail)
@@ -126,8 +128,8 @@ impl ApiError {
         ApiError { retryable: true, retry_after_s, ..self }
     }
 
-    /// Logs that a contract's result could not be decoded as `what`, and returns an internal error:
-    /// this is a defect.
+    /// Logs that a contract's result could not be decoded, and returns an internal error. `what`
+    /// describes the expected content. Such a failure is always a bug.
     pub(crate) fn undecodable(what: &str, error: impl std::fmt::Display) -> ApiError {
         tracing::error!(%error, "failed to decode {what} from the contract's response");
         ApiError::new(
@@ -152,8 +154,9 @@ impl ApiError {
         Some(ApiError { transaction: Some(view.id.to_string().into()), ..error })
     }
 
-    /// Explains the refusal of a published identifier that the node has validated: the network's
-    /// `aeo` contract is then older than the node. Returns any other error unchanged.
+    /// Adds an explanation if the `aeo` contract refused to publish an identifier. The node has
+    /// already validated the identifier, so the contract must be older than the node. Returns any
+    /// other error unchanged.
     pub(crate) fn explain_older_contract(self) -> ApiError {
         if self.code != "bad-arguments" || !self.detail.starts_with("identifier.value") {
             return self;
@@ -167,7 +170,7 @@ impl ApiError {
         ApiError { detail, hint: Some(hint.into()), ..self }
     }
 
-    /// Whether the cause is the node's present condition, and not the request.
+    /// Whether the error is caused by the node's current condition rather than by the request.
     pub(crate) fn is_of_node(&self) -> bool {
         self.retryable || self.status().is_server_error()
     }
@@ -259,16 +262,16 @@ impl IntoResponse for ApiError {
     }
 }
 
-/// The option that resolves an error of an import. Show it as the flag or the form field that your
-/// client has for it.
+/// The import option that resolves an error. A client should show it as the corresponding flag or
+/// form field.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub(crate) struct RemedyAnswer {
-    /// Key of the option in the mapping or in the request. The keys `fields` and `defaults` mean
-    /// that the fields listed in `values` need a source.
+    /// Key of the option in the mapping or in the request. If the key is `fields` or `defaults`,
+    /// each field listed in `values` needs a source column or a default value.
     #[schema(example = "days")]
     option: String,
-    /// The values to choose from; with `all`, the entries to add. Empty if the user supplies the
-    /// value.
+    /// The values to choose from. If `all` is true, the entries to add instead. Empty if the user
+    /// supplies the value.
     values: Vec<String>,
     /// Whether the option is a list or a table that takes all `values`.
     all: bool,
@@ -298,7 +301,7 @@ pub(crate) struct Problem {
     pub(crate) code: String,
     /// Suggested action to resolve the problem.
     pub(crate) hint: String,
-    /// With `bad-file`: the reading option to which `hint` refers.
+    /// For the code `bad-file`: the import option to which `hint` refers.
     #[schema(value_type = Option<RemedyAnswer>)]
     pub(crate) remedy: Option<Box<RemedyAnswer>>,
     /// Whether the same request may succeed later unchanged.
@@ -308,7 +311,7 @@ pub(crate) struct Problem {
     /// With `invalid-field` and `invalid-parameter`: the name of the field or parameter, if the
     /// error concerns one.
     pub(crate) field: Option<String>,
-    /// With `field`: a stable name of the mistake, if it is a common one. One of `required`,
+    /// A stable name for the mistake in `field`. Present only for common mistakes: `required`,
     /// `too-long`, `out-of-range`, `unknown-value`, `bad-identifier`, `wrong-check-digit`,
     /// `irregular-rfc`, `bad-authorization-number`, `bad-hs-code`, `bad-date`, `bad-time` and
     /// `ends-before-start`. Later releases may add causes.

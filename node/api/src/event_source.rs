@@ -1,5 +1,5 @@
-//! Ordered events for event streams and webhooks: those of the ledger, or the arrivals of partners'
-//! records.
+//! The two sources of events for event streams and webhooks: the ledger, and records that arrive
+//! from partners.
 
 use std::sync::Arc;
 
@@ -22,8 +22,8 @@ pub(crate) enum EventSource {
 /// Whether an event matches a topic such as `aeo.suspended`. A `topic` that ends with a dot, such
 /// as `aeo.`, matches as a prefix.
 pub(crate) fn is_of_topic(event: &EventView, topic: &str) -> bool {
-    let found = &event.event.topic;
-    if topic.ends_with('.') { found.starts_with(topic) } else { found == topic }
+    let event_topic = &event.event.topic;
+    if topic.ends_with('.') { event_topic.starts_with(topic) } else { event_topic == topic }
 }
 
 impl EventSource {
@@ -35,7 +35,7 @@ impl EventSource {
         }
     }
 
-    /// Returns the earliest position from which the node has the events.
+    /// Returns the earliest position for which this node stores events.
     pub(crate) async fn first(&self) -> Result<Cursor, NodeError> {
         let height = match self {
             EventSource::Ledger(node) => node.first_height().await?,
@@ -44,7 +44,8 @@ impl EventSource {
         Ok(Cursor { height, index: 0 })
     }
 
-    /// Whether the node expects to receive the events before [`EventSource::first`].
+    /// Whether the node still expects to receive older events, which precede
+    /// [`EventSource::first`].
     pub(crate) fn expects_history(&self) -> bool {
         matches!(self, EventSource::Ledger(node) if node.expects_history())
     }

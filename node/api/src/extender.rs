@@ -1,9 +1,11 @@
-//! The only source of the [`Removals`] from which the node answers, and the task that records the
-//! extensions of the member's withholdings ([`precinto_register::Extensions`]).
+//! Extends the member's withholdings to linked operators ([`precinto_register::Extensions`]), and
+//! records these extensions on the ledger in a background task. All handlers get their [`Removals`]
+//! from this module.
 //!
-//! An answer counts an extension as soon as the node knows the link. A request that meets a missing
-//! extension first tries to record it, so that the answer can be proven. That fails while the node
-//! is cut off, or the channel has an earlier contract.
+//! An extension affects results as soon as the node knows that two operators are linked. If the
+//! extension is missing from the ledger, a request first tries to record it, so that the result can
+//! be proven. Recording is impossible while the node is cut off, or if the channel's `aeo` contract
+//! is too old.
 
 use std::{
     sync::{
@@ -42,16 +44,16 @@ use crate::{
 /// Interval at which the task looks for missing extensions.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Longest wait of a request for the recording of extensions.
+/// Maximum time that a request waits for extensions to be recorded.
 const RECORD_WAIT: Duration = Duration::from_secs(2);
 
-/// Pause before a call is repeated, so that a refusal cannot fill the ledger.
+/// Pause before an `extend` call is repeated, so that rejected calls cannot fill the ledger.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
 
 /// Maximum number of calls that one attempt submits.
 const MAX_CALLS: usize = 100;
 
-/// Whether a request needs the names in the private records.
+/// Whether a request needs operators' names, which are indexed from private records.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Naming {
     /// The result depends on the names, so the request fails while the node is indexing them.
@@ -62,27 +64,27 @@ pub(crate) enum Naming {
     Unneeded,
 }
 
-/// The register at one state of the ledger, with the removals that apply to it. The indexes wait
-/// for this to be dropped before they follow the ledger.
+/// The register at one state of the ledger, with the removals that apply to it. The indexes cannot
+/// be updated until the snapshot is dropped.
 pub(crate) struct Snapshot {
-    /// The name index. It may be present only because the extensions needed it, so a route must
-    /// still check whether its caller may read names.
+    /// The name index. Its presence does not mean that the caller may read names, because
+    /// extensions also use it. Each route must check that permission itself.
     pub(crate) names: Option<IndexGuard<NameIndex>>,
     pub(crate) register: IndexGuard<Register>,
     pub(crate) removals: Removals,
     pub(crate) extended: Arc<Extended>,
 }
 
-/// The extensions of one channel.
+/// Computes and records the extensions of withholdings in one channel.
 pub(crate) struct Extender {
     node: Arc<dyn NodePort>,
     search: Arc<dyn SearchPort>,
     grounds: Arc<Grounds>,
-    /// Whether the member has ever withheld. Until then, no answer needs the names for an
-    /// extension.
+    /// Whether the member has ever withheld benefits. If not, there is nothing to extend.
     has_decided: AtomicBool,
     extensions: Arc<Mutex<Extensions>>,
-    /// The calls of the last [`RETRY_PAUSE`], with their times. The lock is held during an attempt.
+    /// The calls submitted within the last [`RETRY_PAUSE`], with their times. The lock is held
+    /// while extensions are being recorded.
     submitted: Mutex<Vec<(ExtendWithholding, Instant)>>,
 }
 
@@ -106,10 +108,11 @@ impl Extender {
         tokio::spawn(async move {
             loop {
                 sleep(POLL_INTERVAL).await;
-                let Some(it) = weak.upgrade().filter(|_| heights.has_changed().is_ok()) else {
+                let Some(extender) = weak.upgrade().filter(|_| heights.has_changed().is_ok())
+                else {
                     return;
                 };
-                if let Err(error) = it.record().await
+                if let Err(error) = extender.record().await
                     && !error.problem().retryable
                 {
                     let detail = error.problem().detail;
@@ -121,9 +124,11 @@ impl Extender {
         extender
     }
 
-    /// Returns the removals of members and the withholdings, with the member's own grounds and
-    /// extensions. Read them after the data that they apply to, so that none is missed. The caller
-    /// must hold neither the register nor the names.
+    /// Returns the removed members and the withholdings, including this member's grounds and
+    /// extensions.
+    ///
+    /// Call this after reading the data that they apply to, so that none is missed. The caller must
+    /// not hold a lock on the register or the name index.
     pub(crate) async fn removals(&self) -> Result<Removals, ApiError> {
         let recorded = self.recorded().await?;
         match self.has_decided.load(Ordering::Relaxed) {
@@ -132,18 +137,18 @@ impl Extender {
         }
     }
 
-    /// Returns the removals and the recorded withholdings, without implied extensions. Unlike
-    /// [`Extender::removals`], this method waits for no index.
+    /// Returns the removed members and the withholdings on the ledger, without unrecorded
+    /// extensions. Unlike [`Extender::removals`], this method never waits for an index.
     pub(crate) async fn recorded(&self) -> Result<Removals, ApiError> {
         let member = self.node.member();
-        let former = self.node.former_members().await?;
-        let all = self.grounds.restore(self.node.withholdings().await?, &member);
+        let former_members = self.node.former_members().await?;
+        let withholdings = self.grounds.restore(self.node.withholdings().await?, &member);
         if !self.has_decided.load(Ordering::Relaxed)
-            && all.logs().any(|log| log[0].decision.party == member)
+            && withholdings.logs().any(|log| log[0].decision.party == member)
         {
             self.has_decided.store(true, Ordering::Relaxed);
         }
-        Ok(Removals::new(former).with_withholdings(all))
+        Ok(Removals::new(former_members).with_withholdings(withholdings))
     }
 
     /// Returns the register with its removals, after a short attempt to record the missing
@@ -164,8 +169,8 @@ impl Extender {
         timeout(RECORD_WAIT, self.record()).await.ok();
     }
 
-    /// Lets the extensions [learn](Extensions::learn) the links that a query reveals. Returns
-    /// whether a new link may change the query's result.
+    /// Runs `learn`, which passes the operator links found by a query to [`Extensions::learn`].
+    /// Returns whether a new link may change the query's result.
     pub(crate) async fn learn(&self, learn: impl FnOnce(&mut Extensions) -> bool) -> bool {
         learn(&mut *self.extensions.lock().await) && self.has_decided.load(Ordering::Relaxed)
     }
@@ -180,8 +185,8 @@ impl Extender {
             if has_decided {
                 return self.extend(snapshot).await;
             }
-            // The member's first decision makes the names necessary, and they must be locked before
-            // the register.
+            // Start again if the member's first withholding has just appeared. Extending it needs
+            // the name index, which must be locked before the register.
             if !self.has_decided.load(Ordering::Relaxed) {
                 return Ok(snapshot);
             }
@@ -191,8 +196,8 @@ impl Extender {
     async fn names(&self, naming: Naming) -> Result<Option<IndexGuard<NameIndex>>, ApiError> {
         match naming {
             Naming::Required => match self.search.names(INDEX_WAIT).await {
-                // After a restart without a quorum, identifiers and numbers must still find their
-                // operators.
+                // The name index is unavailable after a restart without a quorum. Continue without
+                // it, so that lookups by identifier or authorization number still work.
                 Err(it) if it.code == codes::NOT_CAUGHT_UP && self.node.cut_off().is_some() => {
                     Ok(None)
                 }
@@ -203,7 +208,7 @@ impl Extender {
         }
     }
 
-    /// Adds the implied periods to a snapshot's recorded decisions.
+    /// Extends the snapshot's recorded withholdings to the linked operators.
     async fn extend(&self, snapshot: Snapshot) -> Result<Snapshot, ApiError> {
         let mut extensions = self.extensions.clone().lock_owned().await;
         let Snapshot { register, removals, .. } = &snapshot;
@@ -211,7 +216,7 @@ impl Extender {
             return Ok(snapshot.with(it));
         }
         let node = self.node.clone();
-        let follow = move || {
+        let update_extensions = move || {
             let checker = Checker {
                 register: &snapshot.register,
                 names: snapshot.index(),
@@ -224,8 +229,8 @@ impl Extender {
             let extended = extensions.follow(&checker, &node.member());
             snapshot.with(extended)
         };
-        let followed = tokio::task::spawn_blocking(follow).await;
-        followed.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))
+        let result = tokio::task::spawn_blocking(update_extensions).await;
+        result.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))
     }
 
     async fn can_record(&self, extended: &Extended) -> Result<bool, ApiError> {
@@ -252,13 +257,14 @@ impl Extender {
             args: cbor::encode(args),
         };
         submitted.retain(|it| it.1.elapsed() < RETRY_PAUSE);
-        let new = extended.missing.iter().filter(|it| submitted.iter().all(|old| old.0 != **it));
-        let new = Vec::from_iter(new.take(MAX_CALLS));
-        if new.is_empty() {
+        let unsubmitted =
+            extended.missing.iter().filter(|it| submitted.iter().all(|old| old.0 != **it));
+        let unsubmitted = Vec::from_iter(unsubmitted.take(MAX_CALLS));
+        if unsubmitted.is_empty() {
             return Ok(());
         }
-        submitted.extend(new.iter().map(|it| ((*it).clone(), Instant::now())));
-        let ids = self.node.call_own(new.into_iter().map(call).collect()).await;
+        submitted.extend(unsubmitted.iter().map(|it| ((*it).clone(), Instant::now())));
+        let ids = self.node.call_own(unsubmitted.into_iter().map(call).collect()).await;
         let ids = ids.into_iter().collect::<Result<_, _>>()?;
         self.node.wait(ids, Wait { attested: false, within: RETRY_PAUSE }).await?;
         Ok(())

@@ -1,4 +1,4 @@
-//! The encryption of a node's secret files, whose key comes from outside the node. See
+//! Encrypts a node's secret files with a key that is supplied from outside the node. See
 //! docs/assurance/FORMATS.md.
 
 use chacha20poly1305::{KeyInit, XChaCha20Poly1305, XNonce, aead::Aead};
@@ -17,7 +17,8 @@ const NONCE_BYTES: usize = 24;
 pub struct FileKey(XChaCha20Poly1305);
 
 impl FileKey {
-    /// Derives the key, so that the same secret may also serve as a vault key.
+    /// Derives the file key from `secret`. Because the key is derived, the same secret can also be
+    /// used as a vault key.
     pub fn new(secret: &[u8; 32]) -> FileKey {
         let key = Zeroizing::new(tagged("precinto/file-key", &[secret]).0);
         FileKey(XChaCha20Poly1305::new(key.as_slice().into()))
@@ -35,7 +36,7 @@ impl FileKey {
         format!("{LABEL}{}{}", hex::encode(nonce), hex::encode(encrypted))
     }
 
-    /// Returns the text that a file stores, whether that is encrypted or not.
+    /// Returns the plaintext of a file's content, decrypting it if necessary.
     ///
     /// # Errors
     /// If the file is encrypted, and `key` does not decrypt it.

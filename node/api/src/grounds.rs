@@ -1,9 +1,9 @@
-//! The grounds of the member's withholdings: the reason, the reference and the control result.
+//! The grounds for the member's withholdings: the reason, the reference and the control result.
 //!
-//! Blocks and proofs are permanent, and a proof goes to traders and banks. A ledger entry therefore
-//! has a placeholder, and this node keeps the grounds in a file, from which a supervisor can erase
-//! them. The placeholder ends in a random number, which ties the grounds to exactly one entry even
-//! if two supervisors decide at the same moment.
+//! Blocks and proofs are permanent, and proofs are given to traders and banks. The ledger entry
+//! therefore contains only a placeholder. This node stores the grounds in a file, from which a
+//! supervisor can erase them. The placeholder ends in a random number, which ties the grounds to
+//! exactly one entry even if two supervisors decide at the same moment.
 
 use std::{
     collections::BTreeMap, fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf, sync::Arc,
@@ -27,7 +27,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{access::accounts::random_bytes, codes, error::ApiError, json_file};
 
-/// The start of a placeholder's reference.
+/// Prefix of the placeholder that the ledger stores instead of the real reference.
 const NOT_PUBLISHED: &str = "not-published";
 
 /// Prefix of a reference that [`Grounds::restore`] has filled in from the file. The prefix is
@@ -59,7 +59,7 @@ pub(crate) fn locate(decision: &Withholding) -> (Place, &str) {
     }
 }
 
-/// Whether a proof contains the grounds of a withholding, which its recipient can read.
+/// Whether a proof would reveal the grounds for a withholding to its recipient.
 pub fn discloses_grounds(bundle: &ProofBundle) -> bool {
     let logs = bundle.listings().flat_map(|it| it.records()).filter_map(read_log);
     let listed = logs.flatten().map(|it| it.decision.reference);
@@ -67,7 +67,8 @@ pub fn discloses_grounds(bundle: &ProofBundle) -> bool {
     references.any(|it| !it.starts_with(NOT_PUBLISHED))
 }
 
-/// Returns the reference in the arguments of a proven transaction that withholds or lifts.
+/// If the claim proves a `withhold` or `lift` transaction, returns the `reference` argument of that
+/// call.
 fn called_reference(claim: &Claim) -> Option<String> {
     let Claim::Transaction(claim) = claim else { return None };
     let statement = Statement::decode(&claim.statement).ok()?;
@@ -77,7 +78,7 @@ fn called_reference(claim: &Claim) -> Option<String> {
     Some(args.reference)
 }
 
-/// The grounds of one decision, as the file has them.
+/// The grounds for one decision, as stored in the file.
 #[derive(Clone, Serialize, Deserialize)]
 struct StoredGrounds {
     /// Lookup tag of the operator, in hexadecimal.
@@ -98,11 +99,11 @@ impl StoredGrounds {
     }
 }
 
-/// The grounds of one channel.
+/// The store for the grounds of one channel's withholdings.
 pub(crate) struct Grounds {
     directory: PathBuf,
-    /// The last result of [`Grounds::restore`]. The lock is also held from reading the file to
-    /// replacing it.
+    /// The cached result of [`Grounds::restore`]. Its lock also ensures that the file is updated by
+    /// one caller at a time.
     restored: Mutex<Option<Arc<Withholdings>>>,
 }
 
@@ -127,13 +128,13 @@ impl Grounds {
             reference,
             result: result.map(|it| it.to_string()),
         };
-        self.change(|all| {
-            if all.len() >= MAX_STORED {
+        self.change(|by_placeholder| {
+            if by_placeholder.len() >= MAX_STORED {
                 let detail = format!("a node keeps the grounds of up to {MAX_STORED} decisions");
                 return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
                     .with_hint("Erase the grounds of old withholdings first."));
             }
-            all.insert(placeholder.clone(), stored);
+            by_placeholder.insert(placeholder.clone(), stored);
             Ok(())
         })?;
         Ok(placeholder)
@@ -141,8 +142,8 @@ impl Grounds {
 
     /// Erases the grounds of a decision that was refused.
     pub(crate) fn discard(&self, placeholder: &str) -> Result<(), ApiError> {
-        self.change(|all| {
-            all.remove(placeholder);
+        self.change(|by_placeholder| {
+            by_placeholder.remove(placeholder);
             Ok(())
         })
     }
@@ -150,8 +151,8 @@ impl Grounds {
     /// Erases the grounds of all decisions on an operator.
     pub(crate) fn erase(&self, operator: Hash) -> Result<(), ApiError> {
         let operator = operator.to_hex();
-        self.change(|all| {
-            all.retain(|_, it| it.operator != operator);
+        self.change(|by_placeholder| {
+            by_placeholder.retain(|_, it| it.operator != operator);
             Ok(())
         })
     }
@@ -161,21 +162,23 @@ impl Grounds {
     pub(crate) fn restore(&self, ledger: Arc<Withholdings>, party: &str) -> Arc<Withholdings> {
         let mut restored = self.restored.lock();
         // The ledger's list only grows, so a cached list of at least the same length is current.
-        if let Some(known) =
+        if let Some(cached) =
             restored.as_ref().filter(|it| it.recorded().len() >= ledger.recorded().len())
         {
-            return known.clone();
+            return cached.clone();
         }
-        // The decisions must hold even if the file is damaged. The failure is logged, and each
-        // later request tries again.
-        let Ok(all) = self.read() else { return ledger };
+        // If the file is damaged, return the decisions without their grounds, because they still
+        // apply. The failure is logged, and the next request tries again.
+        let Ok(by_placeholder) = self.read() else { return ledger };
         let with_grounds = |entry: &RecordedWithholding| {
-            let it = &entry.decision;
-            let stored = all.get(&it.reference);
-            let stored = stored
-                .filter(|stored| it.party == party && stored.operator == it.operator.to_hex());
-            let decision =
-                stored.and_then(|stored| stored.put_into(it)).unwrap_or_else(|| it.clone());
+            let on_ledger = &entry.decision;
+            let stored = by_placeholder.get(&on_ledger.reference);
+            let stored = stored.filter(|stored| {
+                on_ledger.party == party && stored.operator == on_ledger.operator.to_hex()
+            });
+            let decision = stored
+                .and_then(|stored| stored.put_into(on_ledger))
+                .unwrap_or_else(|| on_ledger.clone());
             RecordedWithholding { decision, ..*entry }
         };
         let mut entries = Vec::from_iter(ledger.logs().flatten().map(with_grounds));
@@ -190,13 +193,13 @@ impl Grounds {
         change: impl FnOnce(&mut BTreeMap<String, StoredGrounds>) -> Result<T, ApiError>,
     ) -> Result<T, ApiError> {
         let mut restored = self.restored.lock();
-        let mut all = self.read()?;
-        let result = change(&mut all)?;
+        let mut by_placeholder = self.read()?;
+        let result = change(&mut by_placeholder)?;
         let path = self.path();
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
         *restored = None;
         created
-            .and_then(|()| json_file::write(&path, &all))
+            .and_then(|()| json_file::write(&path, &by_placeholder))
             .map_err(|it| json_file::failure(&path, &it))?;
         Ok(result)
     }

@@ -1,4 +1,5 @@
-//! Bearer tokens (RFC 6750) and session cookies of local accounts. Default deny.
+//! Authenticates requests by bearer token (RFC 6750) or session cookie. Access is denied by
+//! default.
 
 use std::{
     collections::BTreeSet,
@@ -24,10 +25,11 @@ use crate::{
     state::AppState,
 };
 
-/// Header that marks a request which must not extend a session's idle time.
+/// Header that marks a background request. Such a request does not restart the session's idle
+/// timer.
 const BACKGROUND: &str = "precinto-background";
 
-/// Headers with which a reverse proxy names its client.
+/// Headers in which a reverse proxy passes on the client's address.
 const PROXY_HEADERS: [&str; 3] = ["x-forwarded-for", "forwarded", "x-real-ip"];
 
 /// The logged-in account of a request.
@@ -48,7 +50,7 @@ impl Caller {
         Ok(officer)
     }
 
-    /// The caller as the author of calls that are only simulated. The account need not have the
+    /// Returns the caller's ledger identity for a simulated call. The account need not have the
     /// role.
     pub(crate) fn simulating(&self, role: Role, channel: &Hash) -> OnBehalf {
         self.0.account.on_behalf(role, channel)
@@ -90,7 +92,7 @@ impl Caller {
         &self.0.roles
     }
 
-    /// Returns the task to which the request's token is limited.
+    /// Returns the scope of the request's token, if it is a restore token or a monitoring token.
     pub(crate) fn scope(&self) -> Option<Scope> {
         let Credential::Token(digest) = &self.0.by else { return None };
         self.0.account.scope_of(digest)
@@ -117,7 +119,8 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
     }
 }
 
-/// Adds the [`Caller`] to a request whose token is an account's, and refuses any other request.
+/// Authenticates a request and attaches its [`Caller`]. Refuses the request if its token is invalid
+/// or not allowed on this route.
 pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result<(), ApiError> {
     let caller = log_in(state, request)?;
     scope::check_route(&caller, request)?;
@@ -125,8 +128,8 @@ pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result
     Ok(())
 }
 
-/// Admits a request for `/metrics` from a monitoring token or an auditor, or from this machine if
-/// the node's configuration allows that. A request that a proxy on this machine forwarded is not
+/// Restricts `/metrics` to monitoring tokens and auditors. The configuration can also allow local
+/// requests without a token. A request forwarded by a proxy on this machine does not count as
 /// local.
 pub(crate) async fn require_metrics_access(
     State(state): State<AppState>,
@@ -145,7 +148,7 @@ pub(crate) async fn require_metrics_access(
 }
 
 fn log_in(state: &AppState, request: &Request) -> Result<Caller, ApiError> {
-    // The port of a training job authenticates its requests itself.
+    // A request that arrives on a training job's own listener is already authenticated.
     if let Some(caller) = request.extensions().get::<Caller>() {
         return Ok(caller.clone());
     }
@@ -154,7 +157,8 @@ fn log_in(state: &AppState, request: &Request) -> Result<Caller, ApiError> {
     let Some(header) = headers.get(header::AUTHORIZATION) else {
         let token = cookie::token(headers).ok_or_else(|| unauthorized("no token was sent"))?;
         cookie::check_origin(request.method(), headers)?;
-        // A browser reopens an event stream automatically, and cannot add a header to that request.
+        // Opening the event stream never counts as activity. A browser reconnects automatically,
+        // and cannot add the `BACKGROUND` header to that request.
         let is_activity = is_activity && request.uri().path() != "/v1/events";
         let login = state.accounts.authenticate(token, is_activity);
         let login = login.filter(|it| matches!(it.by, Credential::Session { .. }));
@@ -182,15 +186,16 @@ pub(crate) fn source(state: &AppState, extensions: &Extensions, headers: &Header
     if state.trusted_proxy.map(|proxy| proxy.to_canonical()) != Some(peer) {
         return peer;
     }
-    // The proxy appends its client's address. The client can forge all earlier entries.
-    let added = headers.get_all("x-forwarded-for").iter().next_back();
-    let added = added.and_then(|value| value.to_str().ok()?.rsplit(',').next());
-    let added = added.and_then(|address| address.trim().parse::<IpAddr>().ok());
-    added.map_or(peer, |address| address.to_canonical())
+    // Use only the last entry, which the proxy appended. The client can forge all earlier entries.
+    let client_address = headers.get_all("x-forwarded-for").iter().next_back();
+    let client_address = client_address.and_then(|value| value.to_str().ok()?.rsplit(',').next());
+    let client_address = client_address.and_then(|address| address.trim().parse::<IpAddr>().ok());
+    client_address.map_or(peer, |address| address.to_canonical())
 }
 
-/// Returns the peer's canonical address. A dual-stack socket reports IPv4 peers as
-/// `::ffff:192.0.2.1`, which would put them all in one IPv6 network.
+/// Returns the peer's address, with IPv4-mapped addresses converted to IPv4. A dual-stack socket
+/// reports IPv4 peers as `::ffff:192.0.2.1`, so they would otherwise be throttled as one IPv6
+/// network.
 fn peer(extensions: &Extensions) -> Option<IpAddr> {
     extensions.get::<ConnectInfo<SocketAddr>>().map(|ConnectInfo(peer)| peer.ip().to_canonical())
 }

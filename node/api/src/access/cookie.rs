@@ -12,7 +12,7 @@ pub(crate) fn token(headers: &HeaderMap) -> Option<&str> {
     read(headers, SESSION)
 }
 
-/// Returns the cookie of a started single sign-on login.
+/// Returns the cookie of a single sign-on login that is in progress.
 pub(crate) fn attempt(headers: &HeaderMap) -> Option<&str> {
     read(headers, ATTEMPT)
 }
@@ -20,25 +20,26 @@ pub(crate) fn attempt(headers: &HeaderMap) -> Option<&str> {
 fn read<'a>(headers: &'a HeaderMap, kind: &str) -> Option<&'a str> {
     let prefix = format!("{}=", name(headers, kind));
     let lines = headers.get_all(header::COOKIE).into_iter();
-    // Other applications on the same host may have set cookies that are not ASCII.
+    // Parse bytes, not text: other applications on the same host may have set cookies that are not
+    // ASCII.
     let mut cookies = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
     let value = cookies.find_map(|it| it.trim_ascii().strip_prefix(prefix.as_bytes()))?;
     str::from_utf8(value).ok()
 }
 
-/// Returns the `Set-Cookie` value that stores a session token, or that removes the cookie.
+/// Returns the `Set-Cookie` value for a session token. If `token` is `None`, it removes the cookie.
 pub(crate) fn set(request: &HeaderMap, token: Option<&str>) -> HeaderValue {
     write(request, SESSION, token, token.is_none().then_some(0))
 }
 
-/// Returns the `Set-Cookie` value that stores a started single sign-on login, or that removes the
-/// cookie.
+/// Returns the `Set-Cookie` value for a single sign-on login in progress. If `value` is `None`, it
+/// removes the cookie.
 pub(crate) fn set_attempt(request: &HeaderMap, value: Option<&str>) -> HeaderValue {
     write(request, ATTEMPT, value, Some(value.map_or(0, |_| SSO_ATTEMPT.as_secs())))
 }
 
 fn write(request: &HeaderMap, kind: &str, value: Option<&str>, age: Option<u64>) -> HeaderValue {
-    let is_https = text(request, "origin").is_some_and(|it| it.starts_with("https://"));
+    let is_https = header_text(request, "origin").is_some_and(|it| it.starts_with("https://"));
     let cookie = format!(
         "{}={}; HttpOnly; SameSite=Strict; Path=/{}{}",
         name(request, kind),
@@ -52,31 +53,32 @@ fn write(request: &HeaderMap, kind: &str, value: Option<&str>, age: Option<u64>)
 /// Refuses a request that a page of another origin may have caused.
 pub(crate) fn check_origin(method: &Method, headers: &HeaderMap) -> Result<(), ApiError> {
     let is_read = matches!(*method, Method::GET | Method::HEAD);
-    let detail = match text(headers, "sec-fetch-site") {
+    let detail = match header_text(headers, "sec-fetch-site") {
         Some("same-origin") => return Ok(()),
         Some("none") | None if is_read => return Ok(()),
         Some(_) => "the browser reports that the request comes from another origin",
-        None if is_origin_the_host(headers) => return Ok(()),
+        None if origin_matches_host(headers) => return Ok(()),
         None => "the Origin header is missing or does not match the Host header",
     };
     Err(ApiError::new(codes::CROSS_ORIGIN, detail))
 }
 
-fn is_origin_the_host(headers: &HeaderMap) -> bool {
-    let origin = text(headers, "origin").and_then(|it| it.split_once("://"));
-    let pair = origin.zip(text(headers, "host"));
+fn origin_matches_host(headers: &HeaderMap) -> bool {
+    let origin = header_text(headers, "origin").and_then(|it| it.split_once("://"));
+    let pair = origin.zip(header_text(headers, "host"));
     pair.is_some_and(|((_, authority), host)| authority.eq_ignore_ascii_case(host))
 }
 
-/// Returns the cookie's name. Cookies ignore ports, so the name separates the nodes of one host.
+/// Returns the cookie's name, which includes the port. Browsers share cookies across ports, so
+/// nodes on one host would otherwise overwrite each other's cookies.
 fn name(headers: &HeaderMap, kind: &str) -> String {
-    let host = text(headers, "host").and_then(|it| it.parse::<Authority>().ok());
+    let host = header_text(headers, "host").and_then(|it| it.parse::<Authority>().ok());
     match host.and_then(|it| it.port_u16()) {
         Some(port) => format!("{kind}-{port}"),
         None => kind.into(),
     }
 }
 
-fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+fn header_text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     headers.get(name).map(|value| value.to_str().unwrap_or_default())
 }

@@ -32,14 +32,14 @@ use crate::{
     state::AppState,
 };
 
-/// Idle time after which an account's next request for a chunk counts as a new read of the file.
+/// After this much idle time, an account's next chunk request counts as a new read of the file.
 const FILE_READ_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// Maximum tracked reads, a few hundred bytes each. At the limit all are forgotten, so a read may
 /// be reported twice.
 const MAX_FILES_READ: usize = 10_000;
 
-/// An account, and the file of a record that it reads.
+/// Identifies one account's read of a file attached to a record.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct FileRead {
     pub(crate) account: String,
@@ -47,8 +47,8 @@ pub(crate) struct FileRead {
     pub(crate) file: Hash,
 }
 
-/// The file reads in progress. Files are served in chunks, and only a read's first chunk is
-/// reported to the owner.
+/// The file reads in progress. Files are served in chunks, but each read is reported to the
+/// record's owner only once, at its first chunk.
 #[derive(Default)]
 pub(crate) struct FilesRead(Mutex<BTreeMap<FileRead, Instant>>);
 
@@ -82,20 +82,20 @@ pub(crate) struct ReadAudit {
 impl ReadAudit {
     /// Records the query, the height and the number of results.
     ///
-    /// Entries of the trail cannot be erased. The caller must therefore name operators by lookup
-    /// tag. For a search by text, reference or consignment, it must pass the ids of the matches
-    /// instead of the search input.
+    /// Entries of the trail cannot be erased, so the caller must identify operators only by lookup
+    /// tag. For a search by text, reference or consignment, the caller must pass the ids of the
+    /// matches instead of the search input.
     ///
     /// # Errors
     /// `audit-unavailable`: the handler must then withhold its result.
     pub(crate) fn record(
         self,
-        asked: Value,
+        params: Value,
         height: impl Into<Option<u64>>,
         results: impl Into<Option<usize>>,
     ) -> Result<(), ApiError> {
         let results = results.into().map(|count| count as u64);
-        let act = Act { asked, height: height.into(), results, ..self.act };
+        let act = Act { asked: params, height: height.into(), results, ..self.act };
         self.trail.record(act)?;
         self.audited.0.store(true, Ordering::Relaxed);
         Ok(())
@@ -109,13 +109,13 @@ impl FromRequestParts<AppState> for ReadAudit {
         let caller = Caller::from_request_parts(parts, state).await?;
         // The flag is absent only if a route was registered without `require_read_audit`, in which
         // case nothing would enforce the audit entry.
-        let audited = parts.extensions.get::<AuditedFlag>().cloned().ok_or_else(unaudited)?;
+        let audited =
+            parts.extensions.get::<AuditedFlag>().cloned().ok_or_else(missing_audit_error)?;
         Ok(ReadAudit { trail: state.trail.clone(), audited, act: act(parts, &caller, Kind::Read) })
     }
 }
 
-/// Yields `None` for an unauthenticated client on a route that admits one: public reads are not
-/// recorded.
+/// Yields `None` for an unauthenticated request to a public route. Public reads are not audited.
 impl OptionalFromRequestParts<AppState> for ReadAudit {
     type Rejection = ApiError;
 
@@ -130,7 +130,8 @@ impl OptionalFromRequestParts<AppState> for ReadAudit {
     }
 }
 
-/// A [`ReadAudit`] for a route that writes, and shows stored content only in some responses.
+/// A [`ReadAudit`] whose use is optional. It is for write routes whose responses only sometimes
+/// contain stored content.
 pub(crate) struct OccasionalReadAudit(pub(crate) ReadAudit);
 
 impl FromRequestParts<AppState> for OccasionalReadAudit {
@@ -142,7 +143,8 @@ impl FromRequestParts<AppState> for OccasionalReadAudit {
     }
 }
 
-/// Creates an audit entry for `caller`. The handler fills in `asked`.
+/// Creates an audit entry for `caller`. The handler fills in the request parameters
+/// ([`Act::asked`]).
 pub(crate) fn act(parts: &Parts, caller: &Caller, kind: Kind) -> Act {
     Act {
         account: caller.name().to_owned(),
@@ -174,12 +176,12 @@ pub(crate) async fn require_read_audit(mut request: Request, next: Next) -> Resp
     request.extensions_mut().insert(audited.clone());
     let response = next.run(request).await;
     if response.status().is_success() && !audited.0.load(Ordering::Relaxed) {
-        return unaudited().into_response();
+        return missing_audit_error().into_response();
     }
     response
 }
 
-fn unaudited() -> ApiError {
+fn missing_audit_error() -> ApiError {
     tracing::error!("an endpoint read records without writing an audit trail entry");
     ApiError::new(
         codes::INTERNAL,

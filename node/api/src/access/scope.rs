@@ -6,17 +6,17 @@ use precinto_protocol::{governance::CONTRACT, transaction::Transaction};
 
 use crate::{access::auth::Caller, codes, error::ApiError, ports::port::QueryCall};
 
-/// The one task of a token without roles.
+/// The task to which a token without roles is limited.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Scope {
-    /// A partner that replaces a lost node reads the list of nodes, and relays two calls that its
-    /// own admin key must sign.
+    /// Lets a partner replace a lost node. The partner may read the list of nodes, and submit
+    /// `replace-node` and `promote-node` transactions signed with its own admin key.
     Restore,
-    /// A monitoring system reads the node's metrics, status and problems.
+    /// Lets a monitoring system read the node's metrics, status and problems.
     Monitoring,
 }
 
-/// The requests of `precinto status`. `/metrics` has a check of its own.
+/// The routes that `precinto status` uses. Access to `/metrics` is checked separately.
 const MONITORING: [(&str, &str); 5] = [
     ("GET", "/v1/status"),
     ("GET", "/v1/problems"),
@@ -25,7 +25,7 @@ const MONITORING: [(&str, &str); 5] = [
     ("GET", "/v1/channels/differences"),
 ];
 
-/// The requests of `precinto node replace` and `precinto node promote`.
+/// The routes that `precinto node replace` and `precinto node promote` use.
 const RESTORE: [(&str, &str); 6] = [
     ("GET", "/v1/status"),
     ("GET", "/v1/contracts"),
@@ -35,10 +35,11 @@ const RESTORE: [(&str, &str); 6] = [
     ("POST", "/v1/transactions"),
 ];
 
-/// Refuses a token with a scope on any route that its task does not need.
+/// Refuses the request if its token has a scope that does not include the route.
 pub(crate) fn check_route(caller: &Caller, request: &Request) -> Result<(), ApiError> {
     check(caller, || {
-        // The route's template, after the prefix of an additional channel.
+        // Compare only the end of the route template, because the routes of an additional channel
+        // have a prefix.
         let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
         let routes =
             if caller.scope() == Some(Scope::Restore) { &RESTORE[..] } else { &MONITORING };

@@ -78,16 +78,16 @@ impl Linking<'_> {
         }
     }
 
-    /// Returns the authorizations that a finding names, if this member issued them or their
-    /// operator is watched.
+    /// Returns the authorizations whose holders appear in a finding. Includes only those that this
+    /// member issued or whose operator is in `watched`.
     pub(crate) fn concerned(
         &self,
-        it: &LinkedFinding,
+        finding: &LinkedFinding,
         watched: &BTreeSet<Hash>,
     ) -> Vec<NamedAuthorization> {
         let concerns =
             |it: &&NamedAuthorization| it.member == self.party || watched.contains(&it.operator);
-        it.named.iter().filter(concerns).cloned().collect()
+        finding.named.iter().filter(concerns).cloned().collect()
     }
 }
 
@@ -101,20 +101,20 @@ impl Linker {
         Linker { node, search, records, extender, links: Mutex::default() }
     }
 
-    /// Calls `read` with the current links. The caller must not hold a guard of the register or of
-    /// the name index.
+    /// Calls `read` with the current links. The caller must not hold a lock on the register or the
+    /// name index.
     ///
     /// # Errors
-    /// `index-incomplete` if the findings or the names are still loading after the time `within`.
+    /// `index-incomplete` if the findings or the names are still loading after `max_wait`.
     pub(crate) async fn read<T>(
         &self,
-        within: Duration,
+        max_wait: Duration,
         read: impl FnOnce(&Linking<'_>) -> T,
     ) -> Result<T, ApiError> {
         let party = self.node.member();
         let removals = self.extender.removals().await?;
-        let findings = self.search.findings(within).await?;
-        let names = self.search.names(within).await?;
+        let findings = self.search.findings(max_wait).await?;
+        let names = self.search.names(max_wait).await?;
         let register = self.search.register().await?;
         let RegisterState { height, time_ms } = register.state();
         let now = AsOf::new(&*self.node, height, time_ms).present();
@@ -132,46 +132,47 @@ impl Linker {
         Ok(read(&Linking { links: &links, checker: &checker, party: &party, now }))
     }
 
-    /// Counts the recent serious findings on the firm of each entry, and reports them as reads.
+    /// Counts the recent serious findings about each entry's firm. Each counted finding is reported
+    /// to its owner as read.
     pub(crate) async fn count(
         &self,
         caller: &Caller,
         entries: &[CheckedEntry],
     ) -> Result<Vec<Option<usize>>, ApiError> {
         check_reader(caller, RecordType::ControlResult)?;
-        let mut read = Vec::new();
-        let counts = self.read(INDEX_WAIT, |it| {
+        let mut counted_findings = Vec::new();
+        let counts = self.read(INDEX_WAIT, |linking| {
             let count = |entry: &CheckedEntry| {
                 let mut tags = BTreeSet::new();
                 for (tag, identifier) in &entry.subjects {
                     tags.extend(match identifier {
                         Some((scheme, identifier)) => {
-                            it.checker.firm(*scheme, identifier, it.party).tags
+                            linking.checker.firm(*scheme, identifier, linking.party).tags
                         }
-                        None => it.checker.firm_of(*tag, it.party).tags,
+                        None => linking.checker.firm_of(*tag, linking.party).tags,
                     });
                 }
-                let found = it.links.of_firm(&tags, it.now.effective_ms);
-                read.extend(found.iter().copied().cloned());
-                (!tags.is_empty()).then_some(found.len())
+                let firm_findings = linking.links.of_firm(&tags, linking.now.effective_ms);
+                counted_findings.extend(firm_findings.iter().copied().cloned());
+                (!tags.is_empty()).then_some(firm_findings.len())
             };
             entries.iter().map(count).collect()
         });
         let counts = counts.await?;
-        self.report(caller.roles().iter().copied().collect(), read).await?;
+        self.report(caller.roles().iter().copied().collect(), counted_findings).await?;
         Ok(counts)
     }
 
-    /// Returns the partners whose results may not raise alerts. The list is empty unless
-    /// `has_findings` is set.
+    /// Returns the partners whose control results are not permitted to raise alerts. The list is
+    /// empty unless `has_findings` is set.
     pub(crate) async fn unpermitted(&self, has_findings: bool) -> Result<Unpermitted, ApiError> {
         let findings_not_permitted =
             if has_findings { self.search.without_alerts().await? } else { Vec::new() };
         Ok(Unpermitted { findings_not_permitted })
     }
 
-    /// Counts one read of each finding, by a reader with these roles, for its owner's access
-    /// report.
+    /// Records that a user with `roles` has read each finding. The reads appear in the access
+    /// report for the finding's owner.
     pub(crate) async fn report(
         &self,
         roles: Vec<Role>,

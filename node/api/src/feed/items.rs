@@ -41,9 +41,12 @@ pub(crate) struct FeedPage {
 #[serde_with::skip_serializing_none]
 #[derive(Default, Serialize, ToSchema)]
 pub(crate) struct FeedItem {
-    /// `authorization`, `record` or `finding`: store the item. `gone`: delete the key, which you
-    /// may never have had. `reset`: a list of everything follows. `synced`: that list is complete,
-    /// so delete the keys that it did not have.
+    /// The kind of item, which determines what the consumer must do.
+    ///
+    /// - `authorization`, `record` or `finding`: store the item.
+    /// - `gone`: delete the key, if you have it.
+    /// - `reset`: a full list of all items starts here.
+    /// - `synced`: the full list is complete. Delete every key that was not in it.
     #[schema(example = "authorization")]
     kind: &'static str,
     /// `<type>/<member>/<number or id>`; absent for `reset` and `synced`.
@@ -56,24 +59,25 @@ pub(crate) struct FeedItem {
     authorization: Option<FeedAuthorization>,
     /// The outline of a record's newest version.
     record: Option<RecordAnswer>,
-    /// A digest that changes whenever the visible fields of the record do. Fetch the document only
-    /// then.
+    /// A digest of the record's visible fields. Fetch the document again only when the digest
+    /// changes.
     digest: Option<String>,
     /// Present if the record may be used for the requested `purpose`.
     #[serde(rename = "use")]
     usable: Option<FeedUse>,
-    /// A partner's result with an irregularity that names an own AEO or a watched firm.
+    /// A partner's control result with an irregularity that involves one of this member's AEOs or a
+    /// watched firm.
     finding: Option<FeedFinding>,
-    /// With a `finding`, or a finding that is `gone`: the owner's correction or withdrawal of the
-    /// last 90 days.
+    /// Present if the owner corrected or withdrew the finding in the last 90 days. Only for the
+    /// kinds `finding` and `gone`.
     revision: Option<FeedRevision>,
-    /// With `gone`: the owner of the record.
+    /// The owner of the record, if `kind` is `gone`.
     member: Option<String>,
-    /// With `gone`: the id of the record.
+    /// The id of the record, if `kind` is `gone`.
     id: Option<String>,
-    /// With `gone`: `erased`; `expired`, after the retention period; `not-held`, if the node does
-    /// not have the newest version; `unrelated`, if a result no longer counts as a finding on these
-    /// operators.
+    /// The reason, if `kind` is `gone`: `erased`, `expired` (the retention period has ended),
+    /// `not-held` (the node lacks the newest version) or `unrelated` (the result is no longer a
+    /// finding about this member's AEOs or watched firms).
     reason: Option<&'static str>,
 }
 
@@ -88,19 +92,21 @@ struct FeedAuthorization {
     consent: bool,
     /// Number of entries in the authorization's history.
     transitions: usize,
-    /// The lookup tags under which this node finds the authorization: `operator`, and the aliases
-    /// in force for the node's member. Compare them with `lookups` of `/v1/aeo/tags`.
+    /// The lookup tags under which this node finds the authorization: the tag in `operator`, and
+    /// the tags of the aliases in force for the node's member. Compare them with the field
+    /// `lookups` from `/v1/aeo/tags`.
     #[schema(required = false)]
     tags: Vec<String>,
 }
 
-/// The use of a record for one purpose.
+/// The terms on which a record may be used for the requested purpose.
 #[derive(Serialize, ToSchema)]
 struct FeedUse {
     /// Digest of the fields for this purpose. If it differs from the item's digest, fetch the
     /// record with `purpose`.
     digest: String,
-    /// End of the use, Unix time in milliseconds; absent if there is none.
+    /// Time until which the record may be used, Unix time in milliseconds; absent if there is no
+    /// limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     keep_until_ms: Option<u64>,
 }
@@ -110,11 +116,12 @@ struct FeedUse {
 struct FeedFinding {
     #[serde(flatten)]
     result: FindingAnswer,
-    /// The own authorizations, and those of watched operators, whose holders the result names.
+    /// The authorizations whose holders appear in the result. Lists only those that this member
+    /// issued or whose operator is watched.
     operators: Vec<FeedOperator>,
 }
 
-/// An authorization whose holder a finding names.
+/// An authorization whose holder appears in a finding.
 #[derive(Serialize, ToSchema)]
 struct FeedOperator {
     /// The holder's role in the consignment.
@@ -138,8 +145,8 @@ impl From<Holder> for FeedOperator {
 /// A correction or a withdrawal that replaced a finding.
 #[derive(Serialize, ToSchema)]
 struct FeedRevision {
-    /// `corrected`; `moved`, if the correction names other firms; `cleared`, if it has no
-    /// irregularity; `withdrawn`.
+    /// The kind of change: `corrected`, `moved` (the correction concerns other firms), `cleared`
+    /// (the correction has no irregularity) or `withdrawn`.
     #[schema(example = "cleared")]
     change: &'static str,
     /// Number of the newest version.
@@ -149,19 +156,19 @@ struct FeedRevision {
     /// The reason for a withdrawal.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawn: Option<&'static str>,
-    /// The authorizations whose holders the result names or named.
+    /// The authorizations whose holders appear in the current or an earlier version of the result.
     operators: Vec<FeedOperator>,
 }
 
 impl FeedItem {
     /// Adds the correction or withdrawal that replaced the item's earlier findings.
     pub(super) fn revised(self, notice: Option<&Notice<'_>>, view: &View<'_>) -> FeedItem {
-        let revision = notice.map(|it| FeedRevision {
-            change: it.change().name(),
-            version: it.newest.version,
-            recorded_ms: it.newest.recorded_ms,
-            withdrawn: it.revision.and_then(|it| it.withdrawn).map(|it| it.name()),
-            operators: it.holders(view).into_iter().map(Into::into).collect(),
+        let revision = notice.map(|notice| FeedRevision {
+            change: notice.change().name(),
+            version: notice.newest.version,
+            recorded_ms: notice.newest.recorded_ms,
+            withdrawn: notice.revision.and_then(|it| it.withdrawn).map(|it| it.name()),
+            operators: notice.holders(view).into_iter().map(Into::into).collect(),
         });
         FeedItem { revision, ..self }
     }
@@ -170,9 +177,9 @@ impl FeedItem {
         FeedItem { kind, ..FeedItem::default() }
     }
 
-    fn keyed(kind: &'static str, of: &'static str, member: &str, name: &str) -> FeedItem {
-        let key = Some(format!("{of}/{member}/{name}"));
-        FeedItem { kind, key, item_type: Some(of), ..FeedItem::default() }
+    fn keyed(kind: &'static str, type_name: &'static str, member: &str, name: &str) -> FeedItem {
+        let key = Some(format!("{type_name}/{member}/{name}"));
+        FeedItem { kind, key, item_type: Some(type_name), ..FeedItem::default() }
     }
 
     pub(super) fn authorization(
@@ -181,22 +188,27 @@ impl FeedItem {
         transitions: usize,
         tags: &[Hash],
     ) -> FeedItem {
-        let of = &verdict.authorization.authorization;
-        let item = FeedItem::keyed(AUTHORIZATION, AUTHORIZATION, &of.member, &of.number);
-        let consent = of.terms.consent;
+        let granted = &verdict.authorization.authorization;
+        let item = FeedItem::keyed(AUTHORIZATION, AUTHORIZATION, &granted.member, &granted.number);
+        let consent = granted.terms.consent;
         let (row, decision) = rows.verdict(verdict);
         let tags = tags.iter().map(|it| it.to_hex()).collect();
         let authorization = Some(FeedAuthorization { row, decision, consent, transitions, tags });
         FeedItem { authorization, ..item }
     }
 
-    pub(super) fn record(of: &RecordRef, shown: ShownRecord) -> Result<FeedItem, ApiError> {
+    pub(super) fn record(record_ref: &RecordRef, shown: ShownRecord) -> Result<FeedItem, ApiError> {
         let ShownRecord { kept, digest, usable } = shown;
         Ok(FeedItem {
             record: Some(RecordAnswer::outline(kept)?),
             digest: Some(digest.to_hex()),
             usable: usable.map(|it| FeedUse { digest: it.0.to_hex(), keep_until_ms: it.1 }),
-            ..FeedItem::keyed("record", of.record_type.name(), &of.owner, &of.id.to_string())
+            ..FeedItem::keyed(
+                "record",
+                record_ref.record_type.name(),
+                &record_ref.owner,
+                &record_ref.id.to_string(),
+            )
         })
     }
 
@@ -209,11 +221,11 @@ impl FeedItem {
     }
 
     pub(super) fn gone(
-        of: &'static str,
+        type_name: &'static str,
         (member, id): FindingKey,
         reason: &'static str,
     ) -> FeedItem {
-        let item = FeedItem::keyed("gone", of, &member, &id.to_string());
+        let item = FeedItem::keyed("gone", type_name, &member, &id.to_string());
         FeedItem { member: Some(member), id: Some(id.to_string()), reason: Some(reason), ..item }
     }
 }

@@ -1,12 +1,15 @@
-//! The feed: the present state of everything that changed, with which a national system keeps a
-//! copy.
+//! The feed, which lets a national system keep a copy of the node's data. It delivers the current
+//! state of every item that changed.
 //!
-//! Three journals in memory order the last change of each key: `precinto_register::Rows` for
-//! authorizations, the server's `services::records::changes` for own and received records (read
-//! with `RecordsPort::changes`), and [`findings`] for partners' findings. A cursor is a position in
-//! each journal. `reading` fills a page after a cursor, and `items` defines its JSON.
-//! `GET /v1/feed` (`routes::feed`) and webhooks (`webhooks::pages`) deliver the pages. Nothing is
-//! stored, so a restart resets all cursors.
+//! Three in-memory journals list the keys in the order of their last change:
+//!
+//! * `precinto_register::Rows` for authorizations.
+//! * The server's `services::records::changes` for records (see `RecordsPort::changes`).
+//! * [`findings`] for partners' findings.
+//!
+//! A cursor holds one position for each journal. `reading.rs` builds the page that starts at a
+//! cursor, and `items.rs` defines its JSON. `GET /v1/feed` (`routes::feed`) and webhooks
+//! (`webhooks::pages`) deliver the pages. Nothing is stored, so a restart resets all cursors.
 
 pub(crate) mod findings;
 mod items;
@@ -29,9 +32,9 @@ pub(crate) struct Selection {
     pub(crate) findings: bool,
     pub(crate) records: Vec<RecordType>,
     purpose: Option<Purpose>,
-    /// The operators whose findings are wanted besides those of own AEOs.
+    /// The watched operators. The consumer gets findings about them, and about this member's AEOs.
     pub(crate) watched: BTreeSet<Hash>,
-    /// The roles under which findings are reported as reads.
+    /// The consumer's roles, which appear in the access reports for the findings that it reads.
     roles: Vec<Role>,
 }
 
@@ -45,15 +48,17 @@ impl Selection {
         purpose: Option<Purpose>,
         roles: Vec<Role>,
     ) -> Result<Selection, String> {
-        let known = [&[AUTHORIZATION, FINDING][..], &NOTARIZED.map(RecordType::name)].concat();
-        if let Some(name) = types.iter().map(AsRef::as_ref).find(|it| !known.contains(it)) {
-            return Err(format!("{name:?} is not one of {}", known.join(", ")));
+        let known_types =
+            [&[AUTHORIZATION, FINDING][..], &NOTARIZED.map(RecordType::name)].concat();
+        if let Some(name) = types.iter().map(AsRef::as_ref).find(|it| !known_types.contains(it)) {
+            return Err(format!("{name:?} is not one of {}", known_types.join(", ")));
         }
-        let has = |name: &str| types.is_empty() || types.iter().any(|it| it.as_ref() == name);
+        let is_selected =
+            |name: &str| types.is_empty() || types.iter().any(|it| it.as_ref() == name);
         Ok(Selection {
-            authorizations: has(AUTHORIZATION),
-            findings: has(FINDING),
-            records: NOTARIZED.into_iter().filter(|it| has(it.name())).collect(),
+            authorizations: is_selected(AUTHORIZATION),
+            findings: is_selected(FINDING),
+            records: NOTARIZED.into_iter().filter(|it| is_selected(it.name())).collect(),
             purpose,
             watched: BTreeSet::new(),
             roles,

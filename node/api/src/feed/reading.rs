@@ -1,4 +1,4 @@
-//! Fills a page of the feed from the three journals.
+//! Builds a page of the feed from the journals of authorizations, findings and records.
 
 use std::{
     hash::{BuildHasher, RandomState},
@@ -26,7 +26,8 @@ use crate::{
 /// index, so that a change of status is not delayed while the node scans all records.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Maximum time that a node waits to reach the state that a consumer has seen at another node.
+/// A consumer may have seen a newer state at another node. A request waits at most this long for
+/// this node to catch up.
 const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
 
 /// The feed of one channel.
@@ -37,11 +38,12 @@ pub(crate) struct StateFeed {
     extender: Arc<Extender>,
     pub(crate) findings: Linker,
     authorizations: Mutex<precinto_register::Rows>,
-    /// Randomly keyed, so that a cursor is valid only for these journals.
+    /// Computes [`FeedCursor::feed`]. Its key is random, so a cursor from another node or from
+    /// before a restart causes a reset.
     cursor_hasher: RandomState,
 }
 
-/// A cursor: the last change of each journal that the consumer has.
+/// A consumer's position: for each journal, the number of the last change that it received.
 #[derive(Clone, Copy, Default, Encode, Decode)]
 struct FeedCursor {
     /// Identifies the journals and the selection.
@@ -55,8 +57,8 @@ struct FeedCursor {
     records: u64,
     #[n(4)]
     findings: u64,
-    /// The newest change number of the findings journal when the consumer first read that journal.
-    /// The consumer needs deletions only for later changes.
+    /// The number of the newest change in the findings journal at the consumer's first read. The
+    /// consumer needs deletions only for later changes.
     #[n(5)]
     first_findings: Option<u64>,
     /// The newest state that the consumer has seen at any node.
@@ -74,8 +76,8 @@ struct LedgerPosition {
     epoch: u32,
     #[n(2)]
     height: u64,
-    /// The time of the last scheduled change. A node that is cut off applies such changes by its
-    /// clock.
+    /// The time of the last scheduled status change that has taken effect. A node that is cut off
+    /// uses its own clock to apply such changes.
     #[n(3)]
     scheduled_change_ms: u64,
 }
@@ -119,32 +121,36 @@ impl StateFeed {
         StateFeed { node, search, records, extender, findings, authorizations, cursor_hasher }
     }
 
-    /// Returns up to `limit` items after a cursor, and waits up to `wait` for the first.
+    /// Returns up to `limit` items after the cursor `after`. If there are none yet, waits for at
+    /// most `wait`.
     pub(crate) async fn page(
         &self,
-        wanted: &Selection,
+        selection: &Selection,
         after: Option<&str>,
         limit: usize,
         wait: Duration,
     ) -> Result<FeedPage, ApiError> {
-        let read = |text| cbor::decode::<FeedCursor>(&hex::decode(text).ok()?).ok();
-        let bad = || ApiError::parameter("after", "must be the `next` value of a page of the feed");
-        let cursor = after.map(|it| read(it).ok_or_else(bad)).transpose()?;
-        // A restored node would otherwise replace a consumer's state with an older one.
+        let decode_cursor = |text| cbor::decode::<FeedCursor>(&hex::decode(text).ok()?).ok();
+        let invalid_cursor =
+            || ApiError::parameter("after", "must be the `next` value of a page of the feed");
+        let cursor = after.map(|it| decode_cursor(it).ok_or_else(invalid_cursor)).transpose()?;
+        // Refuse until the node has caught up. A restored node would otherwise replace a consumer's
+        // state with an older one.
         if !self.search.is_ready().await {
             let detail = "the node has not caught up with the ledger since its start";
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
         }
         let mut seen = self.catch_up_to(cursor.and_then(|it| it.seen)).await?;
-        let feed = self.cursor_hasher.hash_one(fingerprint(wanted));
+        let feed = self.cursor_hasher.hash_one(fingerprint(selection));
         let cursor = cursor.filter(|it| it.feed == feed);
         let items = Vec::from_iter(cursor.is_none().then(|| FeedItem::mark("reset")));
         let cursor = cursor.unwrap_or(FeedCursor { feed, ..FeedCursor::default() });
-        let mut page = PageBuilder { wanted, cursor, items, remaining: limit, more: false };
-        let until = Instant::now() + wait;
+        let mut page =
+            PageBuilder { wanted: selection, cursor, items, remaining: limit, more: false };
+        let deadline = Instant::now() + wait;
         let heights = self.node.heights();
         loop {
-            // Read first: the items are at least this new.
+            // Read `as_of` before the items, so that no item is older than `as_of`.
             let as_of = AsOf::newest(&*self.node).await?;
             page.more = false;
             self.add_authorizations(&mut page, &mut seen.scheduled_change_ms).await?;
@@ -153,46 +159,47 @@ impl StateFeed {
             if !page.more && !std::mem::replace(&mut page.cursor.is_synced, true) {
                 page.items.push(FeedItem::mark("synced"));
             }
-            let left = until.saturating_duration_since(Instant::now());
-            if !page.items.is_empty() || left.is_zero() || heights.has_changed().is_err() {
+            let time_left = deadline.saturating_duration_since(Instant::now());
+            if !page.items.is_empty() || time_left.is_zero() || heights.has_changed().is_err() {
                 seen.height = self.node.status().await?.height;
                 page.cursor.seen = Some(seen);
                 let next = hex::encode(cbor::encode(&page.cursor));
                 let channel = self.node.channel().to_hex();
                 return Ok(FeedPage { items: page.items, next, more: page.more, channel, as_of });
             }
-            sleep(left.min(POLL_INTERVAL)).await;
+            sleep(time_left.min(POLL_INTERVAL)).await;
         }
     }
 
-    /// Waits until the node has the state that a consumer has seen, and returns that state in the
-    /// node's epoch.
+    /// Waits until the node has reached the position `seen`, and returns it. Returns the node's own
+    /// position instead if `seen` is absent, or belongs to another channel or an earlier epoch.
     ///
     /// # Errors
-    /// `not-caught-up`, so that a node never moves a copy back in time. Only a recovery, which
-    /// raises the epoch, does that.
+    /// `not-caught-up` if the wait times out. A consumer's copy thus never reverts to an older
+    /// state, except after a recovery, which raises the epoch.
     async fn catch_up_to(&self, seen: Option<LedgerPosition>) -> Result<LedgerPosition, ApiError> {
-        let until = Instant::now() + CATCH_UP_WITHIN;
+        let deadline = Instant::now() + CATCH_UP_WITHIN;
         loop {
             let status = self.node.status().await?;
             let channel = u32::from_be_bytes(std::array::from_fn(|at| status.channel.0[at]));
-            let own = LedgerPosition {
+            let node_position = LedgerPosition {
                 channel,
                 epoch: status.epoch,
                 height: status.height,
                 scheduled_change_ms: 0,
             };
-            let Some(seen) = seen.filter(|it| it.channel == channel && it.epoch >= own.epoch)
+            let Some(seen) =
+                seen.filter(|it| it.channel == channel && it.epoch >= node_position.epoch)
             else {
-                return Ok(own);
+                return Ok(node_position);
             };
-            if (own.epoch, own.height) >= (seen.epoch, seen.height) {
+            if (node_position.epoch, node_position.height) >= (seen.epoch, seen.height) {
                 return Ok(seen);
             }
-            if Instant::now() >= until {
+            if Instant::now() >= deadline {
                 return Err(not_caught_up(format!(
                     "is at height {}, and the cursor at {}",
-                    own.height, seen.height
+                    node_position.height, seen.height
                 )));
             }
             sleep(POLL_INTERVAL).await;
@@ -220,12 +227,14 @@ impl StateFeed {
         }
         *scheduled_change_ms = view.last_status_change_ms().max(*scheduled_change_ms);
         let mut journal = self.authorizations.lock();
-        for (number, verdict, transitions) in journal.after(&view, page.cursor.authorizations) {
+        for (change_number, verdict, transitions) in
+            journal.after(&view, page.cursor.authorizations)
+        {
             let tags = view.tags(&verdict);
             if !page.add(|| FeedItem::authorization(&rows, verdict, transitions, &tags)) {
                 break;
             }
-            page.cursor.authorizations = number;
+            page.cursor.authorizations = change_number;
         }
         Ok(())
     }
@@ -234,51 +243,56 @@ impl StateFeed {
         if !page.wanted.findings || page.more {
             return Ok(());
         }
-        let read = self.findings.read(POLL_INTERVAL, |it| {
-            let first = *page.cursor.first_findings.get_or_insert(it.links.newest());
-            let view = it.view();
+        let read = self.findings.read(POLL_INTERVAL, |linking| {
+            let first_change = *page.cursor.first_findings.get_or_insert(linking.links.newest());
+            let view = linking.view();
             let mut audience =
                 Audience { watched: page.wanted.watched.clone(), ..Audience::default() };
-            let mut shown = Vec::new();
-            for (number, key, linked) in it.links.after(page.cursor.findings) {
-                let may_have_key = number > first && !it.links.is_new(key);
-                // The node no longer knows which firms an erased finding named, so any consumer may
-                // have received that finding.
-                let may_have_received = may_have_key || it.links.is_erased(key);
+            let mut sent_findings = Vec::new();
+            for (change_number, key, linked) in linking.links.after(page.cursor.findings) {
+                let may_have_key = change_number > first_change && !linking.links.is_new(key);
+                // The node no longer knows which firms an erased finding concerned, so assume that
+                // this consumer received it.
+                let may_have_received = may_have_key || linking.links.is_erased(key);
                 audience.notified = may_have_received.then(|| key.clone()).into_iter().collect();
                 let revised =
-                    it.links.notice(key, &view, &audience).filter(|it| !it.earlier.is_empty());
+                    linking.links.notice(key, &view, &audience).filter(|it| !it.earlier.is_empty());
                 // A retraction is sent even after a reset, when the consumer has no key to delete.
                 let is_retracted = revised.is_some_and(|it| {
                     it.change() != ResultChange::Corrected || it.standing.is_none()
                 });
-                let named =
-                    linked.map(|of| it.concerned(of, &audience.watched)).unwrap_or_default();
-                let wanted =
-                    linked.filter(|of| !named.is_empty() || of.names_any(&audience.watched));
-                let is_sent = wanted.is_some() || is_retracted || may_have_key;
-                let fits = !is_sent
-                    || page.add(|| {
-                        shown.extend(wanted.map(|it| it.finding.clone()));
-                        shown.extend(
-                            revised.and_then(|it| it.before().filter(|it| it.is_read).cloned()),
-                        );
-                        let item = match wanted {
-                            Some(linked) => FeedItem::finding(&linked.finding, named),
-                            None => FeedItem::gone(FINDING, key.clone(), "unrelated"),
-                        };
-                        item.revised(revised.as_ref(), &view)
-                    });
+                let authorizations = linked
+                    .map(|candidate| linking.concerned(candidate, &audience.watched))
+                    .unwrap_or_default();
+                let relevant_finding = linked.filter(|candidate| {
+                    !authorizations.is_empty() || candidate.names_any(&audience.watched)
+                });
+                let must_send = relevant_finding.is_some() || is_retracted || may_have_key;
+                let fits =
+                    !must_send
+                        || page.add(|| {
+                            sent_findings.extend(relevant_finding.map(|it| it.finding.clone()));
+                            sent_findings.extend(revised.and_then(|notice| {
+                                notice.before().filter(|it| it.is_read).cloned()
+                            }));
+                            let item = match relevant_finding {
+                                Some(linked) => FeedItem::finding(&linked.finding, authorizations),
+                                None => FeedItem::gone(FINDING, key.clone(), "unrelated"),
+                            };
+                            item.revised(revised.as_ref(), &view)
+                        });
                 if !fits {
                     break;
                 }
-                page.cursor.findings = number;
+                page.cursor.findings = change_number;
             }
-            shown
+            sent_findings
         });
         match read.await {
-            Ok(shown) if shown.is_empty() => Ok(()),
-            Ok(shown) => self.findings.report(page.wanted.roles.clone(), shown).await,
+            Ok(sent_findings) if sent_findings.is_empty() => Ok(()),
+            Ok(sent_findings) => {
+                self.findings.report(page.wanted.roles.clone(), sent_findings).await
+            }
             Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {
                 page.more = true;
                 Ok(())
@@ -298,10 +312,10 @@ impl StateFeed {
             limit: page.remaining,
             within: POLL_INTERVAL,
         };
-        let found = self.records.changes(query).await?;
-        page.cursor.records = found.until;
-        page.more = page.more || !found.is_current;
-        for (record, shown) in found.changes {
+        let batch = self.records.changes(query).await?;
+        page.cursor.records = batch.until;
+        page.more = page.more || !batch.is_current;
+        for (record, shown) in batch.changes {
             page.items.push(match shown {
                 Ok(shown) => FeedItem::record(&record, shown)?,
                 Err(reason) => {

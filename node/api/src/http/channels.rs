@@ -1,5 +1,5 @@
-//! Routing by channel: `main` at the root, and others under `/channels/<name>`. All share accounts
-//! and audit trail.
+//! Routing by channel: `main` is served at the root, and other channels under `/channels/<name>`.
+//! All channels share the accounts and the audit trail.
 
 use std::{
     collections::BTreeMap,
@@ -18,8 +18,8 @@ use crate::{codes, error::ApiError, state::Shared};
 /// cannot be served.
 pub type ChannelStates = BTreeMap<String, Result<Hash, String>>;
 
-/// Lets the APIs of a node's channels read each other, without keeping a closed channel alive.
-/// `main` is the first.
+/// The API state of every channel of the node, so that one channel's handlers can read another's.
+/// The references are weak, so they do not keep a closed channel alive. The first entry is `main`.
 #[derive(Clone, Default)]
 pub struct Siblings(Arc<RwLock<Vec<Weak<Shared>>>>);
 
@@ -41,10 +41,13 @@ impl Siblings {
 }
 
 impl Shared {
-    /// Returns the node's additional channels by name; `None` for one that does not run.
+    /// Returns the name and API state of each additional channel. The state is `None` if the
+    /// channel is not running.
     pub(crate) fn additional_channels(&self) -> Vec<(String, Option<Arc<Shared>>)> {
         let channels = self.channels.borrow().clone().into_iter();
-        channels.map(|(name, it)| (name, it.ok().and_then(|it| self.siblings.find(&it)))).collect()
+        channels
+            .map(|(name, status)| (name, status.ok().and_then(|it| self.siblings.find(&it))))
+            .collect()
     }
 }
 
@@ -72,11 +75,12 @@ impl Channels {
         Arc::new(Channels { main, routers, announcer })
     }
 
-    /// Starts serving an additional channel, or reporting that it failed to open.
+    /// Starts serving an additional channel. If `opened` is an error, requests for the channel get
+    /// `channel-closed`.
     pub fn add(&self, name: &str, opened: Result<(Hash, Router), String>) {
         let (status, router) = match opened {
             Ok((genesis, router)) => (Ok(genesis), router),
-            Err(reason) => (Err(reason), closed(name)),
+            Err(reason) => (Err(reason), closed_channel_router(name)),
         };
         self.change(|additional| drop(additional.insert(name.to_owned(), router)));
         self.announcer.send_modify(|all| drop(all.insert(name.to_owned(), status)));
@@ -107,9 +111,9 @@ impl Channels {
     }
 }
 
-/// Returns the router of a channel that failed to start. It omits the reason, which is internal to
-/// the member.
-fn closed(name: &str) -> Router {
+/// Returns the router for a channel that failed to start. Its error response omits the reason,
+/// which is internal to the member.
+fn closed_channel_router(name: &str) -> Router {
     let detail = format!("channel {name} failed to start");
     Router::new().fallback(move || async move { ApiError::new(codes::CHANNEL_CLOSED, detail) })
 }

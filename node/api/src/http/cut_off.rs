@@ -1,5 +1,5 @@
-//! The headers with which a node reports that it is cut off, and with which a client limits the age
-//! of a result.
+//! HTTP headers for outages. One reports that the node is cut off, and the other lets a client
+//! limit how old a result may be.
 
 use axum::{
     extract::{MatchedPath, Request},
@@ -8,8 +8,8 @@ use axum::{
 
 use crate::{codes, error::ApiError, ports::port::CutOff};
 
-/// Response header: the start of the outage, the node's current time, and `; stale` once the outage
-/// has lasted for the configured age.
+/// Response header: `<start of the outage>; now=<node's time>`. The suffix `; stale` is added once
+/// the outage has reached the configured maximum age.
 const CUT_OFF: HeaderName = HeaderName::from_static("precinto-cut-off");
 
 /// Request header: the longest outage that the caller accepts, in seconds, or `configured`.
@@ -33,14 +33,14 @@ const DIAGNOSTIC: [&str; 13] = [
     "webhooks",
 ];
 
-/// Whether a request of an account reads the ledger's content.
+/// Whether an authenticated request reads the ledger's content.
 pub(super) fn is_query(request: &Request) -> bool {
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
     let subject = route.split_once("/v1/").and_then(|it| it.1.split('/').next());
     request.method().is_safe() && subject.is_some_and(|it| !DIAGNOSTIC.contains(&it))
 }
 
-/// Marks a response of a node that is cut off.
+/// Adds the [`CUT_OFF`] header to a response if the node is cut off.
 pub(super) fn mark(headers: &mut HeaderMap, cut_off: Option<CutOff>) {
     if let Some(CutOff { since_ms, now_ms, stale }) = cut_off {
         let value = format!("{since_ms}; now={now_ms}{}", if stale { "; stale" } else { "" });

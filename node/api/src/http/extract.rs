@@ -1,4 +1,4 @@
-//! Strict extractors: axum's own, with rejections turned into problem documents.
+//! Wrappers around axum's extractors that return problem documents when they reject a request.
 
 use axum::{
     Json,

@@ -33,13 +33,12 @@ pub const MAX_PREVIEWS: usize = 2;
 /// Time that a preview waits for a free slot before it is refused with `overloaded`.
 pub const PREVIEW_WAIT: Duration = Duration::from_secs(120);
 
-/// Time limit for the upload of a preview, which holds a slot: enough for the largest body at 3
-/// Mbit/s.
+/// Time limit for uploading a file to preview. The upload occupies one of the [`MAX_PREVIEWS`]
+/// slots. The limit is enough for the largest body at 3 Mbit/s.
 pub const PREVIEW_UPLOAD_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Deadline of a preview as a whole. Rows, bytes and processor time bound its work, so this limit
-/// is generous: a loaded node must still finish. `ops/nginx` and the Python client wait slightly
-/// longer.
+/// Time limit for a whole preview. It is generous, so that a busy node can finish; separate limits
+/// apply to rows, bytes and processor time. `ops/nginx` and the Python client wait slightly longer.
 pub const PREVIEW_TIMEOUT: Duration = Duration::from_secs(900);
 
 /// Maximum transactions or rows in one request. This is half a block, so a single request cannot
@@ -49,12 +48,12 @@ pub const MAX_BATCH: usize = 1_000;
 /// Maximum length of an `Idempotency-Key`, in bytes.
 pub const MAX_KEY_BYTES: usize = 255;
 
-/// Minimum time for which an `Idempotency-Key` is remembered, unless [`KEY_JOURNAL_BYTES`] are
-/// written sooner.
+/// Minimum time for which an `Idempotency-Key` is remembered. A key can be forgotten sooner if the
+/// journal grows by [`KEY_JOURNAL_BYTES`] within that time.
 pub const KEY_RETENTION: Duration = Duration::from_secs(24 * 3600);
 
-/// Maximum size of each of the two files of idempotency keys, in bytes: enough for 250,000
-/// commands, or 750,000 filed records.
+/// Idempotency keys are stored in two journal files of at most this many bytes each. One file holds
+/// the keys of 250,000 commands, or of 750,000 submitted records.
 pub const KEY_JOURNAL_BYTES: u64 = 64 * 1024 * 1024;
 
 /// Maximum items on one page of a listing: enough for one screen, or one step of a script.
@@ -63,22 +62,23 @@ pub const MAX_PAGE: u32 = 100;
 /// Items on a page if the request specifies no limit.
 pub const DEFAULT_PAGE: u32 = 50;
 
-/// Contract calls for one page of a filtered list. Each examines 100 authorizations in a few
-/// milliseconds, so a filter with few matches gets a response, with a cursor, within 100 ms.
+/// Maximum contract calls for one page of a filtered list. Each call examines 100 authorizations in
+/// a few milliseconds. Even if few match, the client gets a page and a cursor within 100 ms.
 pub const MAX_LIST_CALLS: usize = 10;
 
-/// Concurrent list checks of a channel: each takes a core, and its proof tens of megabytes. Further
-/// ones wait.
+/// Maximum concurrent list checks in a channel; further checks wait. Each check uses one core, and
+/// its proof needs tens of megabytes.
 pub const MAX_CHECKS: usize = 2;
 
-/// Time for which a list check holds the register and its thread before it lets other requests run.
+/// A list check releases the register and its thread after this time, so that other requests can
+/// run.
 pub const CHECK_SLICE: Duration = Duration::from_millis(20);
 
-/// Operators on an account's watch list: two full list checks.
+/// Maximum operators on an account's watch list: twice as many as one list check accepts.
 pub const MAX_WATCHED: usize = 20_000;
 
-/// Maximum confirmed spellings of a channel. A list check that finds a similar name reads their
-/// file, which has about 2 MiB at this limit.
+/// Maximum number of confirmed name spellings in a channel. At this limit their file is about 2
+/// MiB. A list check reads that file when it finds a similar name.
 pub const MAX_SPELLINGS: usize = 5_000;
 
 /// Time that a request waits for the register or the name index after a start, before it fails with
@@ -88,8 +88,8 @@ pub const INDEX_WAIT: Duration = Duration::from_secs(20);
 /// Time that a list request waits for the name index, before it responds without names.
 pub const NAMES_WAIT: Duration = Duration::from_secs(5);
 
-/// Whole blocks in one response, in bytes: thousands of transactions, so round trips do not slow a
-/// distant client.
+/// Maximum total size of the blocks in one response, in bytes. It fits thousands of transactions,
+/// so a distant client needs few round trips.
 pub const MAX_BLOCKS_BYTES: usize = 4 * 1024 * 1024;
 
 /// Concurrent requests, most of which wait for a commit. Further ones get `overloaded`; health
@@ -101,30 +101,32 @@ pub const MAX_REQUESTS: usize = 1_024;
 /// left for queries and governance.
 pub const MAX_WRITES: usize = 960;
 
-/// Unfinished transactions below which the backlog never causes a refusal, however slowly the
-/// backlog drains.
+/// Writes are never refused because of the backlog while it has fewer unfinished transactions than
+/// this, however slowly it drains.
 pub const BACKLOG_FLOOR: u64 = 3_000;
 
-/// Concurrent write requests below which [`BACKLOG_FLOOR_FEW_WRITES`] applies instead.
+/// With fewer concurrent write requests than this, [`BACKLOG_FLOOR_FEW_WRITES`] replaces
+/// [`BACKLOG_FLOOR`].
 pub const FEW_WRITES: usize = 32;
 
-/// The backlog floor while only a few writes are in progress: ten full requests. A few clients that
-/// wait for their large batches already limit the load.
+/// The higher backlog floor that applies while few writes are in progress: ten full batches. A few
+/// clients cannot overload the node if each waits for its batch to finish.
 pub const BACKLOG_FLOOR_FEW_WRITES: u64 = 10 * MAX_BATCH as u64;
 
-/// Maximum body size of an admin's write that is exempt from load shedding, in bytes: enough for a
-/// governance call.
+/// An admin's write is exempt from load shedding if its body has at most this many bytes. That is
+/// enough for a governance call.
 pub const MAX_EXEMPT_BYTES: u64 = 64 * 1024;
 
-/// Maximum time for reading the body of a refused write request, which keeps the connection usable.
+/// Maximum time for reading and discarding the body of a refused write request. Reading the body
+/// keeps the connection usable.
 pub const DISCARD_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum concurrent unauthenticated requests. They count towards [`MAX_REQUESTS`], and this limit
 /// keeps readers of the public log from crowding out officers.
 pub const MAX_ANONYMOUS_REQUESTS: usize = 16;
 
-/// Requests that wait for the identity provider concurrently. The count is separate from
-/// [`MAX_ANONYMOUS_REQUESTS`], so that readers of the open log cannot block logins.
+/// Maximum concurrent requests that wait for the identity provider. This limit is separate from
+/// [`MAX_ANONYMOUS_REQUESTS`], so that readers of the public log cannot block logins.
 pub const MAX_SSO_LOGINS: usize = 16;
 
 /// Maximum size of a response of the identity provider, in bytes: enough for a token with thousands
@@ -149,8 +151,8 @@ pub const EVENT_PAGE: usize = 256;
 /// Time for which a stream's buffer may stay full before the client counts as too slow.
 pub const SLOW_CLIENT: Duration = Duration::from_secs(15);
 
-/// Interval between checks of an idle event stream, which closes when its session or token ends, or
-/// the node is cut off.
+/// Interval at which an idle event stream is checked. The stream is closed if its session or token
+/// is no longer valid, or if the node is cut off.
 pub const STREAM_CHECK: Duration = Duration::from_secs(1);
 
 /// Maximum webhooks of a node. Each costs a task and up to one page of events.
@@ -159,8 +161,8 @@ pub const MAX_WEBHOOKS: usize = 32;
 /// Timeout of a request that the node sends on its own initiative.
 pub const OUTBOUND_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Interval of keep-alive comments on an idle event stream: proxies commonly close one after 30 s
-/// or 60 s.
+/// Interval between keep-alive comments on an idle event stream. Proxies commonly close idle
+/// connections after 30 s or 60 s.
 pub const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
 /// Longest `timeout_ms` of a request that waits.
@@ -182,8 +184,8 @@ pub const MAX_REASON_CHARACTERS: usize = 500;
 /// Waiting time of a request that specifies no `timeout_ms`.
 pub const DEFAULT_WAIT: Duration = Duration::from_secs(10);
 
-/// Deadline of a whole request: above [`MAX_WAIT`] plus 9 s for endorsements, so that a wait ends
-/// in a response.
+/// Time limit for a whole request. It exceeds [`MAX_WAIT`] plus 9 s for collecting endorsements, so
+/// even the longest wait gets a normal response.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(45);
 
 /// Time that a client may take to send a request's headers. Slow-header attacks would otherwise

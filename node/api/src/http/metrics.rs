@@ -59,10 +59,10 @@ impl HttpMetrics {
         Ok(HttpMetrics { requests, seconds, streams, shed, problems })
     }
 
-    /// Sets the number of present problems of each kind.
-    pub(crate) fn problems(&self, present: &[Code]) {
+    /// Sets the number of current problems of each kind.
+    pub(crate) fn problems(&self, current_problems: &[Code]) {
         for code in Code::ALL {
-            let count = present.iter().filter(|it| *it == code).count();
+            let count = current_problems.iter().filter(|it| *it == code).count();
             self.problems.with_label_values(&[code.kind().name, code.severity()]).set(count as i64);
         }
     }
@@ -78,11 +78,17 @@ impl HttpMetrics {
         OpenStream(self.streams.clone())
     }
 
-    /// Records a request. `route` is the matched pattern: the path would create one label per
-    /// identifier.
-    pub(crate) fn observe(&self, method: &str, route: &str, status: StatusCode, took: Duration) {
+    /// Records a request. `route` must be the route template, because actual paths would create a
+    /// label value for every identifier.
+    pub(crate) fn observe(
+        &self,
+        method: &str,
+        route: &str,
+        status: StatusCode,
+        duration: Duration,
+    ) {
         self.requests.with_label_values(&[method, route, status.as_str()]).inc();
-        self.seconds.with_label_values(&[route]).observe(took.as_secs_f64());
+        self.seconds.with_label_values(&[route]).observe(duration.as_secs_f64());
     }
 }
 

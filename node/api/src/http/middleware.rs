@@ -1,9 +1,9 @@
 //! The middleware for requests: metrics, concurrency limit, deadline, authentication, load
 //! shedding.
 //!
-//! Axum clones all inner layers each time a request enters a layer. A route of an account therefore
-//! has only two: [`observe`], and one of [`for_account`], [`for_reader`], [`for_preview`] and
-//! [`for_writer`].
+//! Axum clones all inner layers each time a request enters a layer. An authenticated route
+//! therefore has only two layers: [`observe`], and one of [`for_account`], [`for_reader`],
+//! [`for_preview`] and [`for_writer`].
 
 use std::time::{Duration, Instant};
 
@@ -37,11 +37,11 @@ use crate::{
     state::AppState,
 };
 
-/// Counts the request, logs it with its outcome, and sets the default body limit and the headers of
-/// every response.
+/// Records metrics and a log line for each request. Also sets the default body limit and the common
+/// response headers.
 ///
-/// A response is valid for one moment and one account, so no cache may store it. No browser may
-/// guess its media type, and no header allows other origins (CORS).
+/// The headers forbid caching, because a response depends on the time and the account. They also
+/// forbid browsers to guess the media type. No CORS headers are sent.
 pub(crate) async fn observe(
     State(state): State<AppState>,
     mut request: Request,
@@ -73,7 +73,7 @@ pub(crate) async fn observe(
     response
 }
 
-/// Serves a request of an account.
+/// Serves a request that requires an account.
 pub(crate) async fn for_account(
     State(state): State<AppState>,
     mut request: Request,
@@ -117,8 +117,8 @@ pub(crate) fn preview_timed_out(step: &str, limit: Duration) -> ApiError {
     ApiError::new(codes::REQUEST_TIMEOUT, detail).with_hint(hint)
 }
 
-/// Serves a write request of an account, or refuses it without parsing the body if the node is
-/// overloaded.
+/// Serves an authenticated write request. If the node is overloaded, refuses the request without
+/// parsing its body.
 pub(crate) async fn for_writer(
     State(state): State<AppState>,
     mut request: Request,
@@ -143,7 +143,7 @@ fn may_be_governance(request: &Request) -> bool {
         && request.body().size_hint().upper().is_some_and(|bytes| bytes <= MAX_EXEMPT_BYTES)
 }
 
-/// Reads a body without storing it: hyper closes a connection whose request was not read to its
+/// Reads and discards a body, because hyper closes the connection if a request is not read to its
 /// end.
 async fn discard(body: Body) {
     let mut chunks = body.into_data_stream();
@@ -165,8 +165,8 @@ pub(crate) async fn for_anonymous(
     with_limits(&state, next.run(request)).await
 }
 
-/// Limits the number of concurrent requests and the duration of each. A streaming response counts
-/// until it begins.
+/// Limits the number of concurrent requests and the duration of each. For a streaming response, the
+/// limits apply only until the stream starts.
 async fn with_limits(state: &AppState, serve: impl Future<Output = Response>) -> Response {
     with_deadline(state, REQUEST_TIMEOUT, serve).await.unwrap_or_else(|| {
         let detail = format!("the request timed out after {} s", REQUEST_TIMEOUT.as_secs());
@@ -174,7 +174,8 @@ async fn with_limits(state: &AppState, serve: impl Future<Output = Response>) ->
     })
 }
 
-/// Serves a request if the node has capacity. Returns `None` after `limit`.
+/// Serves a request if the node has capacity. Returns `None` if the request takes longer than
+/// `limit`.
 async fn with_deadline(
     state: &AppState,
     limit: Duration,
@@ -186,8 +187,8 @@ async fn with_deadline(
     timeout(limit, serve).await.ok()
 }
 
-/// Limits unauthenticated requests, each until its last byte is sent, so slow readers cannot take
-/// unbounded memory.
+/// Limits the number of concurrent unauthenticated requests. A request counts until the last byte
+/// of its response is sent, so slow readers cannot use unbounded memory.
 pub(crate) async fn limit_anonymous(
     State(state): State<AppState>,
     request: Request,

@@ -27,8 +27,9 @@ pub enum OutboundError {
     Client(#[from] reqwest::Error),
 }
 
-/// HTTP client for webhooks, witnesses and the identity provider. It follows no redirect, has a
-/// deadline, and uses the environment's proxy for every host but this machine.
+/// HTTP client for webhooks, witnesses and the identity provider. Requests have a timeout and do
+/// not follow redirects. The proxy set in the environment is used for every host except this
+/// machine.
 #[derive(Clone)]
 pub struct Outbound {
     local: Client,
@@ -42,7 +43,8 @@ impl Outbound {
     /// # Errors
     /// If TLS cannot be set up.
     pub fn new() -> reqwest::Result<Outbound> {
-        // reqwest refuses to build a client when it finds no CA certificate on the system.
+        // If the system has no CA certificates, reqwest refuses to build a client. Retry with an
+        // explicitly empty list of certificates.
         Self::build(|it| it.connector_layer(MapErrLayer::new(explain_unknown_ca))).or_else(|_| {
             Self::build(|it| {
                 it.tls_certs_only(Vec::new()).connector_layer(MapErrLayer::new(explain_no_ca))
@@ -56,28 +58,30 @@ impl Outbound {
     /// If the file is unreadable, or has no certificate or an invalid one.
     pub fn trusting(ca_file: Option<&Path>) -> Result<Outbound, OutboundError> {
         let Some(path) = ca_file else { return Ok(Self::new()?) };
-        let bad = |cause: &dyn Display| OutboundError::CaFile {
+        let ca_file_error = |cause: &dyn Display| OutboundError::CaFile {
             path: path.to_owned(),
             cause: cause.to_string(),
         };
-        let pem = std::fs::read(path).map_err(|error| bad(&error))?;
+        let pem = std::fs::read(path).map_err(|error| ca_file_error(&error))?;
         let roots = Certificate::from_pem_bundle(&pem)
-            .map_err(|_| bad(&"the PEM data is incomplete or damaged"))?;
+            .map_err(|_| ca_file_error(&"the PEM data is incomplete or damaged"))?;
         if roots.is_empty() {
-            return Err(bad(&"it contains no PEM certificate"));
+            return Err(ca_file_error(&"it contains no PEM certificate"));
         }
         Self::build(|it| {
             it.tls_certs_merge(roots.clone()).connector_layer(MapErrLayer::new(explain_unknown_ca))
         })
-        .map_err(|_| bad(&"it contains an invalid certificate"))
+        .map_err(|_| ca_file_error(&"it contains an invalid certificate"))
     }
 
-    fn build(trust: impl Fn(ClientBuilder) -> ClientBuilder) -> reqwest::Result<Outbound> {
-        // This fails only if a provider is already installed, and all callers install the same
-        // provider.
+    fn build(
+        configure_trust: impl Fn(ClientBuilder) -> ClientBuilder,
+    ) -> reqwest::Result<Outbound> {
+        // Ignore the error. It means only that a crypto provider is already installed, and all
+        // callers install the same one.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let builder = || {
-            trust(Client::builder())
+            configure_trust(Client::builder())
                 .redirect(redirect::Policy::none())
                 .timeout(OUTBOUND_TIMEOUT)
                 .user_agent(concat!("precinto/", env!("CARGO_PKG_VERSION")))

@@ -1,4 +1,5 @@
-//! The static files of the explorer and of the manual, served in front of the API.
+//! Serves the static files of the explorer and the manual. All other requests pass through to the
+//! API.
 
 use std::borrow::Cow;
 
@@ -18,14 +19,14 @@ pub type Pages = fn(&str) -> Option<Cow<'static, [u8]>>;
 
 const INDEX: &str = "index.html";
 
-/// The offline verifier, which has its own hash-based policy in a meta tag.
+/// The offline verifier's page. It sets its own hash-based Content Security Policy in a meta tag.
 const VERIFIER: &str = "verify.html";
 
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; \
     font-src 'self'; connect-src 'self'; img-src 'self' blob:; base-uri 'none'; form-action 'none'; \
     frame-ancestors 'none'";
 
-/// First path segments that are never deep links into the explorer.
+/// A path that starts with one of these segments is never treated as a deep link into the explorer.
 const RESERVED: [&str; 8] =
     ["v1", "channels", "tlog", "assets", "manual", "metrics", "livez", "readyz"];
 
@@ -61,7 +62,8 @@ fn page(pages: Pages, path: &str, headers: &HeaderMap) -> Option<Response> {
         return Some(file(pages, INDEX, headers).unwrap_or_else(notice));
     }
     if pages(&format!("{path}/{INDEX}")).is_some() {
-        // The relative links of a directory's index need the slash.
+        // Redirect to the path with a trailing slash, so that relative links in the index page
+        // work.
         return Some(Redirect::temporary(&format!("/{path}/")).into_response());
     }
     let index = if path.ends_with('/') { INDEX } else { "" };
@@ -75,10 +77,10 @@ fn page(pages: Pages, path: &str, headers: &HeaderMap) -> Option<Response> {
 fn file(pages: Pages, name: &str, headers: &HeaderMap) -> Option<Response> {
     let plain = pages(name)?;
     let takes_gzip = accepts(headers, header::ACCEPT_ENCODING, "gzip");
-    let Some(packed) = takes_gzip.then(|| pages(&format!("{name}.gz"))).flatten() else {
+    let Some(compressed) = takes_gzip.then(|| pages(&format!("{name}.gz"))).flatten() else {
         return Some(respond(name, plain));
     };
-    let mut response = respond(name, packed);
+    let mut response = respond(name, compressed);
     response.headers_mut().insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     Some(response)
 }

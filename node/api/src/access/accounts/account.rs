@@ -45,7 +45,7 @@ pub struct Account {
     pub(super) roles: BTreeSet<Role>,
     #[serde(default)]
     pub(super) disabled: bool,
-    /// Argon2id in PHC string format; absent while no password was set.
+    /// The Argon2id hash of the password, in PHC string format; absent if no password is set.
     #[serde(default)]
     pub(super) password: Option<String>,
     #[serde(default)]
@@ -158,7 +158,8 @@ impl Account {
         pseudonym
     }
 
-    /// Returns a digest that only the nodes with this account can compute.
+    /// Hashes `input` with the account's secret seed. Only nodes that store this account can
+    /// compute the result.
     pub(crate) fn keyed_digest(&self, channel: &Hash, input: &Hash) -> Hash {
         let parts = [&self.pseudonym_seed, channel, input].map(|it| &it.as_bytes()[..]);
         tagged("precinto/keyed-call", &parts)
@@ -197,7 +198,8 @@ impl Account {
         if self.uses_sso() && (self.has_password() || !self.tokens.is_empty()) {
             return Err(AccountError::NotLocal(name.clone()));
         }
-        // A person who has left all mapped groups keeps an account without roles.
+        // A single sign-on account may have no roles: the person may have left every group that
+        // grants one.
         if !(self.uses_sso() && self.roles.is_empty()) {
             check_roles(&self.roles).or_else(|rule| invalid(format!("account {name}: {rule}")))?;
         }
@@ -238,7 +240,8 @@ impl ApiToken {
         (token, stored)
     }
 
-    /// Returns the task to which a token without roles is limited. A restore token always expires.
+    /// Returns the scope of a monitoring token or a restore token; `None` for an ordinary token. A
+    /// restore token is recognized by having an expiry but no roles.
     pub(crate) fn scope(&self) -> Option<Scope> {
         let is_restore = self.roles.is_empty() && self.expires_ms.is_some();
         self.monitoring.then_some(Scope::Monitoring).or(is_restore.then_some(Scope::Restore))
@@ -280,12 +283,14 @@ mod hash_text {
     use precinto_protocol::hash::Hash;
     use serde::{Deserialize, Deserializer, Serializer, de::Error};
 
-    pub(super) fn serialize<S: Serializer>(hash: &Hash, to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_str(&hash.to_hex())
+    pub(super) fn serialize<S: Serializer>(hash: &Hash, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&hash.to_hex())
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Hash, D::Error> {
-        String::deserialize(from)?.parse().map_err(D::Error::custom)
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Hash, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(D::Error::custom)
     }
 }
 
@@ -298,15 +303,15 @@ pub(crate) mod role_names {
 
     pub(crate) fn serialize<S: Serializer>(
         roles: &BTreeSet<Role>,
-        to: S,
+        serializer: S,
     ) -> Result<S::Ok, S::Error> {
-        to.collect_seq(roles.iter().map(|role| role.name()))
+        serializer.collect_seq(roles.iter().map(|role| role.name()))
     }
 
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
-        from: D,
+        deserializer: D,
     ) -> Result<BTreeSet<Role>, D::Error> {
-        let names = Vec::<String>::deserialize(from)?;
+        let names = Vec::<String>::deserialize(deserializer)?;
         names.iter().map(|name| name.parse().map_err(D::Error::custom)).collect()
     }
 }

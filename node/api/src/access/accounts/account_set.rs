@@ -133,7 +133,7 @@ impl AccountSet {
         let account = account.ok_or_else(|| AccountError::Unknown(name.to_owned()))?;
         let account = Arc::make_mut(account);
         let was_admin = account.is_local_admin();
-        let changed = change(account)?;
+        let output = change(account)?;
         account.check()?;
         let lost_admin = was_admin && !account.is_local_admin();
         self.tokens.retain(|_, owner| owner != name);
@@ -142,7 +142,7 @@ impl AccountSet {
         if lost_admin && !self.accounts.values().any(|account| account.is_local_admin()) {
             return Err(AccountError::LastAdmin(name.to_owned()));
         }
-        Ok(changed)
+        Ok(output)
     }
 }
 

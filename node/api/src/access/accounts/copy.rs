@@ -1,8 +1,8 @@
-//! Copies of an application's account at the member's other nodes, which then accept the same
+//! Copies an application's account to the member's other nodes, so that they accept the same
 //! tokens.
 //!
-//! A copy has the seed of the account's pseudonyms. Without the seed, one token would count as two
-//! persons in a four-eyes approval, and the nodes would not recognize each other's idempotency
+//! A copy includes the seed of the account's pseudonyms. Without the seed, one token would count as
+//! two people in a four-eyes approval, and the nodes would not recognize each other's idempotency
 //! keys.
 
 use super::{Account, AccountError, Accounts};
@@ -28,10 +28,11 @@ impl Accounts {
                 "the copy has a password or uses single sign-on: export it again".into(),
             );
         }
-        let end = copy.disabled.then_some(super::SessionsToEnd { account: &name, except: None });
-        self.change(end, move |account_set| {
+        let sessions_to_end =
+            copy.disabled.then_some(super::SessionsToEnd { account: &name, except: None });
+        self.change(sessions_to_end, move |account_set| {
             for other in account_set.iter() {
-                let has_token = |it: &super::ApiToken| copy.tokens.iter().any(|own| own.sha256 == it.sha256);
+                let is_in_copy = |it: &super::ApiToken| copy.tokens.iter().any(|copied_token| copied_token.sha256 == it.sha256);
                 if other.name == copy.name && other.pseudonym_seed != copy.pseudonym_seed {
                     return invalid(format!(
                         "this node has another account named {:?}: give the application an account with a new name",
@@ -39,7 +40,7 @@ impl Accounts {
                     ));
                 }
                 if other.name != copy.name
-                    && (other.pseudonym_seed == copy.pseudonym_seed || other.tokens.iter().any(has_token))
+                    && (other.pseudonym_seed == copy.pseudonym_seed || other.tokens.iter().any(is_in_copy))
                 {
                     return invalid(format!("this is a copy of the account {:?}", other.name));
                 }

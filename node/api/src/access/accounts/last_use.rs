@@ -1,4 +1,4 @@
-//! The time at which each account was last used, so that admins find the ones that nobody needs.
+//! Records when each account was last used, so that admins can find unused accounts.
 
 use std::{collections::BTreeMap, path::PathBuf};
 
@@ -8,9 +8,9 @@ use crate::{clock::now_ms, json_file};
 /// Name of the file. It is separate from the accounts file, which changes far less often.
 pub(super) const FILE: &str = "last-use.json";
 
-/// The file is written at an account's first use in each hour. After a restart, a stored time is
-/// therefore less than an hour too early.
-const STORED_EVERY_MS: u64 = 3_600_000;
+/// The file is written only on an account's first use in each hour. After a restart, a time of last
+/// use can therefore be up to an hour too early.
+const WRITE_INTERVAL_MS: u64 = 3_600_000;
 
 pub(super) struct LastUse {
     file: PathBuf,
@@ -28,7 +28,7 @@ impl LastUse {
     fn record(&mut self, account: &str, now_ms: u64) {
         let before_ms = self.times_ms.insert(account.to_owned(), now_ms);
         // A failed write is only logged, because a node with a full disk still serves reads.
-        if before_ms.is_none_or(|it| it / STORED_EVERY_MS != now_ms / STORED_EVERY_MS)
+        if before_ms.is_none_or(|it| it / WRITE_INTERVAL_MS != now_ms / WRITE_INTERVAL_MS)
             && let Err(error) = json_file::write(&self.file, &self.times_ms)
         {
             tracing::warn!(%error, "failed to store the accounts' last uses");
@@ -57,10 +57,10 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let open = || LastUse::open(directory.path().join(FILE));
         let mut uses = open();
-        for now_ms in [1, STORED_EVERY_MS, STORED_EVERY_MS + 5] {
+        for now_ms in [1, WRITE_INTERVAL_MS, WRITE_INTERVAL_MS + 5] {
             uses.record("ana", now_ms);
         }
-        assert_eq!(uses.times_ms["ana"], STORED_EVERY_MS + 5);
-        assert_eq!(open().times_ms["ana"], STORED_EVERY_MS);
+        assert_eq!(uses.times_ms["ana"], WRITE_INTERVAL_MS + 5);
+        assert_eq!(open().times_ms["ana"], WRITE_INTERVAL_MS);
     }
 }

@@ -2,10 +2,10 @@
 //! pseudonym.
 //!
 //! Each member manages its own accounts. A client authenticates with an API token, or with a
-//! session that starts with a password or single sign-on. Both are bearer tokens of 256 random
-//! bits, and the node stores only their digests. This process owns the one file of accounts, and a
-//! change takes effect once it is on disk. Accounts are disabled, never deleted, so that their past
-//! actions stay attributable.
+//! session token that it gets by password or single sign-on. Both are bearer tokens of 256 random
+//! bits, and the node stores only their digests. All accounts are in one file that only this
+//! process writes. A change takes effect once it is on disk. Accounts are disabled, never deleted,
+//! so that their past actions stay attributable.
 
 mod account;
 mod account_set;
@@ -112,7 +112,7 @@ pub(crate) enum Credential {
     Token(Hash),
 }
 
-/// An authenticated use of an account.
+/// The account, roles and credential of an authenticated request.
 #[derive(Clone, Debug)]
 pub(crate) struct Login {
     pub(crate) account: Arc<Account>,
@@ -135,7 +135,7 @@ impl NewSession {
     }
 }
 
-/// All accounts of a node. Clones share everything.
+/// All accounts of a node. Clones share the same state.
 #[derive(Clone)]
 pub struct Accounts(Arc<Shared>);
 
@@ -151,7 +151,7 @@ struct Shared {
     limits: SessionLimits,
 }
 
-/// Selects the sessions that a change ends: all sessions of `account`, apart from `except`.
+/// The sessions to end after a change: all sessions of `account`, apart from `except`.
 struct SessionsToEnd<'a> {
     account: &'a str,
     except: Option<Hash>,
@@ -202,8 +202,8 @@ impl Accounts {
     }
 
     /// Whether a credential is still valid. The check does not restart a session's idle timer.
-    pub(crate) fn is_in_force(&self, by: &Credential) -> bool {
-        let (Credential::Session { digest, .. } | Credential::Token(digest)) = by;
+    pub(crate) fn is_in_force(&self, credential: &Credential) -> bool {
+        let (Credential::Session { digest, .. } | Credential::Token(digest)) = credential;
         let session = self.0.sessions.lock().get(digest, Instant::now());
         self.login(*digest, session).is_some()
     }
@@ -241,13 +241,14 @@ impl Accounts {
         password: Zeroizing<String>,
         source: IpAddr,
     ) -> Result<NewSession, AccountError> {
-        let stored = self.0.verify_password(name, password, source).await?;
+        let password_hash = self.0.verify_password(name, password, source).await?;
         let mut sessions = self.0.sessions.lock();
-        // A password change stores the new hash before it ends sessions. A concurrent change is
-        // therefore either visible here, or it ends this session afterwards.
+        // Check that the password has not changed meanwhile. A password change stores the new hash
+        // before it ends sessions, so a concurrent change is either visible here or ends this
+        // session afterwards.
         let account_set = self.0.account_set();
         let account =
-            account_set.get(name).filter(|a| a.password.as_deref() == Some(stored.as_str()));
+            account_set.get(name).filter(|a| a.password.as_deref() == Some(password_hash.as_str()));
         let account = account.ok_or(AccountError::WrongPassword)?.clone();
         Ok(NewSession::begin(&mut sessions, account))
     }
@@ -310,8 +311,8 @@ impl Accounts {
         name: &str,
         disabled: bool,
     ) -> Result<(), AccountError> {
-        let end = disabled.then_some(SessionsToEnd { account: name, except: None });
-        self.change_one(name, end, move |account| {
+        let sessions_to_end = disabled.then_some(SessionsToEnd { account: name, except: None });
+        self.change_one(name, sessions_to_end, move |account| {
             account.disabled = disabled;
             Ok(())
         })
@@ -328,7 +329,8 @@ impl Accounts {
         self.store_password(name, password, None).await
     }
 
-    /// Lets the owner of an account change its password, which ends its other sessions.
+    /// Changes the caller's password after verifying the old one, and ends the account's other
+    /// sessions.
     pub(crate) async fn change_password(
         &self,
         login: &Login,
@@ -402,32 +404,33 @@ impl Accounts {
     async fn change_one<T: Send + 'static>(
         &self,
         name: &str,
-        end: Option<SessionsToEnd<'_>>,
+        sessions_to_end: Option<SessionsToEnd<'_>>,
         change: impl FnOnce(&mut Account) -> Result<T, AccountError> + Send + 'static,
     ) -> Result<T, AccountError> {
         let name = name.to_owned();
-        self.change(end, move |account_set| account_set.change(&name, change)).await
+        self.change(sessions_to_end, move |account_set| account_set.change(&name, change)).await
     }
 
     /// Applies a change in three steps: writes the file, updates the accounts in memory, then ends
     /// the selected sessions. All steps run even if the client disconnects.
     async fn change<T: Send + 'static>(
         &self,
-        end: Option<SessionsToEnd<'_>>,
+        sessions_to_end: Option<SessionsToEnd<'_>>,
         change: impl FnOnce(&mut AccountSet) -> Result<T, AccountError> + Send + 'static,
     ) -> Result<T, AccountError> {
         let shared = self.0.clone();
-        let end = end.map(|SessionsToEnd { account, except }| (account.to_owned(), except));
+        let sessions_to_end =
+            sessions_to_end.map(|SessionsToEnd { account, except }| (account.to_owned(), except));
         let work = move || {
             let _guard = shared.change_lock.lock();
             let mut account_set = AccountSet::clone(&shared.account_set());
-            let done = change(&mut account_set)?;
+            let output = change(&mut account_set)?;
             json_file::replace(&shared.file, &account_set.to_json()).map_err(AccountError::File)?;
             *shared.account_set.write() = Arc::new(account_set);
-            if let Some((account, except)) = end {
+            if let Some((account, except)) = sessions_to_end {
                 shared.sessions.lock().end_others(&account, except.as_ref());
             }
-            Ok(done)
+            Ok(output)
         };
         tokio::task::spawn_blocking(work).await.expect("changing accounts does not panic")
     }
@@ -456,17 +459,17 @@ impl Shared {
     ) -> Result<String, AccountError> {
         // Reserve a slot first: an attempt that is refused as `Busy` must not count as failed.
         let reservation = self.hasher.reserve()?;
-        let begun = self.throttle.lock().begin(name, source, Instant::now());
-        begun.map_err(AccountError::Throttled)?;
+        let attempt = self.throttle.lock().begin(name, source, Instant::now());
+        attempt.map_err(AccountError::Throttled)?;
         let account_set = self.account_set();
         let account = account_set.get(name).filter(|account| !account.disabled);
-        let stored = account.and_then(|account| account.password.clone());
-        if !reservation.matches(password, stored.clone()).await {
+        let password_hash = account.and_then(|account| account.password.clone());
+        if !reservation.matches(password, password_hash.clone()).await {
             return Err(AccountError::WrongPassword);
         }
         self.throttle.lock().succeeded(name, source);
         self.throttle.lock().forgive_misspellings(name, source, |it| account_set.get(it).is_some());
-        stored.ok_or(AccountError::WrongPassword)
+        password_hash.ok_or(AccountError::WrongPassword)
     }
 }
 

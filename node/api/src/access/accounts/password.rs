@@ -14,7 +14,7 @@ use super::{AccountError, account::random_bytes};
 /// Memory of one hash, KiB: the first of the settings that the OWASP Password Storage Cheat Sheet
 /// recommends for Argon2id (m=19 MiB, t=2, p=1).
 const MEMORY_KIB: u32 = 19 * 1024;
-/// Passes over that memory.
+/// Number of passes that Argon2 makes over its memory.
 const PASSES: u32 = 2;
 /// Argon2's degree of parallelism.
 const LANES: u32 = 1;
@@ -27,8 +27,8 @@ const MAX_RUNNING_HASHES: usize = 2;
 /// takes about 30 ms, so the last login in the queue waits less than a second.
 const MAX_PENDING_HASHES: usize = 32;
 
-/// Shortest password, in characters (NIST SP 800-63B asks for 8, and for 15 without a second
-/// factor; attempts are throttled here).
+/// Minimum length of a password, in characters. NIST SP 800-63B requires 8 with a second factor and
+/// 15 without. This node also throttles login attempts.
 pub(super) const MIN_PASSWORD_CHARS: usize = 12;
 
 /// Longest password, in bytes. The limit allows a passphrase, and bounds the work of hashing.
@@ -61,14 +61,14 @@ pub(super) fn check(name: &str, password: &str) -> Result<(), AccountError> {
             "a password must have at least {MIN_PASSWORD_CHARS} characters and at most {MAX_PASSWORD_BYTES} bytes"
         ));
     }
-    let folded = Zeroizing::new(password.to_lowercase());
-    if folded.contains(&name.to_lowercase()) {
+    let lowercase = Zeroizing::new(password.to_lowercase());
+    if lowercase.contains(&name.to_lowercase()) {
         return weak("a password must not contain the account's name".into());
     }
-    let mut different: Vec<char> = folded.chars().collect();
-    different.sort_unstable();
-    different.dedup();
-    if COMMONEST.contains(&folded.as_str()) || different.len() < 4 {
+    let mut distinct_chars: Vec<char> = lowercase.chars().collect();
+    distinct_chars.sort_unstable();
+    distinct_chars.dedup();
+    if COMMONEST.contains(&lowercase.as_str()) || distinct_chars.len() < 4 {
         return weak("this password is too easy to guess".into());
     }
     Ok(())
@@ -140,8 +140,8 @@ fn hash(password: &str) -> String {
     hashed.expect("length and salt are within Argon2's ranges").to_string()
 }
 
-/// Returns a hash whose salt and output are zero. It is checked for unknown accounts, so that they
-/// take as long as others.
+/// Returns a dummy hash whose salt and output are zero. Passwords for unknown accounts are checked
+/// against it, so that the response time does not reveal whether an account exists.
 fn decoy() -> String {
     let salt = "A".repeat(22);
     let output = "A".repeat(43);

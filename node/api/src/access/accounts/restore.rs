@@ -14,7 +14,7 @@ pub struct RestoredAccounts {
     pub enabled: Vec<String>,
     /// New tokens, by account name.
     pub tokens: BTreeMap<String, String>,
-    /// Reasons why a valid token has no replacement.
+    /// One message for each valid token that could not be reissued.
     pub warnings: Vec<String>,
 }
 

@@ -57,11 +57,13 @@ impl Sessions {
     pub(super) fn begin(&mut self, account: &str, now: Instant) -> (String, Duration) {
         let limits = self.limits;
         self.sessions.retain(|_, session| session.remaining(limits, now).is_some());
-        let of_account = |session: &Session| session.account == account;
-        if self.sessions.values().filter(|session| of_account(session)).count() >= MAX_PER_ACCOUNT {
-            self.end_least_used(of_account);
+        let belongs_to_account = |session: &Session| session.account == account;
+        if self.sessions.values().filter(|session| belongs_to_account(session)).count()
+            >= MAX_PER_ACCOUNT
+        {
+            self.end_least_recently_used(belongs_to_account);
         } else if self.sessions.len() >= MAX_SESSIONS {
-            self.end_least_used(|_| true);
+            self.end_least_recently_used(|_| true);
         }
         let token = new_token();
         let session = Session { account: account.to_owned(), began: now, used: now };
@@ -69,7 +71,7 @@ impl Sessions {
         (token, limits.absolute)
     }
 
-    fn end_least_used(&mut self, is_candidate: impl Fn(&Session) -> bool) {
+    fn end_least_recently_used(&mut self, is_candidate: impl Fn(&Session) -> bool) {
         let candidates = self.sessions.iter().filter(|(_, session)| is_candidate(session));
         let least = candidates.min_by_key(|(_, session)| session.used).map(|(digest, _)| *digest);
         if let Some(digest) = least {

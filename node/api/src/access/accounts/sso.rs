@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{Account, AccountError, Accounts, NewSession, SessionsToEnd};
 use crate::access::sso::Person;
 
-/// Identifies a person at an identity provider, whatever their name.
+/// Identifies a person at an identity provider. It stays the same if the person's name changes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SsoIdentity {
@@ -41,18 +41,19 @@ impl Accounts {
         if is_taken { person.distinct_name.clone() } else { person.name.clone() }
     }
 
-    /// Replaces the roles of a person's account, or creates the account as `name`. Without a role,
-    /// its sessions end.
+    /// Replaces the roles of a person's account, or creates the account as `name`. If the person
+    /// has no roles, ends the account's sessions.
     pub(crate) async fn store_sso(&self, name: &str, person: &Person) -> Result<(), AccountError> {
         let identity = person.identity.clone();
-        let new = Account::for_person(name, person)?;
-        let end = person.roles.is_empty().then_some(SessionsToEnd { account: name, except: None });
-        self.change(end, move |account_set| {
+        let new_account = Account::for_person(name, person)?;
+        let sessions_to_end =
+            person.roles.is_empty().then_some(SessionsToEnd { account: name, except: None });
+        self.change(sessions_to_end, move |account_set| {
             let Some(name) = account_set.of_identity(&identity).map(|it| it.name.clone()) else {
-                return account_set.add(new);
+                return account_set.add(new_account);
             };
             account_set.change(&name, |account| {
-                account.roles = new.roles;
+                account.roles = new_account.roles;
                 Ok(())
             })
         })
@@ -61,15 +62,17 @@ impl Accounts {
 
     /// Begins a session, if the identity has an enabled account with a role.
     pub(crate) fn log_in_sso(&self, identity: &SsoIdentity) -> Option<NewSession> {
-        // A change of the account is stored before it ends sessions. A concurrent change is
-        // therefore either visible here, or it ends this session afterwards.
+        // Lock the sessions before reading the account. A change to the account is stored before it
+        // ends sessions, so a concurrent change is either visible here or ends this session
+        // afterwards.
         let mut sessions = self.0.sessions.lock();
         let account =
             self.of_identity(identity).filter(|it| !it.disabled && !it.roles.is_empty())?;
         Some(NewSession::begin(&mut sessions, account))
     }
 
-    /// Refuses an account whose credentials and roles belong to the identity provider.
+    /// Returns an error if the account uses single sign-on. The identity provider manages such an
+    /// account's credentials and roles.
     pub(super) fn require_local(&self, name: &str) -> Result<(), AccountError> {
         match self.get(name)?.uses_sso() {
             true => Err(AccountError::NotLocal(name.to_owned())),

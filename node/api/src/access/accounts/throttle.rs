@@ -1,8 +1,8 @@
-//! Throttling of logins, per account and per source address, with delays that double.
+//! Throttles logins per account and per source address, with exponential backoff.
 //!
-//! An attempt counts as failed from its start, so concurrent attempts gain nothing. A success
-//! removes the failures of its own account only, so the holder of one account cannot reset the
-//! delay for guesses at others. Unknown names are throttled like known ones.
+//! An attempt counts as failed until it succeeds, so concurrent attempts cannot avoid the delay. A
+//! successful login clears only that account's failures. An attacker therefore cannot reset the
+//! delay by logging in to their own account. Unknown names are throttled like known ones.
 
 use std::{
     collections::BTreeMap,
@@ -37,9 +37,11 @@ struct Rule {
 impl Rule {
     /// Returns the delay that follows this number of failures.
     fn delay(&self, failures: usize) -> Duration {
-        let Some(beyond) = failures.checked_sub(self.free_attempts) else { return Duration::ZERO };
+        let Some(doublings) = failures.checked_sub(self.free_attempts) else {
+            return Duration::ZERO;
+        };
         // 2^10 seconds already exceed the maximum delay of both rules.
-        FIRST_DELAY.saturating_mul(1 << beyond.min(10)).min(self.max_delay)
+        FIRST_DELAY.saturating_mul(1 << doublings.min(10)).min(self.max_delay)
     }
 }
 
@@ -47,7 +49,8 @@ impl Rule {
 enum Key {
     Account(Arc<str>),
     Source(IpAddr),
-    /// Counted apart from passwords, so that a failing provider does not lock out local accounts.
+    /// Single sign-on attempts from an address. They are counted separately from password attempts,
+    /// so that a failing provider does not lock out local accounts.
     Sso(IpAddr),
 }
 
@@ -62,7 +65,7 @@ impl Key {
 
 struct Failure {
     at: Instant,
-    /// `None` for single sign-on, where a failed attempt identifies nobody.
+    /// The account name that was tried; `None` for single sign-on.
     account: Option<Arc<str>>,
 }
 
@@ -115,8 +118,8 @@ impl Throttle {
         Ok(())
     }
 
-    /// Removes the account's failures, including this attempt, from the account and from this
-    /// source.
+    /// Clears the failures recorded for `account`, including the current attempt. Also removes them
+    /// from the count for `source`.
     pub(super) fn succeeded(&mut self, account: &str, source: IpAddr) {
         let name = Some(truncate_name(account));
         for key in keys(account, source) {
@@ -124,17 +127,18 @@ impl Throttle {
         }
     }
 
-    /// Removes this source's attempts with a name that is one typo from `account`, unless that name
-    /// is an account too.
+    /// Clears the failures from `source` whose name differs from `account` by one typo. Failures
+    /// for the name of an existing account still count.
     pub(super) fn forgive_misspellings(
         &mut self,
         account: &str,
         source: IpAddr,
         exists: impl Fn(&str) -> bool,
     ) {
-        let plain = |name: &str| name.trim().to_lowercase();
-        let is_typo =
-            |name: &str| strsim::osa_distance(&plain(name), &plain(account)) <= 1 && !exists(name);
+        let normalize = |name: &str| name.trim().to_lowercase();
+        let is_typo = |name: &str| {
+            strsim::osa_distance(&normalize(name), &normalize(account)) <= 1 && !exists(name)
+        };
         self.forget(&Key::Source(network(source)), |it| it.account.as_deref().is_some_and(is_typo));
     }
 
@@ -148,8 +152,8 @@ impl Throttle {
 
     fn wait(&self, key: &Key, now: Instant) -> Option<Duration> {
         let failures = self.0.get(key)?;
-        let passed = now.saturating_duration_since(failures.last()?.at);
-        key.rule().delay(failures.len()).checked_sub(passed)
+        let elapsed = now.saturating_duration_since(failures.last()?.at);
+        key.rule().delay(failures.len()).checked_sub(elapsed)
     }
 
     fn evict_if_full(&mut self, key: &Key) {

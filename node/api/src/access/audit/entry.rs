@@ -31,7 +31,7 @@ const HASH_FIELD_BYTES: usize = HASH_FIELD.len() + 64 + "\"}".len();
 pub enum Kind {
     /// Somebody read records.
     Read,
-    /// Somebody logged in or out, or changed accounts or saved mappings.
+    /// Somebody logged in or out, or changed an account or a saved mapping.
     Account,
 }
 
@@ -51,8 +51,8 @@ pub struct Act {
     #[serde(with = "role_names")]
     #[schema(value_type = Vec<String>)]
     pub roles: BTreeSet<Role>,
-    /// HTTP method and path template; `restore` for the first entry of a restored node, which has
-    /// no account.
+    /// HTTP method and path template. The first entry of a restored node has the route `restore`
+    /// and no account.
     #[schema(example = "GET /v1/aeo/operators/{scheme}/{identifier}")]
     pub route: String,
     /// Parameters of the request. Operators appear by lookup tag, never by identifier. A search for
@@ -143,7 +143,7 @@ impl Head {
         Ok(head)
     }
 
-    /// The head that a line claims to follow.
+    /// Returns the head that precedes a line, according to the line's own `seq` and `previous`.
     fn before(line: &[u8]) -> Result<Head, &'static str> {
         let entry: Entry =
             serde_json::from_slice(line).map_err(|_| "not a valid audit trail entry")?;
@@ -173,9 +173,9 @@ pub enum BrokenTrail {
     Unreadable(#[from] std::io::Error),
 }
 
-/// Verifies that the lines of one file continue `head`, and returns their number.
+/// Verifies that the lines of one file continue the chain at `head`. Returns the number of lines.
 ///
-/// Advances `head` over the valid lines, and adds the gaps that the file records to `gaps`. If
+/// Advances `head` over the valid lines. Any gap recorded in the file is appended to `gaps`. If
 /// `head` is `None`, the first line's link to its predecessor is trusted, so a later file can be
 /// verified alone.
 ///

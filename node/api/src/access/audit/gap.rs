@@ -1,8 +1,8 @@
-//! The gap that a restore leaves in the trail: the new node lacks the lines that the old node wrote
-//! after the backup.
+//! The gap that a restore leaves in the audit trail: the new node lacks the lines that the old node
+//! wrote after the backup.
 //!
-//! The restore writes a marker file beside the trail's directory. The new node turns the marker
-//! into its first line, in a new file.
+//! The restore writes a marker file beside the trail's directory. When the new node finds the
+//! marker, it starts a new trail file whose first line records the gap.
 
 use std::{
     fs::File,
@@ -28,12 +28,13 @@ pub struct Gap {
     pub old_node: u64,
     /// The node that replaced `old_node`.
     pub node: u64,
-    /// Time of the backup, Unix time in milliseconds; 0 if the successor got no trail.
+    /// Time of the backup, Unix time in milliseconds; 0 if the new node started without the old
+    /// node's trail.
     pub from_ms: u64,
-    /// Time of the successor's first start, Unix time in milliseconds.
+    /// Time of the new node's first start, Unix time in milliseconds.
     pub to_ms: u64,
-    /// Number of the successor's first entry, which records the gap. From this number on, the old
-    /// node has other entries.
+    /// Sequence number of the new node's first entry, which records the gap. The old node may have
+    /// used this and later numbers for different entries.
     pub seq: u64,
 }
 
@@ -45,7 +46,8 @@ pub struct Succession {
     pub old_node: u64,
     /// The node that replaces `old_node`.
     pub node: u64,
-    /// Time of the backup that had the trail; `None` if the operator is to copy the trail.
+    /// Time of the backup from which the trail was restored; `None` if the operator must copy the
+    /// trail manually.
     pub backup_ms: Option<u64>,
 }
 
@@ -94,11 +96,11 @@ impl Gap {
         (act.route == ROUTE).then(|| Gap::deserialize(&act.asked).ok())?
     }
 
-    /// Returns the gaps that the files in `directory` record.
+    /// Returns all gaps recorded in the trail files in `directory`.
     pub(super) fn all(directory: &Path) -> io::Result<Vec<Gap>> {
         let mut gaps = Vec::new();
-        for first in files(directory)? {
-            let file = File::open(directory.join(file_name(first)))?;
+        for first_seq in files(directory)? {
+            let file = File::open(directory.join(file_name(first_seq)))?;
             let mut line = Vec::new();
             BufReader::new(file.take(MAX_LINE_BYTES as u64)).read_until(b'\n', &mut line)?;
             gaps.extend(serde_json::from_slice(&line).ok().as_ref().and_then(Gap::of));

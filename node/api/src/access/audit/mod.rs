@@ -1,15 +1,15 @@
-//! The audit trail: a hash-chained log of the reads of records and the changes of accounts at this
-//! node.
+//! The audit trail: a hash-chained log of record reads and account changes at this node.
 //!
-//! A handler passes an [`Act`] to the [`Trail`] before it responds with records. If the bounded
-//! queue is full or the files cannot be written, the read is refused, because every read must be
-//! audited. The [`TrailWriter`] thread numbers the acts, chains them by hashes, and appends them as
-//! JSON Lines to files in one directory. Files are synced shortly afterwards: a power failure can
-//! lose the last moments, and a crash of the process the last milliseconds.
+//! A handler passes an action ([`Act`]) to the [`Trail`] before it responds with records. If the
+//! bounded queue is full or the files cannot be written, the read is refused, because every read
+//! must be audited. The [`TrailWriter`] thread gives each action a sequence number, links it to the
+//! previous one by hash, and appends it to a JSON Lines file. Files are synced shortly afterwards.
+//! A power failure can lose the entries since the last sync. A process crash loses only the queued
+//! entries, normally those of the last few milliseconds.
 //!
 //! A file is named after its first entry, and closed when it is full or its day has ended. The node
 //! never removes a file: the operator manages retention. The end of the chain is also stored beside
-//! the directory, so the chain continues after files are moved away.
+//! the trail's directory, so the chain continues after files are moved away.
 
 mod entry;
 mod gap;
@@ -38,10 +38,12 @@ const QUEUE_CAPACITY: usize = 8_192;
 /// short enough to be read back.
 const MAX_PARAMETER_CHARS: usize = 256;
 
-/// Lists are clipped to this many bytes of JSON, which hold the ids of a page of 100 records.
+/// Lists in request parameters are truncated to this many bytes of JSON. That is enough for the ids
+/// of 100 records.
 const MAX_LIST_BYTES: usize = 3_500;
 
-/// Time for which the node reports a restarted chain as a problem, in milliseconds.
+/// After the node has had to start a new hash chain, it reports a problem for this many
+/// milliseconds.
 const RESTART_PROBLEM_MS: u64 = 86_400_000;
 
 /// The trail cannot record an action, so the action must be refused.
@@ -111,7 +113,7 @@ impl Trail {
         Ok((Trail { acts, shared, gaps: gaps.into() }, writer))
     }
 
-    /// Returns the periods whose lines a restore has lost.
+    /// Returns the periods whose entries were lost in a restore.
     pub(crate) fn gaps(&self) -> &[Gap] {
         &self.gaps
     }
@@ -128,7 +130,7 @@ impl Trail {
         self.acts.try_send(act).map_err(|_| Unavailable)
     }
 
-    /// Whether lines cannot be written.
+    /// Whether the last write to the trail failed.
     pub(crate) fn is_failing(&self) -> bool {
         self.shared.failing.load(Ordering::Relaxed)
     }
@@ -139,7 +141,8 @@ impl Trail {
             < RESTART_PROBLEM_MS
     }
 
-    /// Returns the number of the first line that the directory still has, or else of the next line.
+    /// Returns the sequence number of the oldest line still in the directory. If there are no
+    /// lines, returns the next sequence number.
     pub(crate) fn first_seq(&self) -> u64 {
         let has_lines = |first: &u64| {
             self.directory().join(file_name(*first)).metadata().is_ok_and(|it| it.len() > 0)
@@ -151,7 +154,7 @@ impl Trail {
             .unwrap_or(self.head().seq + 1)
     }
 
-    /// The last line that was written.
+    /// Returns the sequence number and hash of the last line written.
     pub(crate) fn head(&self) -> Head {
         *self.shared.head.lock()
     }
@@ -189,17 +192,17 @@ fn file_name(seq: u64) -> String {
 
 /// Returns the number of the first line of each trail file, in ascending order.
 fn files(directory: &Path) -> io::Result<Vec<u64>> {
-    let mut found = Vec::new();
+    let mut first_seqs = Vec::new();
     if !directory.try_exists()? {
-        return Ok(found);
+        return Ok(first_seqs);
     }
     for entry in std::fs::read_dir(directory)? {
         let name = entry?.file_name();
         let number = name.to_str().and_then(|name| {
             name.strip_prefix("trail-")?.strip_suffix(".jsonl")?.parse::<u64>().ok()
         });
-        found.extend(number.filter(|first| name.to_str() == Some(&file_name(*first))));
+        first_seqs.extend(number.filter(|first| name.to_str() == Some(&file_name(*first))));
     }
-    found.sort_unstable();
-    Ok(found)
+    first_seqs.sort_unstable();
+    Ok(first_seqs)
 }

@@ -14,10 +14,10 @@ use serde_json::Value;
 
 use super::{Entry, Kind, entry::MAX_LINE_BYTES, file_name, files};
 
-/// Maximum lines examined for one page, which takes one core a few hundred milliseconds.
+/// Maximum number of lines scanned for one page. Scanning them takes a few hundred milliseconds.
 const MAX_SCANNED_LINES: usize = 50_000;
 
-/// Bytes of one read when searching backwards. Any whole line fits.
+/// A backward search reads this many bytes at a time, which is more than the longest line.
 const WINDOW_BYTES: u64 = 4 * MAX_LINE_BYTES as u64;
 
 /// The conditions of a search in the audit trail.
@@ -29,8 +29,8 @@ pub(crate) struct Search {
     /// Latest time, exclusive.
     pub(crate) to_ms: u64,
     pub(crate) limit: usize,
-    /// If not empty, only lines that name one of these ids, lookup tags or authorizations
-    /// (`member/number`).
+    /// Ids, lookup tags or authorizations (`member/number`). If the list is not empty, a line must
+    /// mention one of them.
     pub(crate) subjects: Vec<String>,
 }
 
@@ -74,13 +74,13 @@ impl Search {
     pub(crate) fn run(&self, directory: &Path, position: Position) -> io::Result<SearchPage> {
         let mut entries = Vec::new();
         let mut scanned = 0;
-        for first in files(directory)?.into_iter().filter(|file| *file >= position.file) {
-            let mut at = Position { file: first, byte: 0 };
-            if first == position.file {
-                at.byte = position.byte;
+        for first_seq in files(directory)?.into_iter().filter(|file| *file >= position.file) {
+            let mut cursor = Position { file: first_seq, byte: 0 };
+            if first_seq == position.file {
+                cursor.byte = position.byte;
             }
-            let mut file = BufReader::new(File::open(directory.join(file_name(first)))?);
-            file.seek(SeekFrom::Start(at.byte))?;
+            let mut file = BufReader::new(File::open(directory.join(file_name(first_seq)))?);
+            file.seek(SeekFrom::Start(cursor.byte))?;
             let mut line = Vec::new();
             loop {
                 line.clear();
@@ -90,10 +90,10 @@ impl Search {
                     break;
                 }
                 if entries.len() >= self.limit || scanned >= MAX_SCANNED_LINES {
-                    return Ok(SearchPage { entries, next: Some(at) });
+                    return Ok(SearchPage { entries, next: Some(cursor) });
                 }
                 scanned += 1;
-                at.byte += line.len() as u64;
+                cursor.byte += line.len() as u64;
                 // A damaged line is skipped. Verification reports it.
                 let entry = serde_json::from_slice::<Entry>(&line).ok();
                 entries.extend(entry.filter(|entry| self.matches(entry)));
@@ -114,28 +114,29 @@ impl Search {
         let position = position.unwrap_or(Position { file: u64::MAX, byte: u64::MAX });
         let mut entries = Vec::new();
         let mut scanned = 0;
-        for first in files(directory)?.into_iter().rev().filter(|file| *file <= position.file) {
-            let file = File::open(directory.join(file_name(first)))?;
-            let mut at = Position { file: first, byte: file.metadata()?.len() };
-            if first == position.file {
-                at.byte = at.byte.min(position.byte);
+        for first_seq in files(directory)?.into_iter().rev().filter(|file| *file <= position.file) {
+            let file = File::open(directory.join(file_name(first_seq)))?;
+            let mut cursor = Position { file: first_seq, byte: file.metadata()?.len() };
+            if first_seq == position.file {
+                cursor.byte = cursor.byte.min(position.byte);
             }
-            while at.byte > 0 {
-                let start = at.byte.saturating_sub(WINDOW_BYTES);
-                let mut window = vec![0; (at.byte - start) as usize];
+            while cursor.byte > 0 {
+                let start = cursor.byte.saturating_sub(WINDOW_BYTES);
+                let mut window = vec![0; (cursor.byte - start) as usize];
                 file.read_exact_at(&mut window, start)?;
                 for line in window.split_inclusive(|byte| *byte == b'\n').rev() {
-                    // The window's first line may begin earlier: the next window has all of it.
-                    let is_first = at.byte == start + line.len() as u64;
+                    // The window may start in the middle of its first line. Leave that line to the
+                    // next window, which contains all of it.
+                    let is_first = cursor.byte == start + line.len() as u64;
                     if is_first && start > 0 && line.len() < window.len() {
                         break;
                     }
                     if entries.len() >= self.limit || scanned >= MAX_SCANNED_LINES {
-                        return Ok(SearchPage { entries, next: Some(at) });
+                        return Ok(SearchPage { entries, next: Some(cursor) });
                     }
                     scanned += 1;
-                    at.byte -= line.len() as u64;
-                    // A line that is broken, or still being written, does not parse.
+                    cursor.byte -= line.len() as u64;
+                    // Skip a line that does not parse: it is damaged, or still being written.
                     let entry = serde_json::from_slice::<Entry>(line).ok();
                     entries.extend(entry.filter(|entry| self.matches(entry)));
                 }
@@ -144,17 +145,17 @@ impl Search {
         Ok(SearchPage { entries, next: None })
     }
 
-    /// Whether a request's parameters, or a part of them, name one of the subjects.
-    fn names_subject(&self, params: &Value) -> bool {
+    /// Whether one of the subjects occurs anywhere in a request's parameters.
+    fn mentions_subject(&self, params: &Value) -> bool {
         let is_subject = |text: &str| self.subjects.iter().any(|it| it == text);
         match params {
             Value::String(text) => text.split(',').any(is_subject),
-            Value::Array(items) => items.iter().any(|it| self.names_subject(it)),
+            Value::Array(items) => items.iter().any(|it| self.mentions_subject(it)),
             Value::Object(fields) => {
                 let number = params["number"].as_str().and_then(normalize_number);
                 let authorization = params["member"].as_str().zip(number);
                 authorization.is_some_and(|(member, it)| is_subject(&format!("{member}/{it}")))
-                    || fields.values().any(|it| self.names_subject(it))
+                    || fields.values().any(|it| self.mentions_subject(it))
             }
             _ => false,
         }
@@ -164,7 +165,7 @@ impl Search {
         act.kind == self.kind
             && (self.from_ms..self.to_ms).contains(&act.time_ms)
             && self.account.as_ref().is_none_or(|account| *account == act.account)
-            && (self.subjects.is_empty() || self.names_subject(&act.asked))
+            && (self.subjects.is_empty() || self.mentions_subject(&act.asked))
     }
 }
 
@@ -224,7 +225,7 @@ mod tests {
             (json!({ "member": "br-rfb", "number": "UY-1" }), false),
             (json!({ "id": "ab123", "authorizations": ["uy-dna/UY-10"] }), false),
         ] {
-            assert_eq!(search.names_subject(&params), is_named, "{params}");
+            assert_eq!(search.mentions_subject(&params), is_named, "{params}");
         }
     }
 }

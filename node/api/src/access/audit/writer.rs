@@ -22,7 +22,7 @@ use crate::clock::now_ms;
 /// Size at which the writer starts a new file, so that each file is easy to inspect and to copy.
 const MAX_FILE_BYTES: u64 = 64 * 1024 * 1024;
 
-/// Interval at which an idle writer checks whether its file is due to be closed, or is gone.
+/// Interval at which an idle writer checks whether its file must be rotated or has been removed.
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 const DAY_MS: u64 = 86_400_000;
@@ -40,7 +40,7 @@ const BATCH_PAUSE: Duration = Duration::from_millis(2);
 /// Pause before a failed write is retried. A full disk lasts until the operator frees space.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// Appends acts to the trail's files.
+/// Appends audited actions to the trail's files.
 pub struct TrailWriter {
     inbox: Receiver<Act>,
     shared: Arc<Shared>,
@@ -61,46 +61,47 @@ impl TrailWriter {
         has_run: bool,
     ) -> Result<Self, TrailError> {
         let directory = shared.directory.clone();
-        let unusable = |error| TrailError::Io { directory: directory.clone(), error };
-        create_directory(&directory).map_err(unusable)?;
-        let newest = files(&directory).map_err(unusable)?.pop();
+        let io_error = |error| TrailError::Io { directory: directory.clone(), error };
+        create_directory(&directory).map_err(io_error)?;
+        let newest = files(&directory).map_err(io_error)?.pop();
         let (saved, restarted_ms) = saved_head(&directory).unzip();
         shared.restarted_ms.store(restarted_ms.unwrap_or(0), Ordering::Relaxed);
         if has_run && newest.is_none() && saved.is_none() {
             tracing::error!("the audit trail is missing; beginning a new chain");
             shared.restarted_ms.store(now_ms(), Ordering::Relaxed);
         }
-        let first = newest.unwrap_or(saved.map_or(1, |it| it.seq + 1));
-        let path = directory.join(file_name(first));
-        let mut file = open_file(&path).map_err(unusable)?;
-        let day = file.metadata().map_err(unusable)?.mtime() as u64 * 1000 / DAY_MS;
-        let (bytes, last) = last_line(&mut file).map_err(unusable)?;
-        let found = match (last, saved.filter(|it| it.seq + 1 >= first)) {
+        let first_seq = newest.unwrap_or(saved.map_or(1, |it| it.seq + 1));
+        let path = directory.join(file_name(first_seq));
+        let mut file = open_file(&path).map_err(io_error)?;
+        let day = file.metadata().map_err(io_error)?.mtime() as u64 * 1000 / DAY_MS;
+        let (bytes, last) = last_line(&mut file).map_err(io_error)?;
+        let head_in_files = match (last, saved.filter(|it| it.seq + 1 >= first_seq)) {
             (Some(line), _) => Some(
                 Head::after(&line)
                     .map_err(|reason| TrailError::Broken { file: path.clone(), reason })?,
             ),
-            (None, Some(saved)) => Some(saved).filter(|it| it.seq + 1 == first),
-            (None, None) if first == 1 => Some(Head::EMPTY),
+            (None, Some(saved)) => Some(saved).filter(|it| it.seq + 1 == first_seq),
+            (None, None) if first_seq == 1 => Some(Head::EMPTY),
             // The newest file is still empty after a rotation, so the chain continues from the
             // previous file.
-            (None, None) => Some(previous_file_head(&directory, first)?),
+            (None, None) => Some(previous_file_head(&directory, first_seq)?),
         };
-        file.set_len(bytes).and_then(|()| sync_directory(&directory)).map_err(unusable)?;
-        let head = saved.into_iter().chain(found).max_by_key(|it| it.seq).unwrap_or(Head::EMPTY);
+        file.set_len(bytes).and_then(|()| sync_directory(&directory)).map_err(io_error)?;
+        let head =
+            saved.into_iter().chain(head_in_files).max_by_key(|it| it.seq).unwrap_or(Head::EMPTY);
         *shared.head.lock() = head;
         let mut writer =
             TrailWriter { inbox, shared, head, file, path, bytes, day, unsynced: None };
-        // The last lines are in a file that was moved away.
-        if found != Some(head) {
-            writer.begin_file().map_err(unusable)?;
+        // The newest lines are in a file that was moved away, so continue in a new file.
+        if head_in_files != Some(head) {
+            writer.begin_file().map_err(io_error)?;
         }
-        writer.record_succession().map_err(unusable)?;
+        writer.record_succession().map_err(io_error)?;
         writer.sync();
         Ok(writer)
     }
 
-    /// Writes the first line of a node that replaces another one.
+    /// If this node replaces another node, records the resulting gap in the trail.
     fn record_succession(&mut self) -> io::Result<()> {
         let Some(succession) = Succession::pending(&self.shared.directory)? else { return Ok(()) };
         if let Some(act) = succession.act(self.head.seq + 1, now_ms()) {
@@ -114,7 +115,7 @@ impl TrailWriter {
         std::fs::remove_file(gap::marker_file(&self.shared.directory))
     }
 
-    /// Writes until every [`super::Trail`] is gone.
+    /// Writes queued actions until every [`super::Trail`] is dropped.
     pub fn run(mut self) {
         loop {
             let wait = match self.unsynced {
@@ -127,7 +128,7 @@ impl TrailWriter {
                     thread::sleep(BATCH_PAUSE);
                 }
                 // An error can be ignored here: the next write meets the same error and reports it.
-                Err(RecvTimeoutError::Timeout) => drop(self.close_if_due()),
+                Err(RecvTimeoutError::Timeout) => drop(self.rotate_if_needed()),
                 Err(RecvTimeoutError::Disconnected) => break,
             }
             if self.unsynced.is_some_and(|since| since.elapsed() >= SYNC_EVERY) {
@@ -166,18 +167,18 @@ impl TrailWriter {
         self.unsynced.get_or_insert_with(Instant::now);
     }
 
-    /// Begins a new file if the present one is full, is of an earlier day, or was moved or
-    /// truncated.
-    fn close_if_due(&mut self) -> io::Result<()> {
+    /// Starts a new file if the current one is full, was last written on an earlier day, or was
+    /// moved or truncated.
+    fn rotate_if_needed(&mut self) -> io::Result<()> {
         let inode = self.file.metadata()?.ino();
         let is_intact =
             self.path.metadata().is_ok_and(|it| (it.ino(), it.len()) == (inode, self.bytes));
         if !is_intact {
             tracing::warn!(file = %self.path.display(), "a file of the audit trail was moved or changed; continuing in a new file");
         }
-        let is_due =
+        let is_full_or_old =
             self.bytes >= MAX_FILE_BYTES || (self.bytes > 0 && self.day != now_ms() / DAY_MS);
-        if is_due || !is_intact { self.begin_file() } else { Ok(()) }
+        if is_full_or_old || !is_intact { self.begin_file() } else { Ok(()) }
     }
 
     fn begin_file(&mut self) -> io::Result<()> {
@@ -192,7 +193,7 @@ impl TrailWriter {
 
     /// Appends all of `lines`. If the write fails, removes the part that was written.
     fn append(&mut self, lines: &[u8]) -> io::Result<()> {
-        self.close_if_due()?;
+        self.rotate_if_needed()?;
         self.day = now_ms() / DAY_MS;
         let written = self.file.write_all(lines);
         if written.is_err() {
@@ -218,13 +219,14 @@ impl TrailWriter {
     }
 }
 
-/// Returns the file with the end of the chain. It is beside the directory, which may be moved as a
-/// whole.
+/// Returns the path of the file that stores the chain's head. The file is outside the trail's
+/// directory, because an operator may move that whole directory away.
 fn head_file(directory: &Path) -> PathBuf {
     directory.with_extension("head")
 }
 
-/// Overwrites the file in place with a text of constant length, which also works on a full disk.
+/// Stores the chain's head. Overwrites the head file in place with text of constant length, which
+/// works even on a full disk.
 fn save_head(directory: &Path, Head { seq, hash }: Head, restarted_ms: u64) -> io::Result<()> {
     let file = OpenOptions::new()
         .write(true)
@@ -235,7 +237,7 @@ fn save_head(directory: &Path, Head { seq, hash }: Head, restarted_ms: u64) -> i
     file.write_all_at(format!("{seq:020} {} {restarted_ms:020}\n", hash.to_hex()).as_bytes(), 0)
 }
 
-/// Returns the end of the chain, and the time of its last restart.
+/// Returns the stored head, and the time at which the node last had to start a new chain.
 fn saved_head(directory: &Path) -> Option<(Head, u64)> {
     let text = std::fs::read_to_string(head_file(directory)).ok()?;
     let [seq, hash, restarted_ms] = text.split_whitespace().collect::<Vec<_>>()[..] else {
@@ -276,12 +278,12 @@ fn last_line(file: &mut File) -> io::Result<(u64, Option<Vec<u8>>)> {
 /// Returns the head at the end of the previous file. `first` is the first line number of the
 /// current file.
 fn previous_file_head(directory: &Path, first: u64) -> Result<Head, TrailError> {
-    let unusable = |error| TrailError::Io { directory: directory.into(), error };
-    let earlier = files(directory).map_err(unusable)?.into_iter().rfind(|file| *file < first);
+    let io_error = |error| TrailError::Io { directory: directory.into(), error };
+    let earlier = files(directory).map_err(io_error)?.into_iter().rfind(|file| *file < first);
     let path = directory.join(file_name(earlier.unwrap_or(1)));
     let broken = |reason| TrailError::Broken { file: path.clone(), reason };
-    let mut file = File::open(&path).map_err(unusable)?;
-    let (_, line) = last_line(&mut file).map_err(unusable)?;
+    let mut file = File::open(&path).map_err(io_error)?;
+    let (_, line) = last_line(&mut file).map_err(io_error)?;
     Head::after(&line.ok_or_else(|| broken("the file is empty"))?).map_err(broken)
 }
 
@@ -331,7 +333,7 @@ mod tests {
         writer.write(act("beto", 2));
         assert_eq!(files(&directory).unwrap(), [1, 2]);
         assert_eq!(trail.head(), verified(&directory));
-        // Stopped right after a rotation: the new file is there and empty.
+        // Simulate a stop right after a rotation: the new file exists, but is empty.
         writer.bytes = MAX_FILE_BYTES;
         writer.append(b"").unwrap();
         drop((trail, writer));
@@ -380,7 +382,8 @@ mod tests {
 
     #[test]
     fn a_successor_begins_a_file_with_the_gap_once() {
-        // A restore; a prepared node without a trail; one whose operator has copied the trail.
+        // Three cases: a restore from a backup, a new node without a trail, and a new node to which
+        // the operator has copied the trail.
         for (backup_ms, before, expected) in
             [(Some(7), 2, Some(7)), (None, 0, Some(0)), (None, 2, None)]
         {

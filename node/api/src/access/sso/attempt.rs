@@ -1,4 +1,5 @@
-//! A started login. Its secrets are derived from the browser's cookie, so the node stores nothing.
+//! A single sign-on login in progress. Its secrets are derived from the browser's cookie, so the
+//! node stores nothing.
 
 use std::time::Duration;
 
@@ -29,7 +30,8 @@ impl Attempt {
         (Attempt::derive(key, &cookie), cookie)
     }
 
-    /// Returns the attempt of a cookie, if `state` belongs to it and it has not expired.
+    /// Rebuilds the attempt from its cookie. Fails if `state` does not match or the attempt has
+    /// expired.
     pub(super) fn resume(
         key: &[u8; 32],
         cookie: Option<&str>,
@@ -41,8 +43,8 @@ impl Attempt {
              another address than public_url",
         )?;
         let attempt = Attempt::derive(key, cookie);
-        // The time to compare digests reveals nothing about the state. A match also authenticates
-        // the cookie's time.
+        // Compare digests, so that timing reveals nothing about the expected state. A match also
+        // proves that the timestamp in the cookie is unchanged.
         if token_digest(state) != token_digest(attempt.state.secret()) {
             return Err(
                 "the state does not match this browser's latest login, or the node has restarted",

@@ -45,7 +45,8 @@ impl Http {
     }
 }
 
-/// The fields of the discovery document, the key set and the token response that a login needs.
+/// The JSON fields that a login needs from the discovery document, the key set and the token
+/// response.
 const NEEDED_FIELDS: [&str; 13] = [
     "issuer",
     "authorization_endpoint",
@@ -62,8 +63,8 @@ const NEEDED_FIELDS: [&str; 13] = [
     "error",
 ];
 
-/// The library's client for one exchange. Passes on only the [`NEEDED_FIELDS`] fields, so that the
-/// others may have any type.
+/// The HTTP client that `openidconnect` uses for one exchange. It strips all response fields except
+/// [`NEEDED_FIELDS`], so that an unexpected type in another field cannot break parsing.
 pub(super) struct FilteringClient {
     http: Http,
     /// The unverified ID token of the response.

@@ -1,8 +1,8 @@
 //! Verification of an ID token.
 //!
-//! The library's parser refuses a token in which any standard claim has an unexpected type. The
-//! signature is therefore verified over the token as received, and the library checks a copy that
-//! has only the claims in [`CHECKED_CLAIMS`].
+//! The `openidconnect` library refuses a token in which any standard claim has an unexpected type.
+//! This module therefore verifies the signature on the original token, and passes the library a
+//! copy that contains only the [`CHECKED_CLAIMS`].
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use openidconnect::{

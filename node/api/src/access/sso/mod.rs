@@ -1,8 +1,8 @@
 //! Single sign-on with OpenID Connect: the authorization code flow with PKCE.
 //!
-//! The node stores nothing about a started login (`attempt`), and first contacts the identity
-//! provider when somebody logs in (`provider`). A finished login yields a [`Person`] (`person`),
-//! from which `accounts` creates a session.
+//! The node stores nothing about a login in progress (see `attempt.rs`). It does not contact the
+//! identity provider until somebody logs in (see `provider.rs`). A finished login yields a
+//! [`Person`], for whom the `accounts` module creates a session.
 
 mod attempt;
 mod http;
@@ -65,9 +65,9 @@ pub struct SsoSettings {
     pub public_url: String,
 }
 
-/// The error codes of an authorization response that concern the node or the provider, and not the
-/// person.
-const NODE_REFUSALS: [&str; 7] = [
+/// Authorization error codes that indicate a problem with the node or the provider, rather than
+/// with the person who logs in.
+const OUTAGE_ERROR_CODES: [&str; 7] = [
     "invalid_client",
     "invalid_request",
     "invalid_scope",
@@ -94,7 +94,7 @@ pub(crate) enum Failure {
     Refused(String),
 }
 
-/// A node's single sign-on. Clones share everything.
+/// A node's single sign-on client. Clones share the same state.
 #[derive(Clone)]
 pub struct Sso(Arc<Shared>);
 
@@ -102,7 +102,8 @@ struct Shared {
     settings: SsoSettings,
     provider: Provider,
     pseudonym_key: Zeroizing<[u8; 32]>,
-    /// Generated at each start, so a restart invalidates the logins in progress.
+    /// The key from which the secrets of a login attempt are derived. It is generated when the node
+    /// starts, so a restart invalidates the logins in progress.
     attempt_key: Zeroizing<[u8; 32]>,
     logins: Semaphore,
     /// The last failure of the provider, unless a login has succeeded since.
@@ -113,7 +114,7 @@ impl Sso {
     /// Validates the settings and reads the client secret. Does not contact the provider.
     ///
     /// # Errors
-    /// Names the first invalid setting.
+    /// If a setting is invalid. Only the first invalid setting is reported.
     pub fn new(
         settings: SsoSettings,
         pseudonym_key: [u8; 32],
@@ -154,7 +155,8 @@ impl Sso {
         &self.0.settings
     }
 
-    /// Returns a permit to wait for the provider, unless too many requests already do.
+    /// Returns a permit to contact the provider; `None` if too many requests are already waiting
+    /// for the provider.
     pub(crate) fn permit(&self) -> Option<SemaphorePermit<'_>> {
         self.0.logins.try_acquire().ok()
     }
@@ -172,13 +174,13 @@ impl Sso {
         self.0.outage.lock().as_ref().map(|cause| format!("logins through {issuer} fail: {cause}"))
     }
 
-    /// Returns the failure of a login that the provider ended with an error code (RFC 6749, section
-    /// 4.1.2.1).
+    /// Converts an error code in the provider's redirect (RFC 6749, section 4.1.2.1) into a
+    /// [`Failure`].
     pub(crate) fn refusal(&self, cookie: Option<&str>, state: &str, error: &str) -> Failure {
         if let Err(reason) = Attempt::resume(&self.0.attempt_key, cookie, state, now_ms()) {
             return Failure::Refused(reason.into());
         }
-        if !NODE_REFUSALS.contains(&error) {
+        if !OUTAGE_ERROR_CODES.contains(&error) {
             return Failure::Refused("the provider refused the person".into());
         }
         let failure =
@@ -234,8 +236,8 @@ impl Sso {
                 Err(Failure::Unavailable(cause)) => {
                     let missing = if lacks_groups { groups_claim } else { name_claim };
                     let cause = format!("the ID token lacks the claim {missing:?}; {cause}");
-                    // An outage must not remove the roles of a person whose groups only UserInfo
-                    // has.
+                    // Fail the login if the groups must come from the UserInfo endpoint. Continuing
+                    // without them would remove the person's roles.
                     if lacks_groups && !person::has_overage(&grant.claims, groups_claim) {
                         return Err(Failure::Unavailable(cause));
                     }

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 use super::{Failure, SsoSettings, keyed_hash};
 use crate::access::accounts::{MAX_NAME_BYTES, SsoIdentity};
 
-/// Hexadecimal characters of the suffix that makes a name distinct.
+/// Length of the hexadecimal suffix that makes an account name unique.
 const SUFFIX_CHARS: usize = 8;
 
 /// A person whom the provider has authenticated.
@@ -55,8 +55,8 @@ impl Person {
     }
 }
 
-/// Returns a claim from the first source that has it. Dots descend into objects, unless a claim has
-/// the whole name.
+/// Returns a claim from the first source that contains it. If no claim has exactly this name, a
+/// name with dots is read as a path into nested objects.
 pub(super) fn claim<'a>(sources: &'a [Map<String, Value>], name: &str) -> Option<&'a Value> {
     sources.iter().find_map(|claims| {
         let value = claims.get(name).or_else(|| {
@@ -68,8 +68,8 @@ pub(super) fn claim<'a>(sources: &'a [Map<String, Value>], name: &str) -> Option
     })
 }
 
-/// Returns whether the provider replaced the groups with a reference to its directory, which the
-/// node does not follow.
+/// Whether the provider sent a link to its user directory instead of the groups ("group overage").
+/// The node does not fetch that link.
 pub(super) fn has_overage(sources: &[Map<String, Value>], groups_claim: &str) -> bool {
     claim(sources, "_claim_names").is_some_and(|names| names.get(groups_claim).is_some())
         || (groups_claim == "groups" && claim(sources, "hasgroups") == Some(&Value::Bool(true)))
@@ -78,13 +78,14 @@ pub(super) fn has_overage(sources: &[Map<String, Value>], groups_claim: &str) ->
 fn strings(value: &Value) -> Option<Vec<String>> {
     let text = |item: &Value| item.as_str().map(str::to_owned);
     match value {
-        // An entry of another type names no group, and so grants nothing.
+        // Ignore entries that are not strings. They grant no roles.
         Value::Array(items) => Some(items.iter().filter_map(text).collect()),
         single => Some(vec![text(single)?]),
     }
 }
 
-/// Maps a claimed name to the characters of account names, leaving room for a suffix.
+/// Converts the name claim into the characters allowed in account names, and shortens it so that a
+/// suffix fits.
 fn account_name(claimed: &str) -> String {
     let lower = any_ascii::any_ascii(claimed).to_lowercase();
     let allowed = lower.chars().map(|letter| match letter {

@@ -32,7 +32,8 @@ pub(super) const INVALID_TOKEN: &str = "the ID token is invalid";
 /// Time for which metadata and keys are cached.
 const CACHE_LIFETIME: Duration = Duration::from_secs(10 * 60);
 
-/// Shortest interval between fetches after a failure, or because of an unknown key.
+/// Minimum wait before the metadata is fetched again after a failure. It also limits how often an
+/// unknown signing key can trigger a fetch.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 type Client = CoreClient<
@@ -59,7 +60,7 @@ pub(super) struct Provider {
 struct Cache {
     /// The result of the last fetch, and when it expires.
     last: Option<(DiscoveryResult, Instant)>,
-    /// When an unknown key last caused a fetch.
+    /// The last time that an unknown signing key triggered a fetch.
     forced: Option<Instant>,
 }
 
@@ -171,23 +172,23 @@ impl Provider {
         if key_is_unknown && cache.forced.is_none_or(|at| at.elapsed() >= RETRY_INTERVAL) {
             *cache = Cache { last: None, forced: Some(Instant::now()) };
         }
-        if let Some((found, expires)) = &cache.last
+        if let Some((result, expires)) = &cache.last
             && Instant::now() < *expires
         {
-            return found.clone();
+            return result.clone();
         }
         let issuer = self.issuer.clone();
         let http = self.http.clone();
-        // The task fills the cache even if the client disconnects, which could otherwise cause a
-        // fetch per request.
+        // Fetch in a separate task, so that the cache is filled even if the client disconnects.
+        // Otherwise every aborted request could cause another fetch.
         let fetch = tokio::spawn(async move {
-            let found = discover(issuer, http).await.map_err(|cause| {
+            let result = discover(issuer, http).await.map_err(|cause| {
                 tracing::warn!(cause = cause.as_str(), "OpenID Connect discovery failed");
                 Failure::Unavailable(format!("discovery: {cause}"))
             });
-            let lifetime = if found.is_ok() { CACHE_LIFETIME } else { RETRY_INTERVAL };
-            cache.last = Some((found.clone(), Instant::now() + lifetime));
-            found
+            let lifetime = if result.is_ok() { CACHE_LIFETIME } else { RETRY_INTERVAL };
+            cache.last = Some((result.clone(), Instant::now() + lifetime));
+            result
         });
         fetch.await.map_err(|error| Failure::Unavailable(format!("discovery: {error}")))?
     }
