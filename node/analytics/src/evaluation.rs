@@ -25,7 +25,7 @@ use crate::{
     metrics::{BUDGETS, Ranking, estimate},
     profile::{DriftInput, MIN_CASES, Profile},
     references::{Currency, Money},
-    score::{Scorer, known, predict},
+    score::{Scorer, drift_input, predict},
     threat::{HEADS, Heads, OVERALL},
     training::FEW_RANDOM_FINDINGS,
 };
@@ -271,7 +271,11 @@ impl Prediction {
         }
         let rates = lines.iter().map(|it| it.features[OVERALL][HS_ORIGIN]);
         let rates = rates.map(|rate| if rate.is_nan() { 1.0 } else { rate.into() });
-        Prediction { hs_origin: rates.fold(0.0, f64::max), known: known(&lines), ..prediction }
+        Prediction {
+            hs_origin: rates.fold(0.0, f64::max),
+            known: drift_input(&lines),
+            ..prediction
+        }
     }
 }
 
@@ -280,7 +284,7 @@ impl<'a> Case<'a> {
     /// member.
     pub(crate) fn controlled(result: &'a ControlResult, presence: &Presence) -> Case<'a> {
         let labels = std::array::from_fn(|head| result.has_finding(head));
-        Case { consignment: presence.masked(result, 0.0), labels, result: Some(result) }
+        Case { consignment: presence.masked_consignment(result, 0.0), labels, result: Some(result) }
     }
 
     pub(crate) fn is_random(&self) -> bool {

@@ -125,7 +125,11 @@ impl Presence {
     /// Returns a result's consignment without the fields whose presence would leak the outcome. In
     /// addition, each field is hidden with the probability `masked_share`. An HS code is hidden by
     /// cutting it to its heading.
-    pub(crate) fn masked(&self, result: &ControlResult, masked_share: f64) -> Consignment {
+    pub(crate) fn masked_consignment(
+        &self,
+        result: &ControlResult,
+        masked_share: f64,
+    ) -> Consignment {
         let found = result.has_finding(OVERALL);
         let mut state = result.seed;
         let ignored = self.leaking_fields();

@@ -61,12 +61,12 @@ impl TrainingRecords {
     }
 
     /// Returns, for each owner, the number of training records that are missing from `history`.
-    pub fn uncovered(&self, history: &History) -> Vec<u64> {
+    pub fn count_missing(&self, history: &History) -> Vec<u64> {
         let missing = |all: &Vec<_>| all.iter().filter(|it| !history.contains(**it)).count() as u64;
         self.0.values().map(missing).collect()
     }
 
-    /// Describes the model's health. `uncovered` is the result of [`Self::uncovered`].
+    /// Describes the model's health. `uncovered` is the result of [`Self::count_missing`].
     pub fn health(&self, history: &History, uncovered: &[u64]) -> Health {
         let records = self.records() as u64;
         let missing_count = uncovered.iter().sum::<u64>();

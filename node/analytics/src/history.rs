@@ -84,7 +84,7 @@ impl History {
     }
 
     /// Returns the number of results with a label.
-    pub fn labelled(&self) -> u64 {
+    pub fn labelled_count(&self) -> u64 {
         self.labelled
     }
 

@@ -73,7 +73,7 @@ impl<'a> Rates<'a> {
 
     /// Overrides the ignored fields, which are otherwise derived from the counts. `ignored` returns
     /// the fields to ignore for a member.
-    pub(crate) fn ignoring(self, ignored: impl Fn(&str) -> Fields) -> Rates<'a> {
+    pub(crate) fn with_ignored_fields(self, ignored: impl Fn(&str) -> Fields) -> Rates<'a> {
         Rates { ignored: self.counts.members.iter().map(|it| ignored(&it.id)).collect(), ..self }
     }
 

@@ -122,7 +122,7 @@ impl Scorer<'_> {
     pub fn results(&self) -> u64 {
         match self.counts {
             Counts::Version1(counts) => counts.results(),
-            Counts::Later(_) => self.history.labelled(),
+            Counts::Later(_) => self.history.labelled_count(),
         }
     }
 
@@ -201,7 +201,7 @@ impl Scorer<'_> {
             absent: relevant_fields.filter(|it| is_absent(*it)).map(Field::name).collect(),
             unchecked: unchecked.iter().map(Field::name).collect(),
             later_results: self.has_later_results(declaration),
-            known: known(&lines),
+            known: drift_input(&lines),
         }
     }
 
@@ -304,7 +304,7 @@ pub(crate) fn predict(lines: &[MeasuredLine<'_>], head_index: usize, head: &Head
 
 /// Returns a declaration's input to drift detection. A field counts as known if its value on any
 /// line occurred in an earlier control.
-pub(crate) fn known(lines: &[MeasuredLine<'_>]) -> DriftInput {
+pub(crate) fn drift_input(lines: &[MeasuredLine<'_>]) -> DriftInput {
     DriftInput {
         values: std::array::from_fn(|at| lines.iter().filter_map(|it| it.known[at]).max()),
         amounts: AMOUNTS

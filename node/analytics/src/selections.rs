@@ -41,7 +41,7 @@ pub struct Selections {
 impl Selections {
     /// Returns the verdict that the hit rates support. Returns `None` if they are inconclusive: the
     /// lift's interval includes both 1 and the expected lift.
-    pub(crate) fn judge(
+    pub(crate) fn verdict_from_hit_rates(
         cases: &[ScoredCase<'_>],
         model: &Candidate,
     ) -> Option<(Verdict, Selections)> {

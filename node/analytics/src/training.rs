@@ -196,10 +196,10 @@ impl TrainingSet {
         let results = self.inputs.iter().map(Input::entry);
         History::new(self.references.clone()).replay(results, &cases, |history, day| {
             let rates = Rates::new(&history.counts, &history.references);
-            let rates = rates.ignoring(|member| self.presence[member].leaking_fields());
+            let rates = rates.with_ignored_fields(|member| self.presence[member].leaking_fields());
             let features = |at: &usize| {
                 let result = &self.sample[*at].case;
-                let masked = self.presence[&result.member].masked(result, MASKED_SHARE);
+                let masked = self.presence[&result.member].masked_consignment(result, MASKED_SHARE);
                 let lines =
                     masked.lines.iter().map(|line| rates.subject(&masked, line, &result.member));
                 let lines: Vec<_> = lines.map(|it| rates.features(&it, self.currency)).collect();

@@ -192,7 +192,7 @@ impl Judgement {
         if judgement.recent.metrics.is_none() {
             judgement = Some(judge(true)).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
         }
-        if let Some((verdict, selections)) = Selections::judge(cases, model) {
+        if let Some((verdict, selections)) = Selections::verdict_from_hit_rates(cases, model) {
             judgement.apply_hit_rates(verdict, selections);
         }
         let newest = cases.last().map_or(today, |it| it.0.consignment.day);

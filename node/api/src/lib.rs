@@ -122,7 +122,7 @@ pub use ports::{
     tlog::{Tile, TileKind, TlogPort},
 };
 pub use routes::{
-    imports::ImportJob, no_fault_tolerance, openapi, read_time,
+    fault_tolerance_warning, imports::ImportJob, openapi, read_time,
     register::withholdings::answer as withholding_answer, router, uploads::Upload,
 };
 pub use state::ApiConfig;

@@ -38,7 +38,7 @@ pub(crate) fn observed<F: Future>(calls: F) -> impl Future<Output = F::Output> {
 }
 
 /// Runs a command, and warns after its output if the node was cut off.
-pub(crate) async fn watching(
+pub(crate) async fn run_and_warn(
     has_max_age: bool,
     command: impl Future<Output = anyhow::Result<()>>,
 ) -> anyhow::Result<()> {
@@ -74,7 +74,7 @@ pub(crate) fn since() -> Option<String> {
 
 /// Adds [`COLUMN`] to a JSON object, or to each object of an array. Returns `None` if the node is
 /// not cut off.
-pub(crate) fn marked(result: &impl Serialize) -> Option<Value> {
+pub(crate) fn with_cut_off_column(result: &impl Serialize) -> Option<Value> {
     let since = since()?;
     let mut value = serde_json::to_value(result).expect("our own types serialize");
     let items = match &mut value {

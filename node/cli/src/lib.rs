@@ -181,7 +181,10 @@ impl Cli {
             Command::Network(network::NetworkCommand::Run(_)) | Command::Status { .. } => {
                 self.dispatch().await
             }
-            _ => cut_off::watching(self.target.max_age.is_some(), Box::pin(self.dispatch())).await,
+            _ => {
+                cut_off::run_and_warn(self.target.max_age.is_some(), Box::pin(self.dispatch()))
+                    .await
+            }
         }
     }
 

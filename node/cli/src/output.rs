@@ -66,7 +66,7 @@ pub fn table(table: &Table) {
 pub fn json<T: serde::Serialize>(value: &T) {
     // Streamed, because the report of an import may list a million rows.
     let mut out = io::BufWriter::new(io::stdout().lock());
-    let written = match crate::cut_off::marked(value) {
+    let written = match crate::cut_off::with_cut_off_column(value) {
         Some(marked) => serde_json::to_writer_pretty(&mut out, &marked),
         None => serde_json::to_writer_pretty(&mut out, value),
     };
@@ -83,7 +83,7 @@ pub fn result<T: serde::Serialize>(as_json: bool, value: &T, text: fmt::Argument
 
 /// Prints a value as one line of JSON, for streams.
 pub fn json_line<T: serde::Serialize>(value: &T) {
-    let text = crate::cut_off::marked(value)
+    let text = crate::cut_off::with_cut_off_column(value)
         .map_or_else(|| serde_json::to_string(value), |it| Ok(it.to_string()));
     line(format_args!("{}", text.expect("our own types serialize")));
 }
@@ -117,7 +117,7 @@ pub fn time(time_ms: u64) -> String {
 }
 
 /// Returns a count with its noun, whose plural must end in "s".
-pub fn counted(count: usize, noun: &str) -> String {
+pub fn count_with_noun(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
@@ -144,7 +144,7 @@ mod tests {
     #[test]
     fn only_a_count_of_one_is_singular() {
         assert_eq!(
-            [0, 1, 2].map(|it| counted(it, "change")),
+            [0, 1, 2].map(|it| count_with_noun(it, "change")),
             ["0 changes", "1 change", "2 changes"]
         );
     }

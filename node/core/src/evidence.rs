@@ -125,7 +125,7 @@ pub fn store_bad_item(
     nodes: &[Node],
 ) -> Result<(), StorageError> {
     let view = ledger.view();
-    for (item, reason) in effects.blamed() {
+    for (item, reason) in effects.items_blamed_on_leader() {
         if let Some(evidence) = bad_item(&view, (effects.height, item), reason, nodes)? {
             return store_once(ledger, &evidence);
         }

@@ -89,7 +89,7 @@ pub enum Route {
     /// [`Intake::mark_unsent`].
     Queue(Batch),
     /// Forward the transactions to the leader, one request at a time so that they arrive in order.
-    /// Report the result of each request with [`Intake::forwarded`].
+    /// Report the result of each request with [`Intake::handle_forward_reply`].
     Forward {
         /// The leader.
         leader: NodeId,
@@ -189,7 +189,12 @@ impl Intake {
 
     /// Handles the leader's reply to a forwarded request. `reply` is `None` if no reply arrived.
     /// The outcome is then unknown, never a failure, and the transactions are sent again.
-    pub fn forwarded(&self, ids: &[TransactionId], reply: Option<ForwardReply>, now: Now) {
+    pub fn handle_forward_reply(
+        &self,
+        ids: &[TransactionId],
+        reply: Option<ForwardReply>,
+        now: Now,
+    ) {
         match reply {
             Some(reply) if reply != ForwardReply::default() => {
                 let id_at = |position: &u64| ids.get(usize::try_from(*position).ok()?).copied();
@@ -202,7 +207,7 @@ impl Intake {
     /// Accepts transactions that another node forwarded, if this node is the leader. Checks them
     /// again, because the leader is accountable for the blocks that it proposes. The caller must
     /// route them afterwards.
-    pub fn take_forwarded(
+    pub fn accept_forwarded(
         &self,
         transactions: Vec<Vec<u8>>,
         status: &Status,

@@ -123,7 +123,7 @@ pub struct BlockEffects {
 impl BlockEffects {
     /// Returns the index and reason of each void item for which the leader is to blame. If there
     /// are any, the signed block is evidence against the leader.
-    pub fn blamed(&self) -> impl Iterator<Item = (usize, VoidReason)> + '_ {
+    pub fn items_blamed_on_leader(&self) -> impl Iterator<Item = (usize, VoidReason)> + '_ {
         self.item_results.iter().enumerate().filter_map(|(index, item_result)| match item_result {
             ItemResult::Void(reason) if reason.blames_leader() => Some((index, *reason)),
             _ => None,

@@ -7,7 +7,7 @@ use std::{
 
 use precinto_tabular::{
     Cell, ConversionEvidence, Error, Evidence, Finding, Head, Misread, Remedy, Row, RowKind,
-    Spelling, composed,
+    Spelling, normalize_nfc,
 };
 use serde_json::Value;
 
@@ -315,7 +315,7 @@ impl BoundField {
     }
 
     /// If the field is a digest, returns the indexes of the hashed columns.
-    pub(crate) fn digested(&self) -> Option<&[usize]> {
+    pub(crate) fn hashed_columns(&self) -> Option<&[usize]> {
         if let Origin::Digest(column_indexes) = &self.origin { Some(column_indexes) } else { None }
     }
 
@@ -402,7 +402,7 @@ impl Binding {
             false => number,
         });
         number.or_else(|| self.spelling.local_time(&cell)).unwrap_or_else(|| {
-            composed(cell.text()).split_whitespace().collect::<Vec<_>>().join(" ")
+            normalize_nfc(cell.text()).split_whitespace().collect::<Vec<_>>().join(" ")
         })
     }
 

@@ -152,7 +152,7 @@ impl RowError {
     }
 
     /// Converts a validation error in `document` into a row error at the given row and column.
-    pub fn of_fault(
+    pub fn from_validation_error(
         (place, column): (Place, String),
         fault: Problem,
         document: &Value,

@@ -284,8 +284,8 @@ impl Catalogue {
             member: version.member.clone(),
             id: version.id,
         };
-        let objects = matching.compared().count() as u64;
-        let unanimous = matching.compared().filter(|it| it.unanimous).count() as u64;
+        let objects = matching.compared_objects().count() as u64;
+        let unanimous = matching.compared_objects().filter(|it| it.unanimous).count() as u64;
         let scan = Scan {
             outline,
             labelling: Labelling::of(&version.member, document, filed_ms),
@@ -362,7 +362,7 @@ fn label_uses(matching: &Matching<'_>, review: &ScanReview) -> Vec<(String, Labe
     for (label, _) in labelled_images {
         uses.entry(label).or_default().images += 1;
     }
-    for object in matching.compared() {
+    for object in matching.compared_objects() {
         let votes = matching.members(object).into_iter().filter(|it| !it.is_final);
         for label in BTreeSet::from_iter(votes.filter_map(|it| it.label)) {
             let counts = uses.entry(label).or_default();

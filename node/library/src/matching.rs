@@ -104,14 +104,14 @@ impl<'a> Matching<'a> {
     }
 
     /// Returns the objects that annotators drew. Returns nothing if there is only one annotator.
-    pub(crate) fn compared(&self) -> impl Iterator<Item = &Object> {
+    pub(crate) fn compared_objects(&self) -> impl Iterator<Item = &Object> {
         self.objects.iter().filter(|it| it.has_votes && self.annotators > 1)
     }
 
     /// Returns the mean overlap of the compared objects; `None` if there is none.
     pub(crate) fn overlap(&self) -> Option<f64> {
-        let sum: f64 = self.compared().map(|it| it.overlap).sum();
-        let count = self.compared().count();
+        let sum: f64 = self.compared_objects().map(|it| it.overlap).sum();
+        let count = self.compared_objects().count();
         (count > 0).then(|| sum / count as f64)
     }
 

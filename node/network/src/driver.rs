@@ -235,7 +235,11 @@ impl Driver {
             SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
                 match self.links.get_mut(&peer_id) {
                     Some(link) => {
-                        link.established(connection_id, endpoint.is_dialer(), &self.signal_sender);
+                        link.add_connection(
+                            connection_id,
+                            endpoint.is_dialer(),
+                            &self.signal_sender,
+                        );
                     }
                     None if self.guests.awaits(peer_id) => {
                         let streams = &mut self.swarm.behaviour_mut().streams;
@@ -248,7 +252,7 @@ impl Driver {
                 }
             }
             SwarmEvent::ConnectionClosed { peer_id, connection_id, .. } => {
-                self.lost(peer_id, connection_id);
+                self.remove_connection(peer_id, connection_id);
             }
             SwarmEvent::OutgoingConnectionError { peer_id: Some(peer), error, .. } => {
                 self.dial_failed(peer, &error.to_string());
@@ -344,15 +348,15 @@ impl Driver {
     /// Treats a connection as lost immediately, because TCP can take minutes to close a connection
     /// whose other end is gone.
     fn abandon_connection(&mut self, peer: PeerId, connection: ConnectionId) {
-        self.lost(peer, connection);
+        self.remove_connection(peer, connection);
         self.swarm.close_connection(connection);
     }
 
-    fn lost(&mut self, peer: PeerId, connection: ConnectionId) {
+    fn remove_connection(&mut self, peer: PeerId, connection: ConnectionId) {
         let Some(link) = self.links.get_mut(&peer) else {
             return;
         };
-        if link.lost(connection) {
+        if link.remove_connection(connection) {
             report_disconnected(&self.shared, &link.state);
         }
     }

@@ -36,7 +36,7 @@ pub struct Introductions {
     pub own: Bytes,
     /// The channel that receives the unverified introductions of unknown peers. With `None`,
     /// unknown peers get no connection.
-    pub wanted: Option<mpsc::Sender<Bytes>>,
+    pub incoming: Option<mpsc::Sender<Bytes>>,
 }
 
 struct Guest {
@@ -57,7 +57,7 @@ pub(crate) struct Guests {
 impl Guests {
     /// Gives the peer a slot if introductions are wanted and a slot is free.
     pub(crate) fn admit(&mut self, id: PeerId) -> bool {
-        let admitted = self.introductions.wanted.is_some() && self.guests.len() < MAX_GUESTS;
+        let admitted = self.introductions.incoming.is_some() && self.guests.len() < MAX_GUESTS;
         if admitted {
             self.guests.entry(id).or_insert(Guest {
                 expires_at: Instant::now() + SLOT_DURATION,
@@ -76,7 +76,7 @@ impl Guests {
     /// Reads a guest's introduction, at most once while the guest holds its slot.
     pub(crate) fn read(&mut self, id: PeerId, stream: Stream) {
         let (Some(guest), Some(sender)) =
-            (self.guests.get_mut(&id), self.introductions.wanted.clone())
+            (self.guests.get_mut(&id), self.introductions.incoming.clone())
         else {
             return;
         };
@@ -129,7 +129,7 @@ mod tests {
     fn guests_are_few_and_only_admitted_on_request() {
         let mut guests = Guests::default();
         assert!(!guests.admit(PeerId::random()));
-        guests.introductions.wanted = Some(mpsc::channel(1).0);
+        guests.introductions.incoming = Some(mpsc::channel(1).0);
         assert_eq!((0..100).filter(|_| guests.admit(PeerId::random())).count(), MAX_GUESTS);
         assert!(guests.remove(guests.next_expiry().unwrap().1));
         assert!(guests.admit(PeerId::random()));

@@ -107,7 +107,7 @@ impl Link {
 
     /// Records a new connection and starts its keep-alive listener. `dialed` is true if this node
     /// dialed.
-    pub(crate) fn established(
+    pub(crate) fn add_connection(
         &mut self,
         connection: ConnectionId,
         dialed: bool,
@@ -147,7 +147,7 @@ impl Link {
     }
 
     /// Removes a lost or abandoned connection, and returns whether it was the last one.
-    pub(crate) fn lost(&mut self, connection: ConnectionId) -> bool {
+    pub(crate) fn remove_connection(&mut self, connection: ConnectionId) -> bool {
         let was_live = self.connections.send_if_modified(|live| {
             match live.iter().position(|&id| id == connection) {
                 Some(position) => {

@@ -418,7 +418,7 @@ impl Checker<'_> {
             hits.extend(hit.map(|it| Hit { revealing, ..it }));
         }
         let numbered =
-            readings.number.iter().flat_map(|it| self.register.numbered(it, inquiry.as_of));
+            readings.number.iter().flat_map(|it| self.register.find_by_number(it, inquiry.as_of));
         hits.extend(numbered.map(|it| Hit {
             matched: Match::Number,
             part: Part::Number,

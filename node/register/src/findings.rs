@@ -91,7 +91,7 @@ pub struct Finding {
     /// The result that prompted the control.
     pub prompted_by: Option<FindingKey>,
     /// Whether the node read a document. Otherwise the finding has only the ledger's public facts.
-    pub is_read: bool,
+    pub has_document: bool,
     /// Whether the version may mention firms in fields that this node cannot read.
     pub hides_firms: bool,
     /// The countries of the route.
@@ -124,7 +124,7 @@ impl Finding {
             is_serious: entries(document, "irregularities").any(|it| it["severity"] == "serious"),
             categories: facts.categories.clone(),
             prompted_by: prompted_by(document),
-            is_read: !document.is_null(),
+            has_document: !document.is_null(),
             hides_firms: document.is_null(),
             route: countries.filter_map(|it| it.as_str()?.as_bytes().try_into().ok()).collect(),
             shipment: Shipment::read(document),

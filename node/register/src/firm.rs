@@ -118,7 +118,9 @@ impl Checker<'_> {
             if firm.tags.insert(tag) {
                 tags.extend(links.around(tag).filter(|it| !firm.tags.contains(it)));
                 identifiers.extend(self.register.published(tag));
-                identifiers.extend(self.claimed_by(tag).filter(|it| self.is_of(it, tag, &links)));
+                identifiers.extend(
+                    self.claimed_by(tag).filter(|it| self.resolves_to_firm(it, tag, &links)),
+                );
             }
         }
     }
@@ -188,7 +190,12 @@ impl Checker<'_> {
     }
 
     /// Whether an identifier resolves to the firm of `operator`.
-    pub(crate) fn is_of(&self, identifier: &Identifier, operator: Hash, links: &Links) -> bool {
+    pub(crate) fn resolves_to_firm(
+        &self,
+        identifier: &Identifier,
+        operator: Hash,
+        links: &Links,
+    ) -> bool {
         let spelling_tags = self.tags_of(identifier);
         let claimant = self.sole_claimant(identifier, &spelling_tags, links);
         spelling_tags.into_iter().chain(claimant).any(|it| links.id(it) == links.id(operator))

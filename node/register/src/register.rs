@@ -271,7 +271,7 @@ impl Register {
     }
 
     /// Counts the authorizations that have no name in `names`.
-    pub fn unnamed(&self, names: Option<&NameIndex>) -> usize {
+    pub fn count_unnamed(&self, names: Option<&NameIndex>) -> usize {
         let Some(names) = names else { return self.entries.len() };
         let has_name = |entry: &Entry| {
             let (member, number) = entry.key();
@@ -434,7 +434,7 @@ impl Register {
     }
 
     /// Returns the authorizations with this number, from all issuers.
-    pub fn numbered(&self, number: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
+    pub fn find_by_number(&self, number: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
         let entries = self.by_number.get(number).into_iter().flatten();
         entries.filter_map(|at| self.standing(*at, as_of)).collect()
     }

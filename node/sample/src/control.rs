@@ -98,7 +98,7 @@ impl<'w> Control<'w> {
             number,
             ended,
             entered: sample.calendar.entered(ended, &mut rng),
-            found: declaration.consignment.irregularity.filter(|it| check.finds(it)),
+            found: declaration.consignment.irregularity.filter(|it| check.detects(it)),
             declaration,
             reason,
             check,
@@ -154,7 +154,7 @@ impl Reason {
 
 impl Check {
     /// Returns whether this kind of check detects the irregularity.
-    pub(crate) fn finds(self, irregularity: &Irregularity) -> bool {
+    pub(crate) fn detects(self, irregularity: &Irregularity) -> bool {
         match self {
             Check::Goods => true,
             Check::Images => irregularity.hidden().is_some(),

@@ -95,7 +95,7 @@ mod tests {
     use precinto_records::contract;
 
     use super::*;
-    use crate::network_config::shipped;
+    use crate::network_config::shipped_manifests;
 
     #[test]
     fn every_problem_is_named_with_the_file() {
@@ -122,7 +122,7 @@ mod tests {
 
     #[test]
     fn every_schema_stands_in_the_manifest_of_its_contract() {
-        for (name, manifest) in shipped() {
+        for (name, manifest) in shipped_manifests() {
             let manifest: Table = std::fs::read_to_string(manifest).unwrap().parse().unwrap();
             let listed = manifest.get("schemas").and_then(toml::Value::as_array);
             let listed: Vec<&str> =

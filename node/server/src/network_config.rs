@@ -214,7 +214,7 @@ fn contract(
 
 /// Returns the name and the manifest path of every shipped contract.
 #[cfg(test)]
-pub(crate) fn shipped() -> Vec<(String, std::path::PathBuf)> {
+pub(crate) fn shipped_manifests() -> Vec<(String, std::path::PathBuf)> {
     let folders = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../contracts");
     let folders = std::fs::read_dir(folders).unwrap().map(|folder| folder.unwrap());
     let shipped = folders.map(|it| (it.file_name(), it.path().join("manifest.toml")));
@@ -236,7 +236,7 @@ mod tests {
     /// Copies the shipped contracts' manifests to a directory, under their installed names.
     fn manifests() -> tempfile::TempDir {
         let modules = tempfile::tempdir().unwrap();
-        for (contract, manifest) in shipped() {
+        for (contract, manifest) in shipped_manifests() {
             std::fs::copy(manifest, modules.path().join(format!("{contract}.toml"))).unwrap();
         }
         modules

@@ -25,7 +25,7 @@ use crate::{
     secrets::Secrets,
     vault_key::VaultKey,
 };
-pub use channel::{layered, node_of};
+pub use channel::{node_of, read_layered_settings};
 
 /// Name of the configuration file in a node's directory.
 pub const NODE_FILE: &str = "node.toml";
@@ -191,11 +191,12 @@ impl NodeConfig {
     pub fn read(file: &Path) -> Result<NodeConfig, Problems> {
         let base = file.parent().unwrap_or(Path::new("."));
         let node = node_of(base).map(|it| NodeConfig::read(&it.join(NODE_FILE))).transpose()?;
-        let config = Self::of_settings(layered(file)?.table, base).map_err(|problems| {
-            Problems::check(file, problems).expect_err("a refused file has problems")
-        })?;
+        let config =
+            Self::of_settings(read_layered_settings(file)?.table, base).map_err(|problems| {
+                Problems::check(file, problems).expect_err("a refused file has problems")
+            })?;
         Ok(match node {
-            Some(node) => config.beside(&node),
+            Some(node) => config.with_process_settings(&node),
             None => config,
         })
     }
@@ -242,7 +243,8 @@ impl NodeConfig {
     /// Returns the secrets in the node's directory that are not encrypted, although `key_source` is
     /// set.
     pub fn exposed_files(&self) -> Vec<PathBuf> {
-        self.secrets.exposed(self.users.parent().unwrap_or(Path::new(".")), &self.secret_files())
+        self.secrets
+            .unencrypted_files(self.users.parent().unwrap_or(Path::new(".")), &self.secret_files())
     }
 
     /// Returns the URL at which a client on this machine reaches the API. With TLS, this is the
@@ -372,7 +374,7 @@ impl NodeConfig {
 /// As [`NodeConfig::read`].
 pub fn explain(file: &Path) -> Result<String, Problems> {
     NodeConfig::read(file)?;
-    Ok(layered(file)?.explain(NODE_FILE))
+    Ok(read_layered_settings(file)?.explain(NODE_FILE))
 }
 
 fn session_limits(mut fields: Fields<'_>) -> Option<SessionLimits> {

@@ -130,7 +130,7 @@ impl Secrets {
 
     /// Returns the secret files that are in plaintext although encryption is on. Checks the files
     /// in `known_secrets`, and also searches `dir` for other files that look like keys.
-    pub(crate) fn exposed(&self, dir: &Path, known_secrets: &[PathBuf]) -> Vec<PathBuf> {
+    pub(crate) fn unencrypted_files(&self, dir: &Path, known_secrets: &[PathBuf]) -> Vec<PathBuf> {
         if !self.encrypts() {
             return Vec::new();
         }
@@ -205,9 +205,9 @@ mod tests {
         let known_secrets = ["a.key", "b.json"].map(path_of);
         let secrets = Secrets::new(KeySource::Variable("KEY".into()));
         assert_eq!(
-            secrets.exposed(directory.path(), &known_secrets),
+            secrets.unencrypted_files(directory.path(), &known_secrets),
             ["b.json", "c/old.bak", "c/plain.key", "d.pem.old"].map(path_of)
         );
-        assert!(Secrets::default().exposed(directory.path(), &known_secrets).is_empty());
+        assert!(Secrets::default().unencrypted_files(directory.path(), &known_secrets).is_empty());
     }
 }

@@ -93,7 +93,7 @@ impl VaultKey {
     ///
     /// # Errors
     /// If no key file opens the vault, or the vault is damaged.
-    pub fn file_of(&self, directory: &Path) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
+    pub fn find_file_key(&self, directory: &Path) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
         if self.source != KeySource::File {
             return Ok(None);
         }

@@ -69,7 +69,7 @@ fn detect_layout(
     let declared = declared_separator(source)?;
     let first_line = options.heading_row.unwrap_or(if declared.is_some() { 2 } else { 1 });
     let candidates = options.separator.or(declared).map_or(SEPARATORS.to_vec(), |it| vec![it]);
-    let score = |it: &Headings| (it.known, it.alike, it.names.len());
+    let score = |it: &Headings| (it.recognized_count, it.same_width_lines, it.names.len());
     let mut best = None::<(u8, Headings)>;
     let mut failure = None;
     for separator in candidates {
@@ -109,7 +109,9 @@ fn detect_layout(
     match (best, failure) {
         // Report the error instead of a poor match. If the heading row is malformed, a wrong
         // separator may still parse it as a single unknown heading.
-        (Some((_, headings)), Some(error)) if headings.known == 0 && headings.alike == 0 => {
+        (Some((_, headings)), Some(error))
+            if headings.recognized_count == 0 && headings.same_width_lines == 0 =>
+        {
             Err(error)
         }
         (Some(best), _) => Ok(best),

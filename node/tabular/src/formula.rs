@@ -10,7 +10,7 @@ const CELL_BREAKS: [char; 5] = [',', ';', '\t', '\r', '\n'];
 
 /// Inserts an apostrophe before each part of a CSV cell that a spreadsheet could run as a formula.
 /// [`read`](crate::read) removes these apostrophes.
-pub fn harmless(text: &str) -> Cow<'_, str> {
+pub fn escape_formulas(text: &str) -> Cow<'_, str> {
     let is_number = text
         .strip_prefix(['+', '-'])
         .is_some_and(|it| it.splitn(2, '.').all(crate::values::is_digits));
@@ -22,7 +22,7 @@ pub fn harmless(text: &str) -> Cow<'_, str> {
         .collect()
 }
 
-/// Reverses the escaping of [`harmless`].
+/// Reverses the escaping of [`escape_formulas`].
 pub(crate) fn restored(text: &str) -> Cow<'_, str> {
     if !text.contains('\'') {
         return text.into();

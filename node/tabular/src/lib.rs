@@ -44,14 +44,14 @@ mod xml;
 use std::io::{Cursor, Read, Seek, SeekFrom};
 
 pub use error::Error;
-pub use formula::harmless;
+pub use formula::escape_formulas;
 use kind::{Kind, unsupported, unsupported_xml};
 pub use remedy::Remedy;
 pub use table::{Cell, Format, FormattedNumber, Head, Options, OtherSheet, Row, RowKind};
 use text::Source;
 pub use values::{
     ConversionEvidence, DayOrder, DecimalSign, Evidence, Finding, Misread, Spelling, TypedDates,
-    TypedNumbers, ascii, composed, fold, typed_number,
+    TypedNumbers, ascii, fold, normalize_nfc, typed_number,
 };
 pub use xml::{Element, xml_elements};
 

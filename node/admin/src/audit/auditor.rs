@@ -395,7 +395,7 @@ impl Auditor {
             );
             self.add_finding(height, "state-root", detail, block)?;
         }
-        let mut blamed = effects.blamed();
+        let mut blamed = effects.items_blamed_on_leader();
         if let Some((index, reason)) = blamed.next() {
             let other_count = blamed.count();
             let leader = self.steps.leader(&leader)?.map(|node| (node.id, node.member.clone()));

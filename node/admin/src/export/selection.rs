@@ -193,7 +193,7 @@ fn is_table_file(vault: &Vault, ledger: &OfflineLedger, version: &TableVersion) 
                 && ledger.newest(&record).is_ok_and(|it| !it.as_ref().is_some_and(is_erased))
         })
     };
-    let mut records = vault.referring(&version.edition.digest).peekable();
+    let mut records = vault.records_referring_to(&version.edition.digest).peekable();
     records.peek().is_none()
         || records.filter_map(|it| vault.get(&it.ok()?).ok()?).any(describes_table)
 }

@@ -161,7 +161,10 @@ pub fn call(
 
 /// Searches the directory of `file` for calls that make the same change as `first`, but in other
 /// channels. Returns each call with its channel's name.
-pub fn calls_beside(file: &Path, first: &RootRequest) -> anyhow::Result<Vec<(String, RootCall)>> {
+pub fn find_sibling_calls(
+    file: &Path,
+    first: &RootRequest,
+) -> anyhow::Result<Vec<(String, RootCall)>> {
     let prefix = format!("{}.", file.file_name().unwrap_or_default().to_string_lossy());
     let mut found = Vec::new();
     for entry in names(&file.with_file_name("."))? {

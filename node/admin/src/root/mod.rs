@@ -15,7 +15,7 @@ mod storage;
 
 pub use apply::{Outcome, RecoveryReport, apply};
 pub use archive::newer_backup;
-pub use calls::{NextKey, call, call_files, calls_beside, channels_of};
+pub use calls::{NextKey, call, call_files, channels_of, find_sibling_calls};
 pub use decision::{Decision, NodeSummary};
 pub(crate) use document::replace;
 pub use document::{Document, check_absent, write_new};

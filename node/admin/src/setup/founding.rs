@@ -247,7 +247,7 @@ impl Draft {
     }
 
     /// Returns the members that have not joined yet.
-    pub fn awaiting(&self) -> Vec<MemberId> {
+    pub fn pending_members(&self) -> Vec<MemberId> {
         let ids = self.outline().members.iter().map(|member| member.id.clone());
         ids.filter(|id| entry_of(&self.entries, id).is_none()).collect()
     }
@@ -295,7 +295,7 @@ impl Draft {
             self.entries.push(own_entry.clone());
             self.unsigned = None;
         }
-        let awaiting = self.awaiting();
+        let awaiting = self.pending_members();
         let genesis = self.plan.genesis(self.entries.iter().map(|entry| &entry.founder));
         let mut lookup_key = None;
         if awaiting.is_empty() {
@@ -390,7 +390,7 @@ impl Draft {
         record: &Record,
         dir: &Path,
     ) -> anyhow::Result<Entry> {
-        let supplied = keys.supplied()?;
+        let supplied = keys.supplied_keys()?;
         let existing_entry =
             entry_of(&self.entries, &member.id).or(entry_of(&record.seen, &member.id));
         let mut entry = match existing_entry {

@@ -26,7 +26,7 @@ pub struct KeyOptions {
 pub(super) struct SuppliedKeys(pub(super) [KeyArgument; 2]);
 
 impl KeyOptions {
-    pub(super) fn supplied(&self) -> anyhow::Result<Option<SuppliedKeys>> {
+    pub(super) fn supplied_keys(&self) -> anyhow::Result<Option<SuppliedKeys>> {
         let Some((root, admin)) = self.root_key.as_ref().zip(self.admin_key.as_ref()) else {
             return Ok(None);
         };

@@ -139,7 +139,7 @@ impl Request {
         let genesis = read_genesis(&options.genesis)?;
         let channel = genesis.hash();
         let member = options.check(&genesis)?;
-        let supplied = options.keys.supplied()?;
+        let supplied = options.keys.supplied_keys()?;
         ensure!(
             member.is_some() || supplied.is_none(),
             "--root-key and --admin-key apply only to a new member"

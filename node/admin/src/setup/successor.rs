@@ -30,7 +30,8 @@ use precinto_server::{
     keyfile,
     node::{ChannelFiles, boot},
     node_config::{
-        AUDIT_DIRECTORY, CHANNELS_DIRECTORY, NODE_FILE, NodeConfig, USERS_FILE, layered, node_of,
+        AUDIT_DIRECTORY, CHANNELS_DIRECTORY, NODE_FILE, NodeConfig, USERS_FILE, node_of,
+        read_layered_settings,
     },
     secrets::Secrets,
     temporary::Temporary,
@@ -117,7 +118,7 @@ pub fn restore(
             (true, None, Some(main)) => main.addresses.clone(),
             _ => new.address.clone(),
         };
-        let settings = layered(&staging_dir.join(NODE_FILE))?;
+        let settings = read_layered_settings(&staging_dir.join(NODE_FILE))?;
         let source =
             settings.text("key_source").unwrap_or_default().parse().map_err(anyhow::Error::msg)?;
         let old = OldNode { node: description.node, secrets: Secrets::new(source) };

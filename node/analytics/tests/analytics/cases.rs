@@ -82,7 +82,7 @@ fn counts_after_any_changes_equal_those_of_the_remaining_results() {
             assert!(changed == evidence(&history), "after {at} removals");
         }
     }
-    assert!(evidence(&history).0 < history.labelled());
+    assert!(evidence(&history).0 < history.labelled_count());
 }
 
 #[test]

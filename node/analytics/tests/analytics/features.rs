@@ -150,7 +150,7 @@ fn health_warns_of_lost_records_and_of_new_members() {
     let manifest = cbor::encode(&Manifest { seed: [0; 32], records: POOLED.records() });
     let all = inputs(&DOCUMENTS);
     let trained_on = TrainingRecords::read(&manifest).unwrap();
-    let health = |history: &History| trained_on.health(history, &trained_on.uncovered(history));
+    let health = |history: &History| trained_on.health(history, &trained_on.count_missing(history));
     let without = |lost: usize| {
         let mut history = history_of(&all);
         let records = POOLED.records().into_iter().take(lost);

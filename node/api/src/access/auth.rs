@@ -52,7 +52,7 @@ impl Caller {
 
     /// Returns the caller's ledger identity for a simulated call. The account need not have the
     /// role.
-    pub(crate) fn simulating(&self, role: Role, channel: &Hash) -> OnBehalf {
+    pub(crate) fn simulation_identity(&self, role: Role, channel: &Hash) -> OnBehalf {
         self.0.account.on_behalf(role, channel)
     }
 

@@ -59,7 +59,7 @@ impl FilesRead {
     }
 
     /// Records that the account receives a chunk.
-    pub(crate) fn touch(&self, read: FileRead) {
+    pub(crate) fn record_chunk_read(&self, read: FileRead) {
         let mut reads = self.0.lock();
         if reads.len() >= MAX_FILES_READ {
             reads.clear();

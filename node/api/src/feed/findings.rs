@@ -80,7 +80,7 @@ impl Linking<'_> {
 
     /// Returns the authorizations whose holders appear in a finding. Includes only those that this
     /// member issued or whose operator is in `watched`.
-    pub(crate) fn concerned(
+    pub(crate) fn affected_authorizations(
         &self,
         finding: &LinkedFinding,
         watched: &BTreeSet<Hash>,
@@ -165,7 +165,10 @@ impl Linker {
 
     /// Returns the partners whose control results are not permitted to raise alerts. The list is
     /// empty unless `has_findings` is set.
-    pub(crate) async fn unpermitted(&self, has_findings: bool) -> Result<Unpermitted, ApiError> {
+    pub(crate) async fn unpermitted_partners(
+        &self,
+        has_findings: bool,
+    ) -> Result<Unpermitted, ApiError> {
         let findings_not_permitted =
             if has_findings { self.search.without_alerts().await? } else { Vec::new() };
         Ok(Unpermitted { findings_not_permitted })

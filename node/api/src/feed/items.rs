@@ -162,7 +162,7 @@ struct FeedRevision {
 
 impl FeedItem {
     /// Adds the correction or withdrawal that replaced the item's earlier findings.
-    pub(super) fn revised(self, notice: Option<&Notice<'_>>, view: &View<'_>) -> FeedItem {
+    pub(super) fn with_revision(self, notice: Option<&Notice<'_>>, view: &View<'_>) -> FeedItem {
         let revision = notice.map(|notice| FeedRevision {
             change: notice.change().name(),
             version: notice.newest.version,

@@ -259,28 +259,27 @@ impl StateFeed {
                     linking.links.notice(key, &view, &audience).filter(|it| !it.earlier.is_empty());
                 // A retraction is sent even after a reset, when the consumer has no key to delete.
                 let is_retracted = revised.is_some_and(|it| {
-                    it.change() != ResultChange::Corrected || it.standing.is_none()
+                    it.change() != ResultChange::Corrected || it.usable_finding.is_none()
                 });
                 let authorizations = linked
-                    .map(|candidate| linking.concerned(candidate, &audience.watched))
+                    .map(|candidate| linking.affected_authorizations(candidate, &audience.watched))
                     .unwrap_or_default();
                 let relevant_finding = linked.filter(|candidate| {
                     !authorizations.is_empty() || candidate.names_any(&audience.watched)
                 });
                 let must_send = relevant_finding.is_some() || is_retracted || may_have_key;
-                let fits =
-                    !must_send
-                        || page.add(|| {
-                            sent_findings.extend(relevant_finding.map(|it| it.finding.clone()));
-                            sent_findings.extend(revised.and_then(|notice| {
-                                notice.before().filter(|it| it.is_read).cloned()
-                            }));
-                            let item = match relevant_finding {
-                                Some(linked) => FeedItem::finding(&linked.finding, authorizations),
-                                None => FeedItem::gone(FINDING, key.clone(), "unrelated"),
-                            };
-                            item.revised(revised.as_ref(), &view)
-                        });
+                let fits = !must_send
+                    || page.add(|| {
+                        sent_findings.extend(relevant_finding.map(|it| it.finding.clone()));
+                        sent_findings.extend(revised.and_then(|notice| {
+                            notice.before().filter(|it| it.has_document).cloned()
+                        }));
+                        let item = match relevant_finding {
+                            Some(linked) => FeedItem::finding(&linked.finding, authorizations),
+                            None => FeedItem::gone(FINDING, key.clone(), "unrelated"),
+                        };
+                        item.with_revision(revised.as_ref(), &view)
+                    });
                 if !fits {
                     break;
                 }

@@ -68,7 +68,7 @@ impl HttpMetrics {
     }
 
     /// Counts a write request that load shedding refused.
-    pub(crate) fn shed(&self) {
+    pub(crate) fn count_shed_request(&self) {
         self.shed.inc();
     }
 

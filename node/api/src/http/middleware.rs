@@ -127,7 +127,7 @@ pub(crate) async fn for_writer(
     require_account(&state, &mut request)?;
     let is_privileged = may_be_governance(&request);
     let Some(_admitted) = state.shedder.admit(&*state.node, is_privileged) else {
-        state.metrics.shed();
+        state.metrics.count_shed_request();
         // After the timeout the client still gets the refusal, and its connection is closed.
         let _ = timeout(DISCARD_TIMEOUT, discard(request.into_body())).await;
         return Ok(overloaded("too many writes are waiting at this node; nothing was submitted"));

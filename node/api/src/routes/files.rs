@@ -187,6 +187,6 @@ pub(crate) async fn read(
             if params.training { ReadContext::training(&caller) } else { ReadContext::of(&caller) };
         state.records.report_reads(reader, Content::Attachment, vec![record]).await?;
     }
-    state.files_read.touch(read);
+    state.files_read.record_chunk_read(read);
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))
 }

@@ -73,7 +73,7 @@ use utoipa::{
 };
 use utoipa_axum::{router::OpenApiRouter, routes};
 
-pub use self::governance::cautions::no_fault_tolerance;
+pub use self::governance::cautions::fault_tolerance_warning;
 use self::proof_paths::with_proof;
 use crate::{
     access::auth::require_metrics_access,

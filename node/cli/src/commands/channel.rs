@@ -113,7 +113,7 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
 }
 
 fn warn(draft: &Draft) {
-    if let Some(risk) = precinto_api::no_fault_tolerance(draft.voters()) {
+    if let Some(risk) = precinto_api::fault_tolerance_warning(draft.voters()) {
         output::notice(format_args!(
             "warning: {risk}. `channel draft --nodes` sets each member's voters"
         ));

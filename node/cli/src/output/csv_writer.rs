@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use precinto_tabular::harmless;
+use precinto_tabular::escape_formulas;
 
 pub(crate) struct CsvWriter<W: Write>(csv::Writer<W>);
 
@@ -16,7 +16,7 @@ impl<W: Write> CsvWriter<W> {
         cells: impl IntoIterator<Item = impl AsRef<str>>,
     ) -> csv::Result<()> {
         for cell in cells {
-            self.0.write_field(harmless(cell.as_ref()).as_bytes())?;
+            self.0.write_field(escape_formulas(cell.as_ref()).as_bytes())?;
         }
         self.0.write_record(None::<&[u8]>)
     }

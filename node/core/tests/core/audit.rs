@@ -52,7 +52,7 @@ impl Auditor {
     fn take(&mut self, block: &Block) -> Result<usize, AuditError> {
         let prepared = PreparedBlock::new(block.clone(), &self.tools.keys);
         let executed = self.audit.execute(&prepared, Hash::ZERO)?;
-        let blamed = executed.effects.blamed().count();
+        let blamed = executed.effects.items_blamed_on_leader().count();
         let after = self.audit.advance(executed).unwrap();
         self.audit.ledger().commit_state(&after).unwrap();
         Ok(blamed)

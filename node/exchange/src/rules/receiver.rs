@@ -60,7 +60,7 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
     ///
     /// # Errors
     /// Any error of the ledger or the store.
-    pub fn due(
+    pub fn required_action(
         &self,
         record_type: RecordType,
         version: &Version<L::Facts>,

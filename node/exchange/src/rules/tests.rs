@@ -227,7 +227,7 @@ fn fields_that_become_shared_during_a_transfer_are_fetched() {
     later.agree(&[]);
     transfer(vec![wanted], (&state, &later), (&uy, &br));
     let due = |ledger: &TestLedger| {
-        rules(&"br".into(), ledger, &br).due(TYPE, &state.versions[0]).unwrap()
+        rules(&"br".into(), ledger, &br).required_action(TYPE, &state.versions[0]).unwrap()
     };
     assert_eq!(
         (due(&state), due(&later)),
@@ -326,7 +326,7 @@ fn a_shortened_retention_period_erases_the_copy() {
     let terms = &mut state.agreements[1].terms;
     terms.keep_days = Some(1);
     terms.replaces = Some("a0".into());
-    let due = rules(&"br".into(), &state, &br).due(TYPE, &state.versions[0]).unwrap();
+    let due = rules(&"br".into(), &state, &br).required_action(TYPE, &state.versions[0]).unwrap();
     assert_eq!(due, RequiredAction::Destroy);
 }
 

@@ -33,7 +33,7 @@ impl Vault {
                 entries.push(Ok(entry));
                 continue;
             }
-            match self.at(*position) {
+            match self.commitments_at(*position) {
                 Ok(commitments) => {
                     entries.extend(commitments.iter().filter_map(|it| self.get(it).transpose()))
                 }
@@ -71,7 +71,7 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn count_held(&self, mut commitments: Vec<Hash>) -> Result<usize, VaultError> {
+    pub fn count_stored(&self, mut commitments: Vec<Hash>) -> Result<usize, VaultError> {
         commitments.sort_unstable();
         let mut keys = self.db.raw_iterator_cf(self.table(KEYS));
         keys.seek_to_first();

@@ -175,7 +175,7 @@ impl Vault {
                 // Check again under the lock: the record may have arrived since the keys were
                 // listed.
                 let _ring = self.ring.write();
-                if self.at(position)?.is_empty() {
+                if self.commitments_at(position)?.is_empty() {
                     self.db.delete_cf(self.table(TERMS), key)?;
                 }
             }

@@ -278,7 +278,7 @@ impl Vault {
 
     /// Whether any record other than those in `except` refers to a file.
     pub(super) fn is_referred_to(&self, file: &Hash, except: &[Hash]) -> Result<bool, VaultError> {
-        for commitment in self.referring(file) {
+        for commitment in self.records_referring_to(file) {
             if !except.contains(&commitment?) {
                 return Ok(true);
             }
@@ -288,7 +288,10 @@ impl Vault {
 
     /// Returns the commitments of the records that refer to a file. An item may be a
     /// [`VaultError::Storage`].
-    pub fn referring(&self, file: &Hash) -> impl Iterator<Item = Result<Hash, VaultError>> {
+    pub fn records_referring_to(
+        &self,
+        file: &Hash,
+    ) -> impl Iterator<Item = Result<Hash, VaultError>> {
         let file = *file;
         let is_same_file =
             move |row: &Result<Reference, _>| row.as_ref().map_or(true, |it| it.0 == file);

@@ -60,7 +60,7 @@ impl Vault {
         let token = self.index.token(kind, &record_term(member, id));
         let mut versions = Vec::new();
         for item in self.scan(&token, &token) {
-            for commitment in self.at(index::position(&item?.0)?)? {
+            for commitment in self.commitments_at(index::position(&item?.0)?)? {
                 // Skip other records that share the position: the caller may be about to erase the
                 // results.
                 match self.get(&commitment) {
@@ -80,7 +80,7 @@ impl Vault {
     pub fn find(&self, search: &Search) -> Result<SearchPage, VaultError> {
         let mut commitments = Vec::new();
         let next = self.each_match(search, |position| {
-            match self.at(position) {
+            match self.commitments_at(position) {
                 // Skip a position whose stored data is damaged, because its record cannot be
                 // identified.
                 Err(error) if error.is_damage() => {}
@@ -188,7 +188,7 @@ impl Vault {
 
     /// Returns the commitments at a position: usually one, unless they collide as [`IndexPosition`]
     /// describes.
-    pub(super) fn at(
+    pub(super) fn commitments_at(
         &self,
         IndexPosition { head, .. }: IndexPosition,
     ) -> Result<Vec<Hash>, VaultError> {

@@ -378,7 +378,7 @@ fn references_to_files_are_listed_one_after_the_other() {
     let one = Hash([1; 32]);
     let two = Hash([2; 32]);
     assert_eq!(all, [(first, two), (second, one), (second, two)]);
-    let of_second: Result<Vec<Hash>, _> = vault.referring(&second).collect();
+    let of_second: Result<Vec<Hash>, _> = vault.records_referring_to(&second).collect();
     assert_eq!(of_second.unwrap(), [one, two]);
 }
 

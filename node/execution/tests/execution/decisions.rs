@@ -14,7 +14,7 @@ use crate::chain::*;
 /// The item is void for this reason, nothing is left of it, and the leader is blamed or not.
 fn assert_void(effects: &BlockEffects, reason: VoidReason) {
     assert_eq!(nothing_left(effects), ItemResult::Void(reason));
-    let blamed: Vec<_> = effects.blamed().collect();
+    let blamed: Vec<_> = effects.items_blamed_on_leader().collect();
     assert_eq!(blamed.len(), usize::from(reason.blames_leader()));
 }
 

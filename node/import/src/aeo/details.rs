@@ -1,7 +1,7 @@
 //! The private `aeo` record that holds the name of a listed operator.
 
 use precinto_protocol::aeo::Scheme;
-use precinto_tabular::composed;
+use precinto_tabular::normalize_nfc;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -57,7 +57,7 @@ impl Holder {
 
 /// Normalizes a text: composes Unicode accents, and leaves a single space between words.
 pub(super) fn plain(text: &str) -> String {
-    composed(text).split_whitespace().collect::<Vec<_>>().join(" ")
+    normalize_nfc(text).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 impl Row {
@@ -81,7 +81,11 @@ impl Row {
 /// Returns a copy of an `aeo` record with a new legal name, or `None` if the record already has
 /// that name. If `may_be_truncated` is set, `name` also matches the recorded name truncated to the
 /// length limit of a WCO message.
-pub(super) fn renamed(existing: &Value, name: &str, may_be_truncated: bool) -> Option<Value> {
+pub(super) fn with_legal_name(
+    existing: &Value,
+    name: &str,
+    may_be_truncated: bool,
+) -> Option<Value> {
     let mut record = existing.clone();
     let legal_name = record.pointer_mut("/names/0/name")?;
     let recorded_name = plain(legal_name.as_str().unwrap_or_default());

@@ -3,7 +3,7 @@
 use precinto_protocol::aeo::Scheme;
 use serde_json::{Value, json};
 
-use super::{Holder, details::renamed, row::Row};
+use super::{Holder, details::with_legal_name, row::Row};
 
 /// The state of an operator's `aeo` record on this node.
 #[derive(Clone, Copy, Debug)]
@@ -65,7 +65,9 @@ impl Naming {
             Err(NameRefusal { code: code.into(), reason: reason.into(), hint })
         };
         match (record, row.details()) {
-            (NamedRecord::Proposed(it), _) if renamed(it, name, may_be_truncated).is_none() => {
+            (NamedRecord::Proposed(it), _)
+                if with_legal_name(it, name, may_be_truncated).is_none() =>
+            {
                 Ok(Naming::Proposed)
             }
             (NamedRecord::Proposed(_) | NamedRecord::Withdrawing, _) => refuse(
@@ -75,7 +77,7 @@ impl Naming {
             ),
             (NamedRecord::Filed(filed), _) => {
                 let from = filed["names"][0]["name"].as_str().unwrap_or_default().to_owned();
-                let changed = renamed(filed, name, may_be_truncated);
+                let changed = with_legal_name(filed, name, may_be_truncated);
                 Ok(changed.map_or(Naming::Unchanged, |document| Naming::Renamed { from, document }))
             }
             // Refuse until the node has caught up: one of the records that it lacks may be this
@@ -97,7 +99,11 @@ impl Naming {
 
     /// Adds `identifiers` to the record of a merged operator, if the record lacks them.
     #[must_use]
-    pub fn merging(mut self, record: NamedRecord<'_>, identifiers: &[(Scheme, String)]) -> Naming {
+    pub fn with_merged_identifiers(
+        mut self,
+        record: NamedRecord<'_>,
+        identifiers: &[(Scheme, String)],
+    ) -> Naming {
         let add_identifiers = |document: &mut Value| {
             let known = Holder::of(document).identifiers;
             let new = identifiers.iter().filter(|it| !known.contains(it));

@@ -174,7 +174,8 @@ impl Facts {
     /// an alias, the result has the alias's lookup tag.
     fn recorded(&self, row: &Row, authorization: &StandingAuthorization) -> RecordedAuthorization {
         let recorded = RecordedAuthorization::from(authorization);
-        let alias = self.listed(row).filter(|_| self.aliased.contains(&recorded.operator));
+        let alias =
+            self.row_operator_tag(row).filter(|_| self.aliased.contains(&recorded.operator));
         RecordedAuthorization { operator: alias.unwrap_or(recorded.operator), ..recorded }
     }
 }
@@ -356,12 +357,9 @@ impl Plan {
             _ => row.terms.valid_until,
         };
         let has_expired = last_day.is_some_and(|last| last < today);
-        let standing =
-            known.map(
-                |(it, timeline)| {
-                    if has_expired { it.standing } else { timeline.unexpired(it.standing) }
-                },
-            );
+        let standing = known.map(|(it, timeline)| {
+            if has_expired { it.standing } else { timeline.status_ignoring_expiry(it.standing) }
+        });
         let is_listed_again = known.is_some_and(|it| it.1.was_missing)
             && row.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid);
         let reason = options.statuses.or(options.suspend_missing.filter(|_| is_listed_again));

@@ -98,7 +98,7 @@ pub(super) fn marks_number(number: &str) -> bool {
     if number.contains(' ') {
         is_adverse(number)
     } else {
-        words(number).any(|it| ADVERSE.finds(&it))
+        words(number).any(|it| ADVERSE.occurs_in(&it))
     }
 }
 
@@ -107,19 +107,19 @@ pub(super) fn marks_number(number: &str) -> bool {
 pub(super) fn marks_name(name: &str) -> bool {
     let name = name.replace('.', "");
     let all_words = words(&name).collect::<Vec<_>>().join(" ");
-    if !ADVERSE.finds(&all_words) && !DOUBTFUL.finds(&all_words) {
+    if !ADVERSE.occurs_in(&all_words) && !DOUBTFUL.occurs_in(&all_words) {
         return false;
     }
     let is_status = |(clause_index, clause): (usize, &str)| {
         let all_words: Vec<String> = words(clause).collect();
         let legal_form_end =
-            all_words.iter().rposition(|it| LEGAL_FORMS.finds(it)).map_or(0, |it| it + 1);
+            all_words.iter().rposition(|it| LEGAL_FORMS.occurs_in(it)).map_or(0, |it| it + 1);
         let rest = &all_words[legal_form_end..];
-        let rest = &rest[rest.iter().take_while(|it| FILLERS.finds(it)).count()..];
+        let rest = &rest[rest.iter().take_while(|it| FILLERS.occurs_in(it)).count()..];
         let length =
             ADVERSE.leading(rest).or_else(|| DOUBTFUL.leading(rest).filter(|_| clause_index > 0));
         length.is_some_and(|it| {
-            rest[it..].iter().take_while(|it| !SINCE.finds(it)).all(|it| FILLERS.finds(it))
+            rest[it..].iter().take_while(|it| !SINCE.occurs_in(it)).all(|it| FILLERS.occurs_in(it))
         })
     };
     let is_uppercase_status = |word: &str| {

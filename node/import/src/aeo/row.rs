@@ -147,7 +147,7 @@ impl Row {
 
     /// Returns the values of the row as the import understood them, by field. Empty and omitted
     /// values are left out.
-    pub fn understood(&self) -> BTreeMap<&'static str, String> {
+    pub fn parsed_values(&self) -> BTreeMap<&'static str, String> {
         let identifier = self.identifier.as_ref().map(|(scheme, it)| format!("{scheme} {it}"));
         let address = self.address.as_deref();
         let basic_fields = [

@@ -45,7 +45,7 @@ impl Facts {
     }
 
     /// Returns the lookup tag of the operator in the row.
-    pub fn listed(&self, row: &Row) -> Option<Hash> {
+    pub fn row_operator_tag(&self, row: &Row) -> Option<Hash> {
         self.tag.or(row.operator)
     }
 
@@ -55,14 +55,14 @@ impl Facts {
     }
 
     fn is_same_operator(&self, row: &Row) -> bool {
-        self.is_merged() || self.operator == self.listed(row)
+        self.is_merged() || self.operator == self.row_operator_tag(row)
     }
 
     /// If the row's authorization number is not on the ledger, looks for a nearly equal number of
     /// the same operator. A spreadsheet may have altered the number.
     pub fn similar_number(&self, row: &Row) -> Option<&String> {
         let is_unknown = !self.ledger.contains_key(&self.number);
-        self.ledger.similar_number(self.listed(row).filter(|_| is_unknown)?, &self.number)
+        self.ledger.similar_number(self.row_operator_tag(row).filter(|_| is_unknown)?, &self.number)
     }
 
     /// Returns the successor's number if the row may apply to a successor.

@@ -72,7 +72,7 @@ fn every_spelling_of_a_row_gives_the_same_values() {
         })
         .to_string(),
     ] {
-        assert_eq!(only_row(&text).understood(), clean.understood(), "{text}");
+        assert_eq!(only_row(&text).parsed_values(), clean.parsed_values(), "{text}");
     }
 }
 
@@ -258,7 +258,7 @@ fn the_record_of_a_merged_operator_keeps_both_identifiers() {
     let filed = old.details().unwrap();
     let new = Row { identifier: Some((Scheme::Duns, "150483782".into())), ..old.clone() };
     let both = [old.identifier.unwrap(), new.identifier.clone().unwrap()];
-    let naming = |record| Naming::of(&new, record).unwrap().merging(record, &both);
+    let naming = |record| Naming::of(&new, record).unwrap().with_merged_identifiers(record, &both);
     let Naming::Merged(merged) = naming(NamedRecord::Filed(&filed)) else { panic!("not merged") };
     assert_eq!(Holder::of(&merged).identifiers, both);
     assert_eq!(naming(NamedRecord::Filed(&merged)), Naming::Unchanged);

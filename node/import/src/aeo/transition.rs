@@ -86,7 +86,7 @@ impl Timeline {
     }
 
     /// Returns the status that the authorization would have if it had not expired.
-    pub(super) fn unexpired(&self, standing: Standing) -> Standing {
+    pub(super) fn status_ignoring_expiry(&self, standing: Standing) -> Standing {
         match (standing, self.present().status) {
             (Standing::Expired, Some(AeoStatus::Suspended)) => Standing::Suspended,
             (Standing::Expired, _) => Standing::Valid,
@@ -144,12 +144,9 @@ impl Statuses {
             _ => row.terms.valid_until,
         };
         let has_expired = last_day.is_some_and(|last| last < self.today);
-        let standing =
-            known.map(
-                |(it, timeline)| {
-                    if has_expired { it.standing } else { timeline.unexpired(it.standing) }
-                },
-            );
+        let standing = known.map(|(it, timeline)| {
+            if has_expired { it.standing } else { timeline.status_ignoring_expiry(it.standing) }
+        });
         let listed = row.status.as_ref().map_or(StatedStatus::Valid, |it| it.listed);
         let is_listed_again =
             row.status.is_none() && known.is_some_and(|it| it.1.was_missing) && !has_expired;

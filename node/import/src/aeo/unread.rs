@@ -50,7 +50,7 @@ impl UnreadColumn {
             ColumnKind::Mark
         } else if has_only_words_from(&HEADINGS, words(heading)) {
             ColumnKind::Status
-        } else if words(heading).any(|it| LEVELS.finds(&it)) {
+        } else if words(heading).any(|it| LEVELS.occurs_in(&it)) {
             ColumnKind::Level
         } else {
             ColumnKind::Other
@@ -106,19 +106,19 @@ impl UnreadColumn {
 pub(super) fn is_adverse(text: &str) -> bool {
     let normalized = words(text).collect::<Vec<_>>().join(" ");
     let is_status = |clause: &str| {
-        has_only_words_from(&DOUBTFUL, words(clause).take_while(|it| !SINCE.finds(it)))
+        has_only_words_from(&DOUBTFUL, words(clause).take_while(|it| !SINCE.occurs_in(it)))
     };
-    ADVERSE.finds(&normalized)
+    ADVERSE.occurs_in(&normalized)
         || StatedStatus::read(text).is_some_and(|it| it != StatedStatus::Valid)
         // A comma does not end a clause, because it also separates the parts of an address.
-        || (DOUBTFUL.finds(&normalized) && text.split([';', ':', '(', ')', '\n']).flat_map(|it| it.split(" - ")).any(is_status))
+        || (DOUBTFUL.occurs_in(&normalized) && text.split([';', ':', '(', ')', '\n']).flat_map(|it| it.split(" - ")).any(is_status))
 }
 
 /// Whether all `words` are in `list`, ignoring filler words such as "the". Returns `false` if only
 /// filler words are present.
 fn has_only_words_from(list: &Phrases, words: impl Iterator<Item = String>) -> bool {
-    let mut words = words.filter(|it| !FILLERS.finds(it)).peekable();
-    words.peek().is_some() && words.all(|it| list.finds(&it))
+    let mut words = words.filter(|it| !FILLERS.occurs_in(it)).peekable();
+    words.peek().is_some() && words.all(|it| list.occurs_in(&it))
 }
 
 pub(super) fn status_error(heading: &str, problem: &str) -> Error {

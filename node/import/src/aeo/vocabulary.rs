@@ -173,7 +173,7 @@ impl Phrases {
 
     /// Whether the text contains any entry. The text must be the output of [`words`], joined by
     /// spaces.
-    pub(super) fn finds(&self, words: &str) -> bool {
+    pub(super) fn occurs_in(&self, words: &str) -> bool {
         self.0.is_match(&[" ", words, " "].concat())
     }
 }

@@ -25,7 +25,7 @@ const MAX_VALUE_BYTES: usize = 200;
 /// A column of the file.
 pub(crate) struct Column {
     /// Position, from 0.
-    pub at: usize,
+    pub index: usize,
     /// The heading, which may be empty.
     pub heading: String,
     /// The name by which a mapping refers to the column.
@@ -43,12 +43,12 @@ pub(crate) struct Column {
 }
 
 impl Column {
-    fn new(head: &Head, at: usize) -> Column {
-        let heading = head.headings[at].clone();
+    fn new(head: &Head, index: usize) -> Column {
+        let heading = head.headings[index].clone();
         let is_unique = head.headings.iter().filter(|it| is_same(it, &heading)).count() == 1;
-        let name = label(at, if is_unique { &heading } else { "" });
+        let name = label(index, if is_unique { &heading } else { "" });
         Column {
-            at,
+            index,
             heading,
             name,
             values: Vec::new(),
@@ -128,8 +128,9 @@ pub(super) fn read(
     field: &dyn Fn(&str) -> Option<String>,
 ) -> Result<(Head, Vec<Column>), Error> {
     let start = |head: Head| {
-        let columns =
-            (0..head.headings.len().min(MAX_COLUMNS)).map(|at| Column::new(&head, at)).collect();
+        let columns = (0..head.headings.len().min(MAX_COLUMNS))
+            .map(|index| Column::new(&head, index))
+            .collect();
         Ok((head, columns))
     };
     let is_known = |heading: &str| mapping.is_known(heading, field);

@@ -229,14 +229,16 @@ impl<'a> Sources<'a> {
         target: &dyn ImportTarget,
     ) -> Result<Sources<'a>, Error> {
         let binding = mapping.bind_partly(head, |it| target.field(it))?;
-        let is_used = |at: usize| binding.fields.iter().any(|it| it.columns().contains(&at));
+        let is_used = |index: usize| binding.fields.iter().any(|it| it.columns().contains(&index));
         let is_free = |it: &&Column| {
-            !it.values.is_empty() && !is_used(it.at) && !mapping.ignores(&head.headings, it.at)
+            !it.values.is_empty()
+                && !is_used(it.index)
+                && !mapping.ignores(&head.headings, it.index)
         };
         let free: Vec<&Column> = columns.iter().filter(is_free).collect();
         let mut fields = BTreeMap::new();
         for bound in &binding.fields {
-            let column = if let [at] = bound.columns() { columns.get(*at) } else { None };
+            let column = if let [index] = bound.columns() { columns.get(*index) } else { None };
             let matches_field = |heading: &str| target.field(heading).as_ref() == Some(&bound.name);
             let given = mapping.fields.iter().find(|it| !bound.is_guessed() && matches_field(it.0));
             let has_competing_column = free.iter().any(|it| matches_field(&it.heading));
@@ -266,11 +268,11 @@ impl<'a> Sources<'a> {
         if self.has(field) {
             return None;
         }
-        self.free.retain(|it| it.at != column.at);
+        self.free.retain(|it| it.index != column.index);
         self.set(field, rule_of(column));
         self.fields.get_mut(field).map(|it| {
             it.column = Some(column);
-            it.positions = vec![column.at];
+            it.positions = vec![column.index];
             &mut it.rule
         })
     }
@@ -442,7 +444,7 @@ impl Draft {
                 ..DraftField::default()
             });
         }
-        fields.sort_by_key(|it| sources.fields[&it.name].column.map_or(usize::MAX, |it| it.at));
+        fields.sort_by_key(|it| sources.fields[&it.name].column.map_or(usize::MAX, |it| it.index));
         let values =
             |name: &str| match (&sources.fields.get(name)?.rule.value, sources.fields[name].column)
             {
@@ -479,7 +481,7 @@ impl Draft {
         let unassigned_fields = optional.iter().chain(&fields).map(|it| it.name.as_str());
         let unassigned_fields: Vec<&str> =
             unassigned_fields.filter(|it| !sources.has(it)).collect();
-        let is_read = |it: &Column| sources.free.iter().all(|free| free.at != it.at);
+        let is_read = |it: &Column| sources.free.iter().all(|free| free.index != it.index);
         let column = |it: &Column| DraftColumn {
             name: it.name.clone(),
             is_read: is_read(it),

@@ -27,7 +27,7 @@ pub(super) fn is_private(field: &str) -> bool {
 /// Returns a problem if the digest omits an imported column. Two different rows could then get the
 /// same reference, and the second would replace the first.
 pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
-    let digested = binding.fields.iter().find_map(|it| it.digested())?;
+    let digested = binding.fields.iter().find_map(|it| it.hashed_columns())?;
     let imported_columns =
         binding.fields.iter().filter(|it| !is_private(&it.name)).flat_map(|it| it.columns());
     let omitted_columns: BTreeSet<String> = imported_columns
@@ -44,7 +44,7 @@ pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
 /// Warns about digest columns that are not imported. This is not an error, because removing them
 /// from an existing mapping would change its references.
 pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
-    let digested = binding.fields.iter().find_map(|it| it.digested())?;
+    let digested = binding.fields.iter().find_map(|it| it.hashed_columns())?;
     let mut unread = Examples::default();
     for index in digested
         .iter()

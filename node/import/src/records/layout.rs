@@ -73,7 +73,7 @@ pub(super) fn class(shape: &Shape, key: &str, name: &str) -> Class {
 
 /// Returns the field that `name` depends on: the amount for a currency or a unit, and the
 /// identifier for a scheme or a role. Without that field, `name` has no meaning.
-pub(super) fn qualified(name: &str) -> Option<String> {
+pub(super) fn required_field_of(name: &str) -> Option<String> {
     match name.rsplit_once('/')? {
         (parent, "currency" | "unit") => Some(format!("{parent}/amount")),
         (parent, "scheme" | "role") => Some(format!("{parent}/value")),
@@ -185,7 +185,7 @@ impl Layout {
             let is_amount = matches!(kind, Kind::Decimal(Class::Number));
             let bound = &self.binding.fields[field];
             if self.has_declarations
-                && qualified(&bound.name).is_some_and(|it| text_of(&it).is_none())
+                && required_field_of(&bound.name).is_some_and(|it| text_of(&it).is_none())
             {
                 continue;
             }

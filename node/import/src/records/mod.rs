@@ -269,7 +269,7 @@ impl RecordAssembler {
         };
         let columns = fields.iter().map(|it| it.column.clone()).collect();
         RecordAssembler {
-            derived: fields[layout.key].digested().map(ReferenceGenerator::new),
+            derived: fields[layout.key].hashed_columns().map(ReferenceGenerator::new),
             strays: layout.has_declarations.then(|| StrayRowDetector::new(&layout)),
             layout,
             columns,

@@ -223,7 +223,7 @@ impl RecordTarget {
         let public = sources.fields.iter().filter(|it| !derived::is_private(it.0));
         let imported_indexes: Vec<usize> =
             public.flat_map(|it| it.1.positions.iter().copied()).collect();
-        let imported = sources.columns.iter().filter(|it| imported_indexes.contains(&it.at));
+        let imported = sources.columns.iter().filter(|it| imported_indexes.contains(&it.index));
         let digest: Vec<String> = imported.map(|it| it.name.clone()).collect();
         unique.chain((!digest.is_empty()).then(|| Rule { digest, ..Rule::default() })).collect()
     }

@@ -44,8 +44,8 @@ use serde::de::IgnoredAny;
 
 use crate::{Notice, Place, RowError};
 
-/// Maximum number of rows in [`Table::understood`].
-const MAX_UNDERSTOOD: usize = 100;
+/// Maximum number of rows in [`Table::parsed_values`].
+const MAX_PREVIEW_ROWS: usize = 100;
 
 /// Maximum number of errors in [`Table::errors`].
 const MAX_ERRORS: usize = 1000;
@@ -70,7 +70,7 @@ pub struct Table {
     pub errors: Vec<RowError>,
     /// The first 100 rows that have codes, each as its position and its normalized codes. A row of
     /// a correlation table has two codes, `from` and `to`, one of which may be empty.
-    pub understood: Vec<(Place, Vec<String>)>,
+    pub preview_rows: Vec<(Place, Vec<String>)>,
     /// The code list that the table supplies for validating records, if any.
     pub list: Option<List>,
     /// Year of the HS edition, if this is the table of HS codes.
@@ -259,7 +259,7 @@ impl Table {
             head,
             rows: 0,
             errors: Vec::new(),
-            understood: Vec::new(),
+            preview_rows: Vec::new(),
             list,
             edition: None,
             codes: BTreeSet::new(),
@@ -335,8 +335,8 @@ impl Table {
             }
             return None;
         }
-        if self.understood.len() < MAX_UNDERSTOOD {
-            self.understood.push((place, codes.clone()));
+        if self.preview_rows.len() < MAX_PREVIEW_ROWS {
+            self.preview_rows.push((place, codes.clone()));
         }
         Some(codes)
     }

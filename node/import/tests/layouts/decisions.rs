@@ -133,7 +133,7 @@ fn dates_that_a_spreadsheet_converted_in_part_need_a_decision() {
             "{message}"
         );
         assert_eq!(first_days(&file, "typed_dates = 'keep'"), ["2026-03-14", "2026-04-05"]);
-        let swapped = list(&file, "typed_dates = 'swap'").unwrap().rows.remove(1).understood();
+        let swapped = list(&file, "typed_dates = 'swap'").unwrap().rows.remove(1).parsed_values();
         assert_eq!([&swapped["valid_from"], &swapped["valid_until"]], ["2026-05-04", "2031-05-03"]);
     }
 }

@@ -212,7 +212,7 @@ fn a_national_list_gets_all_its_questions_at_once() {
         &json!({ "types": "AEOS", "roles": "exporter", "consent": "no", "publish": "no" }),
     );
     let list = List::read(Cursor::new(&file), &mapping, false).unwrap();
-    let row = list.rows[1].understood();
+    let row = list.rows[1].parsed_values();
     assert_eq!(
         [&row["identifier"], &row["valid_from"], &row["roles"]],
         ["uy-rut 216601010018", "2026-11-02", "exporter"]

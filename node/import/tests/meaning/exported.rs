@@ -7,7 +7,7 @@ use precinto_import::{
     records::{self, Export},
 };
 use precinto_records::{FILED, RecordType};
-use precinto_tabular::harmless;
+use precinto_tabular::escape_formulas;
 use serde_json::{Value, json};
 
 fn examples(record_type: RecordType) -> Vec<Value> {
@@ -27,7 +27,7 @@ fn exported(record_type: RecordType, documents: &[Value]) -> String {
     let names: Vec<_> = export.columns().into_iter().map(|it| it.0).collect();
     let mut lines = vec![names.join(",")];
     for row in rows {
-        let quoted = |it: &String| format!("\"{}\"", harmless(it).replace('"', "\"\""));
+        let quoted = |it: &String| format!("\"{}\"", escape_formulas(it).replace('"', "\"\""));
         let cells = names.iter().map(|it| row.get(*it).map(quoted).unwrap_or_default());
         lines.push(cells.collect::<Vec<_>>().join(","));
     }

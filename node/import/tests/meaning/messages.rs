@@ -94,7 +94,7 @@ fn every_spelling_of_the_sample_gives_the_same_row() {
     let wide = format!("\u{feff}{MESSAGE}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     for file in texts.map(String::into_bytes).into_iter().chain([latin, wide]) {
         assert_eq!(
-            json!(only_row(&file, "").understood()),
+            json!(only_row(&file, "").parsed_values()),
             expected,
             "{}",
             String::from_utf8_lossy(&file)
@@ -108,7 +108,7 @@ fn the_scheme_follows_from_the_attribute_or_the_country() {
         let text =
             edited("<ID>217770090017", id).replace("Code>UY</Id", &format!("Code>{country}</Id"));
         let list = read_with(text, "").unwrap();
-        list.rows.first().map(|it| it.understood()["identifier"].clone())
+        list.rows.first().map(|it| it.parsed_values()["identifier"].clone())
     };
     for (id, country, expected) in [
         ("<ID schemeID='duns'>150483782", "UY", "duns 150483782"),
@@ -128,7 +128,8 @@ fn the_scheme_follows_from_the_attribute_or_the_country() {
 fn parties_of_one_authorization_are_merged_only_if_they_agree() {
     let importer = [(">EX<", ">IM<"), ("217770090017", "UY217770090017")];
     let list = read_with(with_parties(&[&[("WM-1", "WM-2")], &importer]), "").unwrap();
-    let roles: Vec<String> = list.rows.iter().map(|it| it.understood()["roles"].clone()).collect();
+    let roles: Vec<String> =
+        list.rows.iter().map(|it| it.parsed_values()["roles"].clone()).collect();
     assert_eq!(roles, ["importer+exporter", "exporter"]);
     for edit in [(">10<", ">40<"), ("20290131", "20300131"), (">878<", ">879<")] {
         let list = read_with(with_parties(&[&[edit]]), "").unwrap();
@@ -153,7 +154,10 @@ fn a_value_that_is_not_understood_makes_the_row_invalid() {
     let mapping =
         "[fields]\nroles = { codes = { DFW = 'port-operator' } }\nconsent = { value = 'yes' }";
     let row = only_row(with_parties(&[&[(">EX<", ">DFW<")]]), mapping);
-    assert_eq!((&*row.understood()["roles"], row.terms.consent), ("exporter+port-operator", true));
+    assert_eq!(
+        (&*row.parsed_values()["roles"], row.terms.consent),
+        ("exporter+port-operator", true)
+    );
 }
 
 #[test]

@@ -22,12 +22,12 @@ async fn an_unknown_peer_is_refused_and_counted() {
 async fn an_unknown_peer_may_introduce_itself_on_request_and_gets_no_lane() {
     let mut one = Node::start(1).await;
     let two = Node::start(2).await;
-    let (wanted, mut received) = tokio::sync::mpsc::channel(1);
-    let asking = Introductions { wanted: Some(wanted), ..Introductions::default() };
+    let (incoming, mut received) = tokio::sync::mpsc::channel(1);
+    let asking = Introductions { incoming: Some(incoming), ..Introductions::default() };
     one.handle.set_introductions(asking).await.unwrap();
     let own = vec![7; 500_000];
     two.handle
-        .set_introductions(Introductions { own: own.clone().into(), wanted: None })
+        .set_introductions(Introductions { own: own.clone().into(), incoming: None })
         .await
         .unwrap();
     two.set_peers(&[one.as_peer()]).await;

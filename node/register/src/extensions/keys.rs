@@ -215,7 +215,9 @@ impl<'a> Keys<'a> {
                 add(&spelling_tags(identifier).unwrap_or_default(), recorded_ms, u64::MAX);
             }
             let listed = private_identifiers(self.checker, entry).iter().filter_map(read);
-            for identifier in listed.filter(|it| self.checker.is_of(it, operator, &self.links)) {
+            for identifier in
+                listed.filter(|it| self.checker.resolves_to_firm(it, operator, &self.links))
+            {
                 add(&spellings(self.checker, &identifier), entry.first_recorded_ms(), u64::MAX);
             }
         }

@@ -192,7 +192,7 @@ impl FindingLinks {
     /// alerts, but the node has none of their documents.
     pub fn is_erased(&self, key: &FindingKey) -> bool {
         let is_unread =
-            |revised: &LinkedRevision| revised.earlier.iter().all(|it| !it.finding.is_read);
+            |revised: &LinkedRevision| revised.earlier.iter().all(|it| !it.finding.has_document);
         self.revised.get(key).is_some_and(|it| it.revision.was_shared && is_unread(it))
     }
 
@@ -208,7 +208,10 @@ impl FindingLinks {
     /// Returns the member's recent serious findings that await a decision on withholding, the
     /// newest first. Such a finding names a partner's operator as exporter or importer, the
     /// operator is still eligible, and the member has made no decision about it since the finding.
-    pub fn undecided(&self, view: &View<'_>) -> Vec<(Arc<Finding>, Vec<NamedAuthorization>)> {
+    pub fn awaiting_decision(
+        &self,
+        view: &View<'_>,
+    ) -> Vec<(Arc<Finding>, Vec<NamedAuthorization>)> {
         let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
         let inquiry = Inquiry::new(view.party.into(), view.now);
         let awaits_decision = |named: &NamedAuthorization, finding: &Finding| {

@@ -133,10 +133,10 @@ pub struct Measure {
 /// A partner's result that an account has not dismissed.
 #[derive(Clone, Copy)]
 pub struct Notice<'a> {
-    /// The newest version. It has only the public facts unless `standing` is present.
+    /// The newest version. It has only the public facts unless `usable_finding` is present.
     pub newest: &'a Arc<Finding>,
     /// The finding of the newest version, if the member may use it.
-    pub standing: Option<&'a LinkedFinding>,
+    pub usable_finding: Option<&'a LinkedFinding>,
     /// The findings that were replaced since the account last dismissed the result, the oldest
     /// first.
     pub earlier: &'a [LinkedFinding],
@@ -153,7 +153,7 @@ impl Notice<'_> {
 
     /// Whether the document of a corrected finding is on its way.
     pub fn is_awaited(&self) -> bool {
-        self.standing.is_none() && self.revision.is_some_and(|it| it.is_shared)
+        self.usable_finding.is_none() && self.revision.is_some_and(|it| it.is_shared)
     }
 
     /// Returns the kind of change that the notice reports.
@@ -167,7 +167,7 @@ impl Notice<'_> {
             ResultChange::Withdrawn
         } else if self.newest.categories.is_empty() {
             ResultChange::Cleared
-        } else if self.standing.is_some_and(|current| {
+        } else if self.usable_finding.is_some_and(|current| {
             !current.firms.is_empty() && firms.any(|it| is_gone(it, current))
         }) {
             ResultChange::Moved
@@ -179,21 +179,21 @@ impl Notice<'_> {
     /// Returns the first replaced finding that the node can read, or else the first replaced
     /// finding.
     pub fn before(&self) -> Option<&Arc<Finding>> {
-        let readable = self.earlier.iter().find(|it| it.finding.is_read);
+        let readable = self.earlier.iter().find(|it| it.finding.has_document);
         readable.or(self.earlier.first()).map(|it| &it.finding)
     }
 
     /// Returns the measures that may be based on a replaced finding whose firms this node cannot
     /// read. The list is empty if all firms are readable, because [`Notice::holders`] then reports
     /// the measures.
-    pub fn unlinked<'m>(&self, view: &View<'_>, audience: &'m Audience) -> &'m [Measure] {
+    pub fn unlinked_measures<'m>(&self, view: &View<'_>, audience: &'m Audience) -> &'m [Measure] {
         let hides_firms = self.earlier.iter().any(|it| it.finding.hides_firms);
         let revision = self.revision.filter(|_| hides_firms);
         revision.map_or(&[], |it| audience.measures_since(it.first_ms, view))
     }
 
     fn findings(&self) -> impl Iterator<Item = &LinkedFinding> {
-        self.standing.into_iter().chain(self.earlier)
+        self.usable_finding.into_iter().chain(self.earlier)
     }
 
     /// Returns the authorizations of the firms in the current and replaced findings, with one item
@@ -205,12 +205,12 @@ impl Notice<'_> {
                 .flat_map(|finding| &finding.named)
                 .any(|other| other.operator == authorization.operator)
         };
-        let current = self.standing.map_or(&[][..], std::slice::from_ref);
+        let current = self.usable_finding.map_or(&[][..], std::slice::from_ref);
         let former =
             self.earlier.iter().flat_map(|it| &it.named).filter(|it| !is_among(it, current));
         let authorizations =
             current.iter().flat_map(|it| &it.named).chain(BTreeSet::from_iter(former));
-        let knows_firms = self.standing.is_some()
+        let knows_firms = self.usable_finding.is_some()
             || matches!(self.change(), ResultChange::Cleared | ResultChange::Withdrawn);
         let holder = |named: &NamedAuthorization| {
             let since_ms =
@@ -237,7 +237,8 @@ impl Notice<'_> {
             // For replaced findings, include ended authorizations too: the member may have revoked
             // one because of that finding.
             Concern::OwnAeo => {
-                self.standing.is_some_and(|linked| linked.named.iter().any(|it| view.monitors(it)))
+                self.usable_finding
+                    .is_some_and(|linked| linked.named.iter().any(|it| view.monitors(it)))
                     || self
                         .earlier
                         .iter()
@@ -317,7 +318,7 @@ impl FindingLinks {
         pending.sort_by_cached_key(|notice| {
             let is_serious = notice.findings().any(|it| it.finding.is_serious);
             let is_relevant = notice.concerns(view, audience).next().is_some()
-                || !notice.unlinked(view, audience).is_empty();
+                || !notice.unlinked_measures(view, audience).is_empty();
             Reverse((
                 is_relevant,
                 !notice.earlier.is_empty(),
@@ -336,10 +337,10 @@ impl FindingLinks {
         audience: &Audience,
     ) -> Option<Notice<'a>> {
         let dismissed = audience.dismissed.get(key).copied();
-        let standing = self.all.get(key);
+        let usable_finding = self.all.get(key);
         let revised = self.revised.get(key);
         let revision = revised.map(|it| &*it.revision);
-        let newest = standing.map(|it| &it.finding).or(revision.map(|it| &it.newest))?;
+        let newest = usable_finding.map(|it| &it.finding).or(revision.map(|it| &it.newest))?;
         // An officer may have acted on an erased finding without getting a notice. If the member
         // took any measure while the finding was current, all accounts are notified of its
         // replacement.
@@ -360,9 +361,9 @@ impl FindingLinks {
         });
         // Ignore replaced findings that the member could never read, because they were never
         // announced.
-        let is_known = was_notified || earlier.iter().any(|it| it.finding.is_read);
+        let is_known = was_notified || earlier.iter().any(|it| it.finding.has_document);
         let earlier = if is_known { earlier } else { &[] };
-        let notice = Notice { newest, standing, earlier, revision };
+        let notice = Notice { newest, usable_finding, earlier, revision };
         let is_pending = newest.recorded_ms + ANNOUNCED_MS >= view.now.recorded_ms
             && dismissed < Some(Notice::stamp(newest.recorded_ms, notice.is_awaited()));
         let is_announced = || {

@@ -76,5 +76,5 @@ fn pages_of_a_long_list_have_the_order_of_the_whole_names() {
             numbers
         );
     }
-    assert_eq!(world.register.unnamed(Some(&world.names)), 15);
+    assert_eq!(world.register.count_unnamed(Some(&world.names)), 15);
 }

@@ -166,7 +166,7 @@ fn selection(control: &Control<'_>) -> Selection {
         verdict: match found {
             Some(found) if found.code == suspected.code => "right",
             // An officer who dismisses a suspicion marks it as wrong, and may be mistaken.
-            _ if *check == Check::Nothing || check.finds(suspected) => "wrong",
+            _ if *check == Check::Nothing || check.detects(suspected) => "wrong",
             _ => "not-checked",
         },
     };
@@ -208,7 +208,7 @@ fn correct_value(
     match field {
         Field::Description => format!("{}, used", goods.text),
         Field::Documents => "No certificate for this lot".into(),
-        Field::Hs => goods.resembling().hs.into(),
+        Field::Hs => goods.similar_goods().hs.into(),
         Field::NetMass => (kilograms * rng.between(105, 160) / 100).to_string(),
         Field::Origin => if from.code == "CN" { "VN" } else { "CN" }.into(),
         Field::Value => {

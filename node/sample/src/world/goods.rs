@@ -104,7 +104,7 @@ impl Goods {
     }
 
     /// Returns other goods of the same class, with which these goods can be confused.
-    pub(crate) fn resembling(&self) -> &'static Goods {
+    pub(crate) fn similar_goods(&self) -> &'static Goods {
         let after = GOODS.iter().cycle().skip_while(|it| *it != self).skip(1);
         after.into_iter().find(|it| it.class == self.class).expect("a class has several goods")
     }

@@ -383,7 +383,8 @@ impl AdditionalChannels {
         let genesis = &files.genesis;
         ensure!(genesis.name == name, "the genesis file belongs to channel {:?}", genesis.name);
         let genesis = genesis.hash();
-        let files = ChannelFiles { config: files.config.beside(&self.node), ..files };
+        let files =
+            ChannelFiles { config: files.config.with_process_settings(&self.node), ..files };
         let labels = [("channel".to_owned(), name.to_owned())].into();
         let registry = prometheus::Registry::new_custom(None, Some(labels))?;
         let runtime =

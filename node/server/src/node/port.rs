@@ -272,7 +272,8 @@ impl NodePort for SharedPort {
     ) -> BoxFuture<'_, Result<QueryAnswer, NodeError>> {
         async move {
             if consistency == Consistency::Linearizable
-                && (self.0.link.lost().is_some() || !self.0.raft.read_barrier(READ_TIMEOUT).await)
+                && (self.0.link.outage_cause().is_some()
+                    || !self.0.raft.read_barrier(READ_TIMEOUT).await)
             {
                 let cause = self.0.link.obstacle().map(|it| format!(": {it}")).unwrap_or_default();
                 let message =
@@ -437,11 +438,11 @@ impl NodePort for SharedPort {
             lag: raft.commit.saturating_sub(raft.applied),
             halted: self.0.halt.reason().map(str::to_owned),
             disputed: self.0.halt.is_forked(),
-            convicted: self.0.evidence_store.borrow().convicted.contains(&self.0.node.id),
+            convicted: self.0.evidence_store.borrow().proven_faulty.contains(&self.0.node.id),
             disk_full: self.0.halt.disk_full(),
             clock_off: self.0.halt.clock_off(),
             obstacle: self.0.link.obstacle(),
-            misconduct: self.0.evidence_store.borrow().convicted.clone(),
+            misconduct: self.0.evidence_store.borrow().proven_faulty.clone(),
             problems: self.0.metrics.problems.at(Instant::now()),
         }
     }
@@ -562,7 +563,7 @@ fn node_status(port: &Port, head: Head) -> NodeStatus {
             .unwrap_or_default(),
         halted: port.halt.reason().map(str::to_owned),
         disputed: port.halt.is_forked(),
-        convicted: port.evidence_store.borrow().convicted.clone(),
+        convicted: port.evidence_store.borrow().proven_faulty.clone(),
     }
 }
 

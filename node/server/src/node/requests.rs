@@ -37,7 +37,7 @@ pub(super) async fn answer_requests(
         // necessary.
         tokio::task::spawn_blocking(move || match cbor::decode(&request.body) {
             Ok(PeerRequest::Submit(transactions)) => {
-                let answer = submitter.take_forwarded(transactions);
+                let answer = submitter.accept_forwarded(transactions);
                 let _ = request.respond.respond(cbor::encode(&answer));
             }
             Ok(PeerRequest::Clock) => {
@@ -106,7 +106,7 @@ pub(super) async fn answer_requests(
                 let _ = request.respond.respond(cbor::encode(&NEWEST_VERSION));
             }
             Ok(PeerRequest::History) => {
-                let _ = request.respond.respond(cbor::encode(&history.own()));
+                let _ = request.respond.respond(cbor::encode(&history.own_history_from()));
             }
             Err(error) => {
                 tracing::warn!(from = request.from, %error, "malformed request from a peer")

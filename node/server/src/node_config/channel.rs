@@ -24,7 +24,7 @@ pub fn node_of(dir: &Path) -> Option<PathBuf> {
 ///
 /// # Errors
 /// If the file, or that of its node, is unreadable or is not TOML.
-pub fn layered(file: &Path) -> Result<Layered, Problems> {
+pub fn read_layered_settings(file: &Path) -> Result<Layered, Problems> {
     let read = |file: &Path| {
         let text = files::read_small_text(file).map_err(|it| it.to_string());
         let table = text.and_then(|content| content.parse::<Table>().map_err(|it| it.to_string()));
@@ -43,7 +43,7 @@ pub fn layered(file: &Path) -> Result<Layered, Problems> {
 
 impl NodeConfig {
     /// Completes an additional channel's configuration with the process-wide settings of `node`.
-    pub fn beside(self, node: &NodeConfig) -> NodeConfig {
+    pub fn with_process_settings(self, node: &NodeConfig) -> NodeConfig {
         NodeConfig {
             weaker: self.weaker_than(node),
             vault_key: vault_key::VaultKey { secrets: node.secrets.clone(), ..self.vault_key },

@@ -66,9 +66,9 @@ pub(crate) struct Headings {
     /// The original text of each heading row, used to skip repeated headings.
     rows: Vec<Vec<String>>,
     /// Number of headings that the caller's `is_known` function recognizes.
-    pub(crate) known: usize,
+    pub(crate) recognized_count: usize,
     /// Number of sampled lines with as many cells as the heading row, or 0 for a single column.
-    pub(crate) alike: usize,
+    pub(crate) same_width_lines: usize,
 }
 
 impl Headings {
@@ -171,8 +171,8 @@ impl Sample {
             groups: Vec::new(),
             titles: Vec::new(),
             rows: vec![line.texts()],
-            known: count_known(line),
-            alike: self.lines.iter().filter(has_same_width).count(),
+            recognized_count: count_known(line),
+            same_width_lines: self.lines.iter().filter(has_same_width).count(),
         };
         if !self.as_stored {
             let index = self.lines.partition_point(|it| it.number < line.number);

@@ -59,7 +59,7 @@ pub fn fold(text: &str) -> String {
 
 /// Returns a text with composed accents (NFC). Some systems save a letter and its accent as two
 /// characters.
-pub fn composed(text: &str) -> String {
+pub fn normalize_nfc(text: &str) -> String {
     icu_normalizer::ComposingNormalizerBorrowed::new_nfc().normalize(text).into_owned()
 }
 

@@ -241,7 +241,7 @@ impl<R: Read + Seek> Book<R> {
         let mut failure = Error::empty();
         for sheet in candidates {
             match self.sample(&sheet.name, options)?.headings(is_known) {
-                Ok(headings) => tables.push((sheet.name.clone(), headings.known)),
+                Ok(headings) => tables.push((sheet.name.clone(), headings.recognized_count)),
                 Err(error) => failure = error,
             }
         }

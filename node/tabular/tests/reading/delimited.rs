@@ -1,4 +1,4 @@
-use precinto_tabular::{Format, MAX_COLUMNS, MAX_ROW_BYTES, Options, harmless};
+use precinto_tabular::{Format, MAX_COLUMNS, MAX_ROW_BYTES, Options, escape_formulas};
 
 use crate::{read, read_with, refusal};
 
@@ -82,7 +82,7 @@ fn formula_guards_are_undone() {
     let table = read("code,name\n=\"0123\",'-A\n\"=\"\"007\"\"\",'t Hof\n\u{a0}B\u{a0},a;'=b\n");
     assert_eq!(table.shown(), ["2: 0123|-A", "3: 007|'t Hof", "4: B|a;=b"]);
     assert_eq!(
-        ["-1.5", "-1.", "a, =b", "'@x", "it's"].map(harmless),
+        ["-1.5", "-1.", "a, =b", "'@x", "it's"].map(escape_formulas),
         ["-1.5", "'-1.", "a,' =b", "''@x", "it's"]
     );
 }

@@ -1,4 +1,6 @@
-use precinto_tabular::{Cell, DayOrder, Format, Options, Spelling, harmless, json_documents};
+use precinto_tabular::{
+    Cell, DayOrder, Format, Options, Spelling, escape_formulas, json_documents,
+};
 use proptest::{collection::vec, prelude::*, sample::select, test_runner::RngSeed};
 
 use crate::{
@@ -94,7 +96,7 @@ proptest! {
         has_mark: bool,
         quotes_all: bool,
     ) {
-        let write = |cell: &String| match harmless(cell) {
+        let write = |cell: &String| match escape_formulas(cell) {
             it if quotes_all || it.contains(separator) || it.contains(['"', '\n']) => {
                 format!("\"{}\"", it.replace('"', "\"\""))
             }

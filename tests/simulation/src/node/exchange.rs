@@ -73,7 +73,7 @@ impl Process {
                 let mut missing = Vec::new();
                 for version in rules.ledger.versions(&owner)? {
                     if let RequiredAction::Fetch(wanted) =
-                        rules.due(RecordType::ControlResult, &version)?
+                        rules.required_action(RecordType::ControlResult, &version)?
                     {
                         missing.push(wanted);
                     }

@@ -294,8 +294,8 @@ impl Process {
         }
         match body {
             Body::Raft(bytes) => self.feed(Input::Message { from, bytes }, env),
-            Body::Forward(number, items) => self.take_forwarded((from, number), items, env),
-            Body::Forwarded(number, answer) => self.forwarded(number, Some(answer), env),
+            Body::Forward(number, items) => self.accept_forwarded((from, number), items, env),
+            Body::Forwarded(number, answer) => self.handle_forward_reply(number, Some(answer), env),
             Body::RequestChunk { request, index, chunk } => {
                 self.serve_chunk((from, request), (index, chunk), env);
             }

@@ -154,19 +154,19 @@ impl Process {
         self.set_timer(FORWARD_WITHIN, Timer::RequestTimeout(number), env);
     }
 
-    pub(super) fn take_forwarded(
+    pub(super) fn accept_forwarded(
         &mut self,
         (from, number): (NodeId, u64),
         items: Vec<Vec<u8>>,
         env: &mut Environment,
     ) {
         let now = self.now(env);
-        let answer = self.intake.take_forwarded(items, &self.replica.status(), now);
+        let answer = self.intake.accept_forwarded(items, &self.replica.status(), now);
         self.route(Due::New, env);
         env.send(self.host.node, from, Body::Forwarded(number, answer));
     }
 
-    pub(super) fn forwarded(
+    pub(super) fn handle_forward_reply(
         &mut self,
         number: u64,
         answer: Option<ForwardReply>,
@@ -174,12 +174,12 @@ impl Process {
     ) {
         let Some(Forward { leader, ids, rest }) = self.forwards.remove(&number) else { return };
         let now = self.now(env);
-        self.intake.forwarded(&ids, answer, now);
+        self.intake.handle_forward_reply(&ids, answer, now);
         self.forward(leader, rest, env);
     }
 
     pub(super) fn give_up(&mut self, number: u64, env: &mut Environment) -> Step {
-        self.forwarded(number, None, env);
+        self.handle_forward_reply(number, None, env);
         self.on_blocks(number, None, env);
         self.on_records(number, None, env)?;
         self.chunk_is_late(number, env)

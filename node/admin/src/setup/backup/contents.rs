@@ -303,7 +303,8 @@ impl Contents {
         prefix: &str,
     ) -> anyhow::Result<SavedChannel> {
         let config = &channel.config;
-        let key = config.vault_key.file_of(snapshot.directory.as_ref().unwrap_or(&config.vault))?;
+        let key =
+            config.vault_key.find_file_key(snapshot.directory.as_ref().unwrap_or(&config.vault))?;
         if let Some(key) = &key {
             self.add_key(format!("{prefix}keys/vault.key"), key, &config.secrets)?;
         }

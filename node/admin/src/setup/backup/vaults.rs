@@ -10,7 +10,7 @@ use precinto_server::{
     genesis::GENESIS_FILE,
     key_source::KeySource,
     keyfile,
-    node_config::{CHANNELS_DIRECTORY, NODE_FILE, VAULT_DIRECTORY, layered},
+    node_config::{CHANNELS_DIRECTORY, NODE_FILE, VAULT_DIRECTORY, read_layered_settings},
     temporary::Temporary,
 };
 use serde::Serialize;
@@ -165,8 +165,8 @@ pub(crate) fn open_extracted(
     if let Some(vault) = open_with(&directory, keys)? {
         return Ok(Some(vault));
     }
-    let settings =
-        layered(&channel_dir.join(NODE_FILE)).context("cannot read the backup's node.toml")?;
+    let settings = read_layered_settings(&channel_dir.join(NODE_FILE))
+        .context("cannot read the backup's node.toml")?;
     let read_key_source = |name| {
         settings.text(name).unwrap_or_default().parse::<KeySource>().map_err(anyhow::Error::msg)
     };

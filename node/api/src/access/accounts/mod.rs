@@ -195,7 +195,7 @@ impl Accounts {
         let digest = token_digest(token);
         let now = Instant::now();
         let session = match is_activity {
-            true => self.0.sessions.lock().touch(&digest, now),
+            true => self.0.sessions.lock().get_and_refresh(&digest, now),
             false => self.0.sessions.lock().get(&digest, now),
         };
         self.login(digest, session).inspect(|it| self.record_use(it.account.name()))
@@ -467,7 +467,7 @@ impl Shared {
         if !reservation.matches(password, password_hash.clone()).await {
             return Err(AccountError::WrongPassword);
         }
-        self.throttle.lock().succeeded(name, source);
+        self.throttle.lock().record_success(name, source);
         self.throttle.lock().forgive_misspellings(name, source, |it| account_set.get(it).is_some());
         password_hash.ok_or(AccountError::WrongPassword)
     }

@@ -86,7 +86,11 @@ impl Sessions {
     }
 
     /// Like [`Sessions::get`], and also restarts the session's idle timer.
-    pub(super) fn touch(&mut self, digest: &Hash, now: Instant) -> Option<(String, Duration)> {
+    pub(super) fn get_and_refresh(
+        &mut self,
+        digest: &Hash,
+        now: Instant,
+    ) -> Option<(String, Duration)> {
         let session = self.sessions.get_mut(digest)?;
         let Some(remaining) = session.remaining(self.limits, now) else {
             self.sessions.remove(digest);
@@ -135,17 +139,17 @@ mod tests {
         let mut now = start;
         for _ in 0..24 {
             now += 29 * MINUTE;
-            assert_eq!(sessions.touch(&digest, now).unwrap().0, "ana");
+            assert_eq!(sessions.get_and_refresh(&digest, now).unwrap().0, "ana");
         }
         assert!(sessions.get(&digest, now + MINUTE).is_some(), "this is no use");
-        assert!(sessions.touch(&digest, now + 30 * MINUTE).is_none(), "idle");
-        assert!(sessions.touch(&digest, now).is_none(), "what ended does not come back");
+        assert!(sessions.get_and_refresh(&digest, now + 30 * MINUTE).is_none(), "idle");
+        assert!(sessions.get_and_refresh(&digest, now).is_none(), "what ended does not come back");
         let (token, _) = sessions.begin("ana", start);
         let digest = token_digest(&token);
         for minute in (0..720).step_by(20) {
-            assert!(sessions.touch(&digest, start + minute * MINUTE).is_some());
+            assert!(sessions.get_and_refresh(&digest, start + minute * MINUTE).is_some());
         }
-        assert!(sessions.touch(&digest, start + 720 * MINUTE).is_none(), "absolute");
+        assert!(sessions.get_and_refresh(&digest, start + 720 * MINUTE).is_none(), "absolute");
     }
 
     #[test]
@@ -156,11 +160,11 @@ mod tests {
             .map(|n| sessions.begin("ana", start + n as u32 * MINUTE / 60).0)
             .collect();
         let now = start + MINUTE;
-        assert!(sessions.touch(&token_digest(&tokens[0]), now).is_some());
+        assert!(sessions.get_and_refresh(&token_digest(&tokens[0]), now).is_some());
         sessions.begin("ana", now);
-        assert!(sessions.touch(&token_digest(&tokens[0]), now).is_some());
-        assert!(sessions.touch(&token_digest(&tokens[1]), now).is_none());
-        assert!(sessions.touch(&token_digest(&others), now).is_some());
+        assert!(sessions.get_and_refresh(&token_digest(&tokens[0]), now).is_some());
+        assert!(sessions.get_and_refresh(&token_digest(&tokens[1]), now).is_none());
+        assert!(sessions.get_and_refresh(&token_digest(&others), now).is_some());
     }
 
     #[test]
@@ -169,7 +173,7 @@ mod tests {
         let (mine, _) = sessions.begin("ana", now);
         let (other, _) = sessions.begin("ana", now);
         sessions.end_others("ana", Some(&token_digest(&mine)));
-        assert!(sessions.touch(&token_digest(&mine), now).is_some());
-        assert!(sessions.touch(&token_digest(&other), now).is_none());
+        assert!(sessions.get_and_refresh(&token_digest(&mine), now).is_some());
+        assert!(sessions.get_and_refresh(&token_digest(&other), now).is_none());
     }
 }

@@ -120,7 +120,7 @@ impl Throttle {
 
     /// Clears the failures recorded for `account`, including the current attempt. Also removes them
     /// from the count for `source`.
-    pub(super) fn succeeded(&mut self, account: &str, source: IpAddr) {
+    pub(super) fn record_success(&mut self, account: &str, source: IpAddr) {
         let name = Some(truncate_name(account));
         for key in keys(account, source) {
             self.forget(&key, |it| it.account == name);
@@ -208,7 +208,7 @@ mod tests {
             let wait = throttle.begin("ana", from, now).unwrap_err();
             assert_eq!(wait, u32::from(expected) * SECOND);
             throttle.begin("beto", source(2), now).unwrap();
-            throttle.succeeded("beto", source(2));
+            throttle.record_success("beto", source(2));
             now += wait;
             throttle.begin("ana", from, now).unwrap();
         }
@@ -223,7 +223,7 @@ mod tests {
             if n % 5 == 0 {
                 let early = throttle.begin("own", source(1), now);
                 early.unwrap();
-                throttle.succeeded("own", source(1));
+                throttle.record_success("own", source(1));
             }
         }
         assert!(throttle.begin("another", source(1), now).is_err());
@@ -242,7 +242,7 @@ mod tests {
             }
             throttle.begin(&name, source(1), now).unwrap();
             throttle.begin(&name, source(1), now).unwrap();
-            throttle.succeeded(&name, source(1));
+            throttle.record_success(&name, source(1));
             now += 30 * SECOND;
         }
     }
@@ -275,7 +275,7 @@ mod tests {
                 let now = start + second * SECOND;
                 for _ in 0..logins {
                     if throttle.begin("own", source(1), now).is_ok() {
-                        throttle.succeeded("own", source(1));
+                        throttle.record_success("own", source(1));
                     }
                 }
                 if throttle.begin(&format!("name{second}"), source(1), now).is_ok() {
@@ -310,7 +310,7 @@ mod tests {
         for _ in 0..ACCOUNT.free_attempts {
             throttle.begin("ana", source(1), now).unwrap();
         }
-        throttle.succeeded("ana", source(1));
+        throttle.record_success("ana", source(1));
         throttle.begin("ana", source(1), now).unwrap();
     }
 

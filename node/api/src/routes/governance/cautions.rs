@@ -74,7 +74,7 @@ impl NodeContext {
     /// Returns the cautions about a change.
     pub(super) fn cautions(&self, before: &Configuration, after: &Configuration) -> Vec<Objection> {
         let write_risk =
-            no_fault_tolerance(voters(after)).filter(|_| voters(after) != voters(before));
+            fault_tolerance_warning(voters(after)).filter(|_| voters(after) != voters(before));
         let proof_risk = (!has_spare_signer(after) && has_spare_signer(before)).then(|| {
             "no signer is spare: while one node is down, transactions may be neither attested nor provable".to_owned()
         });
@@ -177,7 +177,7 @@ pub(in crate::routes) fn removal(name: &str, channel: &Configuration, member: &s
 }
 
 /// Describes the risk of a channel with this many voters, if the loss of one would stop it.
-pub fn no_fault_tolerance(voters: usize) -> Option<String> {
+pub fn fault_tolerance_warning(voters: usize) -> Option<String> {
     (voters < 3).then(|| {
         format!(
             "the channel has no fault tolerance (voters: {voters}): it stops while a voter is down, and needs a recovery \

@@ -38,5 +38,5 @@ pub(super) fn read(
             Err(it) => Message::Unfit(it.reference, it.place, it.lines, it.errors),
         });
     }
-    Ok(survey.summarized(summary, declarations::fields()))
+    Ok(survey.build_preview(summary, declarations::fields()))
 }

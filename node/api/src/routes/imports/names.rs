@@ -105,7 +105,7 @@ impl<'a> Names<'a> {
                 }
                 (_, Ok(Naming::Merged(_))) if self.no_amend => continue,
                 (version, Ok(Naming::Merged(document))) => {
-                    let to = row.understood().remove("identifier").unwrap_or_default();
+                    let to = row.parsed_values().remove("identifier").unwrap_or_default();
                     (
                         version,
                         document,
@@ -172,7 +172,7 @@ impl<'a> Names<'a> {
         if facts.is_merged() {
             let identifiers: Vec<_> =
                 facts.identifier.iter().chain(&row.identifier).cloned().collect();
-            naming = naming.map(|it| it.merging(named_record, &identifiers));
+            naming = naming.map(|it| it.with_merged_identifiers(named_record, &identifiers));
         }
         Ok((version.unwrap_or(0), naming))
     }

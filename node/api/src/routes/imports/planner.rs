@@ -68,7 +68,7 @@ pub(super) async fn plan_all(
 ) -> Result<(), ApiError> {
     let Some(first) = import_rows.first() else { return Ok(()) };
     let node = &*state.node;
-    let officer = caller.simulating(Role::Officer, &node.channel());
+    let officer = caller.simulation_identity(Role::Officer, &node.channel());
     let mut planner =
         Planner { state, caller, node, officer, options, renews: false, proposed: BTreeSet::new() };
     // After one linearizable read, this node's state is at least as new as the request.
@@ -104,7 +104,7 @@ pub(super) async fn plan_all(
 }
 
 fn answer(row: &Row, facts: &Facts, planned: PlanResult) -> ImportRowAnswer {
-    let understood = row.understood().into_iter().map(|(name, it)| (name.to_owned(), it));
+    let understood = row.parsed_values().into_iter().map(|(name, it)| (name.to_owned(), it));
     let mut answer = ImportRowAnswer {
         lines: vec![row.place.line],
         position: row.place.position,

@@ -88,7 +88,7 @@ pub(super) fn read(
         Err(error) => return survey.refused(error, mapping, known_fields, field),
     };
     output.message(&Message::Spoiled(take(&mut summary.incomplete)));
-    Ok(survey.summarized(summary, known_fields))
+    Ok(survey.build_preview(summary, known_fields))
 }
 
 /// Validates records with the same checks that apply when a record is filed. Runs on the blocking
@@ -163,7 +163,7 @@ impl Checker {
                         serde_json::from_str(text).map_err(|_| Failure::Crashed)?;
                     for fault in faults {
                         let cell = origins.locate(&fault.pointer);
-                        row.refuse(RowError::of_fault(cell, fault, &document));
+                        row.refuse(RowError::from_validation_error(cell, fault, &document));
                     }
                 }
                 Err(other) => return Err(other.into()),

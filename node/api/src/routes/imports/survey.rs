@@ -72,7 +72,7 @@ impl Survey {
 
     /// Builds the preview (without rows) for a table of records or declarations. `known_fields`
     /// pairs each field name with `true` if the field is required.
-    pub(super) fn summarized(
+    pub(super) fn build_preview(
         self,
         summary: Summary,
         known_fields: Vec<(String, bool)>,

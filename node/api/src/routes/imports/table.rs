@@ -89,7 +89,7 @@ pub(super) fn read(
             .with_hint(hint));
     }
     let mut answer = ImportPreviewAnswer::new(&table.head);
-    for (place, codes) in &table.understood {
+    for (place, codes) in &table.preview_rows {
         // One cell can hold several codes.
         let understood = match codes.len() == table.columns.len() {
             true => table.columns.iter().cloned().zip(codes.iter().cloned()).collect(),

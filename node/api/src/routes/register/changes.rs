@@ -184,7 +184,7 @@ pub(crate) async fn list(
     )?;
     record_shown(&state, &caller, read_versions).await?;
     let has_findings = total_findings.is_some() && limit > 0;
-    let unpermitted = state.feed.findings.unpermitted(has_findings).await?;
+    let unpermitted = state.feed.findings.unpermitted_partners(has_findings).await?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
     let changes = undismissed.into_iter().map(|change| {
         let OpenChange { verdict, valid_instead, lost, cause, changed_ms, backdated_ms, losses } =

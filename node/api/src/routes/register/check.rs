@@ -190,7 +190,7 @@ pub(crate) async fn check(
         return prove(&state, format, inquiry, rows, &names.unwrap_or_default()).await;
     }
     let has_names = reader.names.is_some();
-    let unnamed = reader.register.unnamed(reader.name_index());
+    let unnamed = reader.register.count_unnamed(reader.name_index());
     let (names, removals) = reader.finish(results.iter().flat_map(shown));
     audit.record(names.audited(audit_details), height, results.len())?;
     let finding_counts = match params.findings {
@@ -206,7 +206,7 @@ pub(crate) async fn check(
     };
     let rows = texts.into_iter().zip(results).zip(finding_counts).zip(decisions).map(row).collect();
     let role = inquiry.role.map(|it| it.name().to_owned());
-    let unpermitted = state.feed.findings.unpermitted(params.findings).await?;
+    let unpermitted = state.feed.findings.unpermitted_partners(params.findings).await?;
     let answer =
         CheckAnswer { rows, eligible, role, names: has_names, unnamed, unpermitted, as_of };
     // Serializing a long list makes many small writes, which are faster into a `Vec` than into the

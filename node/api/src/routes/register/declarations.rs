@@ -209,7 +209,7 @@ pub(crate) async fn check(
     Ok(Json(DeclarationsEligibility {
         declarations,
         refused,
-        unpermitted: state.feed.findings.unpermitted(params.findings).await?,
+        unpermitted: state.feed.findings.unpermitted_partners(params.findings).await?,
         as_of: AsOf::new(&*state.node, height, time_ms),
     }))
 }

@@ -74,5 +74,9 @@ pub(crate) async fn list(
     audit.record(json!({ "operator": params.operator }), height, found.len())?;
     let findings = found.iter().map(|finding| finding_answer(finding)).collect();
     super::results::record_shown(&state, &caller, found).await?;
-    Ok(Json(FindingsAnswer { findings, total, unpermitted: linker.unpermitted(true).await? }))
+    Ok(Json(FindingsAnswer {
+        findings,
+        total,
+        unpermitted: linker.unpermitted_partners(true).await?,
+    }))
 }

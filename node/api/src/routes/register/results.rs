@@ -86,7 +86,7 @@ impl OpenResult {
             is_awaited: notice.is_awaited(),
             concerns: notice.concerns(view, audience).collect(),
             holders: notice.holders(view),
-            unlinked: unlinked_measures(notice.unlinked(view, audience)),
+            unlinked: unlinked_measures(notice.unlinked_measures(view, audience)),
         }
     }
 
@@ -98,7 +98,7 @@ impl OpenResult {
 
     /// Returns the versions whose documents the notice shows.
     pub(super) fn readable_versions(&self) -> impl Iterator<Item = Arc<Finding>> {
-        self.findings().into_iter().flatten().filter(|it| it.is_read).cloned()
+        self.findings().into_iter().flatten().filter(|it| it.has_document).cloned()
     }
 
     /// Builds the notice for the response. Takes one document from `documents` for each version
@@ -111,7 +111,7 @@ impl OpenResult {
         let [finding, before] = self.findings().map(|it| {
             let it = it?;
             let document =
-                if it.is_read { documents.next().unwrap_or_default() } else { Value::Null };
+                if it.has_document { documents.next().unwrap_or_default() } else { Value::Null };
             Some(NoticedFinding {
                 result: finding_answer(it),
                 reference: document["reference"].as_str().map(str::to_owned),
@@ -208,9 +208,10 @@ pub(super) async fn open_results(
         let view = index.view();
         let notices = index.links.notices(&view, &audience);
         let mut on_authorizations = Vec::new();
-        for linked in notices.iter().filter_map(|it| it.standing).filter(|it| !it.named.is_empty())
+        for linked in
+            notices.iter().filter_map(|it| it.usable_finding).filter(|it| !it.named.is_empty())
         {
-            let mut named = index.concerned(linked, &audience.watched);
+            let mut named = index.affected_authorizations(linked, &audience.watched);
             named.retain(|it| audience.watched.contains(&it.operator) || view.monitors(it));
             named.sort_by_key(|it| !view.monitors(it));
             on_authorizations.extend((!named.is_empty()).then(|| (linked.finding.clone(), named)));
@@ -223,7 +224,7 @@ pub(super) async fn open_results(
         });
         on_authorizations.sort_by_key(|it| Reverse((it.0.is_serious, it.0.recorded_ms)));
         let is_supervisor = caller.roles().contains(&Role::Supervisor);
-        let mut own = if is_supervisor { index.links.undecided(&view) } else { Vec::new() };
+        let mut own = if is_supervisor { index.links.awaiting_decision(&view) } else { Vec::new() };
         own.retain(|(finding, _)| {
             audience.dismissed.get(&finding.key).is_none_or(|it| *it < finding.recorded_ms)
         });

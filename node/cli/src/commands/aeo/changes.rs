@@ -61,7 +61,7 @@ impl Changes {
                 + notices.agreements.len();
             output::notice(format_args!(
                 "Dismissed {}{}",
-                output::counted(changes, "change"),
+                output::count_with_noun(changes, "change"),
                 result_counts_suffix(notices.results.len(), notices.own_findings.len())
             ));
         }
@@ -113,7 +113,7 @@ pub(super) fn warn_of_unpermitted(unpermitted: &Unpermitted) {
 fn result_counts_suffix(partner_results: usize, own_findings: usize) -> String {
     let counts = [(partner_results, "partner result"), (own_findings, "own finding")];
     let counts = counts.into_iter().filter(|it| it.0 > 0);
-    counts.map(|(count, noun)| format!("; {}", output::counted(count, noun))).collect()
+    counts.map(|(count, noun)| format!("; {}", output::count_with_noun(count, noun))).collect()
 }
 
 /// Describes what an authorization lost or gained, and why.
@@ -242,7 +242,7 @@ fn print_changes(notices: &ChangesAnswer) {
     };
     output::line(format_args!(
         "{}, {} of them of watched operators{}{more_hint}",
-        output::counted(
+        output::count_with_noun(
             notices.total
                 + notices.arrangements.len()
                 + notices.total_withholdings

@@ -135,7 +135,7 @@ impl Export {
                 if is_partner_export {
                     line[WITHHELD_COLUMN] = withheld(it).into();
                 }
-                cut_off::marked(&line).unwrap_or(line)
+                cut_off::with_cut_off_column(&line).unwrap_or(line)
             };
             self.for_each_row(source, |it| Ok(writeln!(out, "{}", line(it))?)).await?;
             out.flush().context("cannot write the export")?;

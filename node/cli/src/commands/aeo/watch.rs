@@ -110,7 +110,10 @@ pub async fn run(command: WatchCommand, client: &Client, json: bool) -> anyhow::
     output::result(
         json,
         &list,
-        format_args!("Your watch list has {}", output::counted(list.operators.len(), "operator")),
+        format_args!(
+            "Your watch list has {}",
+            output::count_with_noun(list.operators.len(), "operator")
+        ),
     );
     Ok(())
 }

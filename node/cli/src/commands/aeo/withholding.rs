@@ -150,12 +150,12 @@ impl EraseGrounds {
         let path = [&PATH[..], &["erase-grounds"]].concat();
         let request = client.call(Request::Post(&form), &path, &()).received();
         let response: Received<GroundsErased> = OPERATORS.with_progress(client, request).await?;
-        let erased = output::counted(response.erased, "decision");
+        let erased = output::count_with_noun(response.erased, "decision");
         output::result(json, &response, format_args!("This node erased the grounds of {erased}"));
         if response.permanent > 0 {
             output::notice(format_args!(
                 "warning: the grounds of {} stay on the ledger, where release 0.5 recorded them",
-                output::counted(response.permanent, "decision")
+                output::count_with_noun(response.permanent, "decision")
             ));
         }
         Ok(())
@@ -196,7 +196,7 @@ fn warn_of_unrecorded<'a>(rows: impl Iterator<Item = &'a WithholdingRow>) {
         output::notice(format_args!(
             "warning: the ledger lacks {}. This node withholds those benefits, but cannot prove that, and other nodes do not \
              know it. `precinto status` shows whether the aeo contract needs an upgrade",
-            output::counted(unrecorded, "extension")
+            output::count_with_noun(unrecorded, "extension")
         ));
     }
 }

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use precinto_admin::root::channels_of;
-use precinto_api::no_fault_tolerance;
+use precinto_api::fault_tolerance_warning;
 use precinto_client::{
     Client, ClientError,
     types::{ChannelDifference, ProposalWarning},
@@ -116,7 +116,7 @@ pub(crate) async fn unchecked_channel_warnings(
     channels.retain(|hash, it| {
         it.version < GOVERNED_VERSION
             && it.nodes.iter().any(|node| node.id == old)
-            && no_fault_tolerance(it.nodes.len()).is_some()
+            && fault_tolerance_warning(it.nodes.len()).is_some()
             && !served.iter().any(|it| it.channel == Some(hash.to_hex()))
     });
     let warnings = channels.values().map(|it| ProposalWarning {

@@ -39,7 +39,7 @@ pub(crate) fn warn(warnings: &[ModelWarning]) {
 }
 
 /// Prints a note on standard error if the model's performance cannot be assessed yet.
-pub(crate) fn note_inconclusive(standing: Option<&ModelStanding>) {
+pub(crate) fn warn_if_inconclusive(standing: Option<&ModelStanding>) {
     if let Some(it) = standing.filter(|it| ["too-few-cases", "pending"].contains(&&*it.verdict)) {
         output::notice(format_args!("{}", it.summary));
     }
@@ -50,6 +50,6 @@ pub(crate) fn note_inconclusive(standing: Option<&ModelStanding>) {
 pub(super) fn report(health: Option<&ModelHealth>) {
     if let Some(health) = health {
         warn(&health.warnings);
-        note_inconclusive(health.since_training.as_ref());
+        warn_if_inconclusive(health.since_training.as_ref());
     }
 }

@@ -152,7 +152,7 @@ impl Classifier {
             return Err(Failure::failed("invalid-model", message, hint).into());
         }
         let path = self.directory.join(CARD);
-        ensure!(faults.is_empty(), invalid(&path, &registry::describe_faults(faults)));
+        ensure!(faults.is_empty(), invalid(&path, &registry::describe_validation_errors(faults)));
         serde_json::from_value(card).with_context(|| format!("cannot read {}", path.display()))
     }
 }
@@ -272,7 +272,7 @@ pub(super) async fn register_once(
             return Ok(Some(model));
         }
     }
-    Err(registry::names_taken(family))
+    Err(registry::no_free_name_error(family))
 }
 
 /// Checks that each version is on the ledger, and that its record may still be used for training.

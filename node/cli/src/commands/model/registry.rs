@@ -156,7 +156,7 @@ impl UnregisteredModel {
                 return Ok(model);
             }
         }
-        Err(names_taken(family))
+        Err(no_free_name_error(family))
     }
 }
 
@@ -198,7 +198,7 @@ pub(super) async fn next_names(client: &Client, family: &str) -> anyhow::Result<
 }
 
 /// Returns the error to report when every name from [`next_names`] is taken.
-pub(super) fn names_taken(family: &str) -> anyhow::Error {
+pub(super) fn no_free_name_error(family: &str) -> anyhow::Error {
     anyhow::anyhow!("the next {NAME_ATTEMPTS} numbers of {family} are taken; choose another --name")
 }
 
@@ -218,7 +218,7 @@ pub(super) async fn file_card<C: Serialize>(
         Some(problem) => return Err(ClientError::from(Box::new(problem)).into()),
         None => {}
     }
-    let faults = describe_faults(&filing.faults);
+    let faults = describe_validation_errors(&filing.faults);
     let id = filing.id.with_context(|| {
         format!("the node refused the model card: {faults}. The node must know the schema model/3, or model/5 for an external model, and a table schema-model must publish it")
     })?;
@@ -229,7 +229,7 @@ pub(super) async fn file_card<C: Serialize>(
 }
 
 /// Returns the validation errors of a card as one line.
-pub(super) fn describe_faults(faults: &[Fault]) -> String {
+pub(super) fn describe_validation_errors(faults: &[Fault]) -> String {
     let faults = faults.iter().map(|it| format!("{} {}", it.pointer, it.hint));
     faults.collect::<Vec<_>>().join("; ")
 }

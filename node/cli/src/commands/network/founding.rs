@@ -27,7 +27,7 @@ pub fn draft(config: &Path, contracts: &Path, to: &Path, json: bool) -> anyhow::
     let to = to.display();
     output::result(
         json,
-        &json!({ "network": name, "draft": to.to_string(), "awaiting": draft.awaiting() }),
+        &json!({ "network": name, "draft": to.to_string(), "awaiting": draft.pending_members() }),
         format_args!(
             "Drafted network {name} in {to}. Pass the file from member to member. Each member runs:\n\n  \
              precinto --dir DIR network join {to} --member ID\n"
@@ -60,7 +60,7 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path, json: bool) -> anyho
     match join_status {
         JoinStatus::Unsigned => output::result(
             json,
-            &json!({ "network": name, "awaiting": draft.awaiting(), "unsigned": true }),
+            &json!({ "network": name, "awaiting": draft.pending_members(), "unsigned": true }),
             format_args!(
                 "{}\nTake {file} to the machine with these keys, and run:\n\n  \
                  precinto network sign {file} --root-key KEY --admin-key KEY\n\n\

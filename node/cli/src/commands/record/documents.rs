@@ -1,4 +1,4 @@
-//! JSON documents, from files and from records.
+//! Reads JSON documents from input files, and extracts them from the records that a node returns.
 
 use std::path::Path;
 
@@ -46,18 +46,18 @@ pub(crate) fn with_positions(
 ) -> anyhow::Result<Vec<Document>> {
     ensure!(!documents.is_empty(), "{} contains no documents", file.display());
     let shares_lines = documents.windows(2).any(|pair| pair[0].0 == pair[1].0);
-    let document = |(at, (line, text))| Document {
-        place: Place { line, position: shares_lines.then_some(at) },
+    let document = |(ordinal, (line, text))| Document {
+        place: Place { line, position: shares_lines.then_some(ordinal) },
         text,
     };
     Ok((1..).zip(documents).map(document).collect())
 }
 
-/// Describes how a version differs from a current one, starting with a comma. `added` has the newer
-/// fields of `record`.
-pub(super) fn state_suffix(record: &KeptRecord, added: &additions::Record) -> String {
+/// Returns a suffix such as `, erased` that describes the version's state, or an empty string for a
+/// current version. `extra_fields` holds the response fields that [`KeptRecord`] lacks.
+pub(super) fn state_suffix(record: &KeptRecord, extra_fields: &additions::Record) -> String {
     let withdrawn = record.withdrawn.as_ref().map(|it| format!(", withdrawn: {it}"));
-    let state = match added.state.as_deref() {
+    let state = match extra_fields.state.as_deref() {
         Some("withdrawn") if withdrawn.is_none() => ", withdrawn later",
         Some("replaced") => ", replaced by a correction",
         Some("expired") => ", past its retention period",
@@ -67,9 +67,9 @@ pub(super) fn state_suffix(record: &KeptRecord, added: &additions::Record) -> St
     withdrawn.unwrap_or_default() + state
 }
 
-/// Prints a note if a partner's record is partial, or no longer covered by an agreement. Used by
-/// commands whose output does not show those terms.
-pub(super) fn note_terms(record: &KeptRecord) {
+/// Prints a note if the owner withholds part of a record, or if no agreement covers the record any
+/// more. Commands call this when their normal output does not show these facts.
+pub(super) fn print_sharing_note(record: &KeptRecord) {
     if record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty()) {
         crate::output::notice(format_args!("note: no agreement in force covers this record"));
     }
@@ -84,11 +84,11 @@ pub(super) fn note_terms(record: &KeptRecord) {
 /// If the target node does not have the document.
 pub(super) fn of<'a>(
     record: &'a KeptRecord,
-    added: &additions::Record,
+    extra_fields: &additions::Record,
     is_lost: bool,
 ) -> Result<&'a str, Failure> {
     record.record.as_ref().map(|document| document.get()).ok_or_else(|| {
-        if record.withdrawn.as_deref() == Some("rights") || matches!(added.state.as_deref(), Some("erased" | "expired")) {
+        if record.withdrawn.as_deref() == Some("rights") || matches!(extra_fields.state.as_deref(), Some("erased" | "expired")) {
             return Failure::failed("no-document", format!("this version of record {} was erased", record.id), "an erasure is final");
         }
         if is_lost {

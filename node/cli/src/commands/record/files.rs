@@ -22,9 +22,10 @@ use crate::{
 
 /// Uploads a file to the node, or resumes an interrupted upload. `quiet` hides the progress bar.
 pub async fn attach(path: &Path, client: &Client, quiet: bool) -> anyhow::Result<Hash> {
-    let unreadable = || format!("cannot read {}", path.display());
-    let sent = upload(&mut File::open(path).with_context(unreadable)?, client, quiet).await;
-    sent.map_err(|error| if error.is::<io::Error>() { error.context(unreadable()) } else { error })
+    let read_error = || format!("cannot read {}", path.display());
+    let result = upload(&mut File::open(path).with_context(read_error)?, client, quiet).await;
+    result
+        .map_err(|error| if error.is::<io::Error>() { error.context(read_error()) } else { error })
 }
 
 /// Sends files to the node and prints their digests.
@@ -112,7 +113,7 @@ struct ListedFile {
     bytes: u64,
     #[serde(default)]
     format: String,
-    /// Set instead of `format` for the file of a document or a table.
+    /// Records of documents and tables set this field instead of `format`.
     #[serde(default)]
     media_type: String,
 }
@@ -130,22 +131,23 @@ impl ListedFile {
 pub(super) async fn fetch(
     client: &Client,
     (record_type, id, member): (RecordType, &str, Option<&str>),
-    to: &Path,
+    output_dir: &Path,
     json: bool,
 ) -> anyhow::Result<()> {
     let record = client.record(record_type.name(), id, member).received().await?;
-    let added: additions::Record = record.decode()?;
+    let extra_fields: additions::Record = record.decode()?;
     let is_lost = client.is_lost(record_type.name(), &record).await?;
-    documents::note_terms(&record);
+    documents::print_sharing_note(&record);
     let RecordFiles { images, spectra, photos, file } =
-        serde_json::from_str(documents::of(&record, &added, is_lost)?)?;
-    fs::create_dir_all(to).with_context(|| format!("cannot create {}", to.display()))?;
+        serde_json::from_str(documents::of(&record, &extra_fields, is_lost)?)?;
+    fs::create_dir_all(output_dir)
+        .with_context(|| format!("cannot create {}", output_dir.display()))?;
     let mut files = Vec::new();
     for file in images.iter().chain(&spectra).chain(&photos).chain(&file) {
-        let target = to.join(&file.sha256).with_extension(file.extension());
+        let target = output_dir.join(&file.sha256).with_extension(file.extension());
         if !target.exists() {
-            let of = (record_type.name(), id, record.member.as_str());
-            write(client, of, file, &target, json).await?;
+            let record_key = (record_type.name(), id, record.member.as_str());
+            write(client, record_key, file, &target, json).await?;
         }
         let path = target.display().to_string();
         if !json {
@@ -164,38 +166,38 @@ pub(super) async fn fetch(
 async fn write(
     client: &Client,
     record: (&str, &str, &str),
-    listed: &ListedFile,
+    listed_file: &ListedFile,
     target: &Path,
     json: bool,
 ) -> anyhow::Result<()> {
-    let part = Temporary::adopt(target.with_extension("part"));
-    let mut file =
-        File::create(part.path()).with_context(|| format!("cannot write {}", target.display()))?;
-    download(client, record, (&listed.sha256, listed.bytes), &mut file, json).await?;
-    Ok(part.publish(target)?)
+    let partial_file = Temporary::adopt(target.with_extension("part"));
+    let mut file = File::create(partial_file.path())
+        .with_context(|| format!("cannot write {}", target.display()))?;
+    download(client, record, (&listed_file.sha256, listed_file.bytes), &mut file, json).await?;
+    Ok(partial_file.publish(target)?)
 }
 
-/// Writes a record's file of this SHA-256 and size to `to`, and checks the digest at the end.
+/// Downloads one of a record's files into `writer`, then checks the content against `sha256`.
 pub(crate) async fn download(
     client: &Client,
     (record_type, id, member): (&str, &str, &str),
     (sha256, bytes): (&str, u64),
-    to: &mut impl Write,
+    writer: &mut impl Write,
     json: bool,
 ) -> anyhow::Result<()> {
     let digest: Hash = sha256.parse()?;
     let chunks = bytes.div_ceil(CHUNK_BYTES as u64) as u32;
     let mut progress = Progress::new("Downloading", Some(chunks as usize), !json);
-    let mut found = Sha256::new();
+    let mut hasher = Sha256::new();
     for index in 0..chunks {
         let content: Result<_, ClientError> =
             client.chunk(record_type, id, member, (&digest, index)).await;
         let content = content?;
-        found.update(&content);
-        to.write_all(&content)?;
+        hasher.update(&content);
+        writer.write_all(&content)?;
         progress.add(1);
     }
-    if found.finalize()[..] != digest.as_bytes()[..] {
+    if hasher.finalize()[..] != digest.as_bytes()[..] {
         let message = format!("the downloaded file does not match its SHA-256 digest {digest}");
         return Err(Failure::failed("wrong-digest", message, "notify the record's owner").into());
     }

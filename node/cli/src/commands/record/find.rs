@@ -38,9 +38,9 @@ pub(super) struct Filter {
     /// Type of the records
     #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
     record_type: RecordType,
-    /// Words to search for in descriptions and remarks. In control results, the names of countries,
-    /// drugs, irregularities, methods of concealment and modes of transport match too, in English,
-    /// Spanish, French or Portuguese
+    /// Words to search for in descriptions and remarks. In control results, the words also match
+    /// the names of countries, drugs, irregularities, methods of concealment and modes of
+    /// transport. These names can be in English, Spanish, French or Portuguese
     text: Vec<String>,
     /// Only records of the member with this id; default: all records at your node, including those
     /// received from partners
@@ -116,12 +116,12 @@ pub struct Find {
     /// `record import` reads
     #[arg(long, short, value_name = "FILE", requires = "export", conflicts_with_all = ["receipts", "member", "limit"])]
     output: Option<PathBuf>,
-    /// Add to each record the node's receipt that proves the transaction is in the log (a COSE
-    /// statement in hexadecimal)
+    /// Include each record's receipt (COSE, in hexadecimal), which proves that its transaction is
+    /// in the log
     #[arg(long, requires = "export")]
     receipts: bool,
-    /// Only your own records, and partners' records that an agreement in force shares for this
-    /// purpose
+    /// Only your own records, and partners' records that are shared for this purpose under an
+    /// agreement in force
     #[arg(long, value_parser = EnumParser(Purpose::ALL, Purpose::name))]
     purpose: Option<Purpose>,
     /// Also list withdrawn records, which --finding, --irregularity, --category, --drug and
@@ -137,7 +137,8 @@ pub struct Find {
     incomplete: bool,
 }
 
-/// A search. The Rust client's `RecordFilter` is frozen, so the CLI sends the parameters itself.
+/// The parameters of a record search. The CLI builds them itself, because no fields can be added to
+/// the Rust client's `RecordFilter`.
 #[derive(Clone)]
 pub(super) struct Query {
     pub(super) kind: &'static str,
@@ -149,7 +150,7 @@ impl Query {
         self.parameters.extend(value.map(|it| (name, it.to_string())));
     }
 
-    /// Returns the page at a cursor.
+    /// Fetches up to `limit` matching records, starting at `cursor`.
     pub(super) async fn page(
         mut self,
         client: &Client,
@@ -194,24 +195,25 @@ impl Find {
     /// Lists or exports the matching records.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let create = |file| RecordTable::create(file, self.filter.record_type);
-        let mut exported = self.output.map(create).transpose()?;
+        let mut export_table = self.output.map(create).transpose()?;
         let mut query = self.filter.read();
         let kind = query.kind;
-        if exported.is_some() {
-            // Export only the member's own records: an import of the table would file a partner's
-            // record as the member's own.
+        if export_table.is_some() {
+            // Export only the member's own records. Otherwise, importing the table again would
+            // store partners' records as if they were this member's.
             query.set("member", Some(client.status().await?.member));
         }
         let limit = if self.export { usize::MAX } else { self.limit };
-        let mut found = Received::<Vec<KeptRecord>>::list();
+        let mut records = Received::<Vec<KeptRecord>>::list();
         let mut is_complete = false;
         let mut count = 0;
         let mut excluded = 0;
         let mut resume = None;
         if self.export {
             let member = query.parameters.get("member").map(String::as_str);
-            let needed = RequiredRecords { record_type: kind, purpose: self.purpose, member };
-            needed.wait(client, self.incomplete).await?;
+            let required_records =
+                RequiredRecords { record_type: kind, purpose: self.purpose, member };
+            required_records.wait(client, self.incomplete).await?;
         }
         let is_incremental = self.changed_since.is_some();
         if is_incremental {
@@ -226,17 +228,17 @@ impl Find {
         let request = |cursor: Option<String>, remaining: usize| {
             let client = client.clone();
             let query = query.clone();
-            let wanted = PAGE_SIZE.min(u32::try_from(remaining).unwrap_or(PAGE_SIZE));
+            let page_size = PAGE_SIZE.min(u32::try_from(remaining).unwrap_or(PAGE_SIZE));
             tokio::spawn(cut_off::observed(async move {
-                query.page(&client, cursor, wanted).received().await
+                query.page(&client, cursor, page_size).received().await
             }))
         };
         let mut has_warned = false;
-        let mut requested = Some(request(None, limit));
-        while let Some(response) = requested.take() {
+        let mut pending_request = Some(request(None, limit));
+        while let Some(response) = pending_request.take() {
             let page = response.await??;
-            let added: additions::RecordPage = page.decode()?;
-            if added.unknown_identifiers && !std::mem::replace(&mut has_warned, true) {
+            let extra_fields: additions::RecordPage = page.decode()?;
+            if extra_fields.unknown_identifiers && !std::mem::replace(&mut has_warned, true) {
                 output::notice(format_args!(
                     "warning: This firm has an unpublished identifier that the node does not know. To find results \
                      that name only that identifier, search for it too. [unknown-identifiers]"
@@ -247,13 +249,14 @@ impl Find {
             count += page.records.len();
             is_complete = page.next.is_none();
             if !is_complete && count < limit {
-                // The node reads the next page while this one is written.
-                requested = Some(request(page.next.clone(), limit - count));
+                // Request the next page now, so that the node reads it while this page is being
+                // written.
+                pending_request = Some(request(page.next.clone(), limit - count));
             }
             if !self.export {
-                found.gather(page, "records", |it| &mut it.records);
-            } else if let Some(exported) = &mut exported {
-                page.records.iter().try_for_each(|it| exported.add(it))?;
+                records.gather(page, "records", |it| &mut it.records);
+            } else if let Some(export_table) = &mut export_table {
+                page.records.iter().try_for_each(|it| export_table.add(it))?;
             } else if !page.records.is_empty() {
                 let rows = page.records.iter().map(|it| row(client, it, self.receipts));
                 let rows: Vec<String> =
@@ -261,8 +264,8 @@ impl Find {
                 output::line(format_args!("{}", rows.join("\n")));
             }
         }
-        if let Some(exported) = exported {
-            count = exported.finish(json)?;
+        if let Some(export_table) = export_table {
+            count = export_table.finish(json)?;
         }
         if let Some(purpose) = self.purpose.filter(|_| excluded > 0) {
             output::notice(format_args!(
@@ -275,13 +278,17 @@ impl Find {
                 output::notice(format_args!("For later changes: --changed-since {it}"));
             }
         } else if json {
-            output::json(&serde_json::json!({ "records": found, "complete": is_complete }));
+            output::json(&serde_json::json!({ "records": records, "complete": is_complete }));
         } else {
-            let added: Vec<additions::Record> = found.decode()?;
-            output::table(&table(&found, &added, kind == RecordType::ControlResult.name()));
-            let rest = if is_complete { "" } else { "; increase --limit to see more" };
+            let extra_fields: Vec<additions::Record> = records.decode()?;
+            output::table(&table(
+                &records,
+                &extra_fields,
+                kind == RecordType::ControlResult.name(),
+            ));
+            let limit_hint = if is_complete { "" } else { "; increase --limit to see more" };
             let noun = if count == 1 { "record" } else { "records" };
-            output::line(format_args!("{count} {noun}{rest}"));
+            output::line(format_args!("{count} {noun}{limit_hint}"));
             cut_off::print();
         }
         Ok(())
@@ -299,7 +306,8 @@ async fn row(client: &Client, record: &KeptRecord, with_receipt: bool) -> anyhow
         record: &'a KeptRecord,
         #[serde(skip_serializing_if = "Option::is_none")]
         receipt: Option<String>,
-        /// Set here instead of by `cut_off::marked`, which would reformat the document's JSON.
+        /// Set here instead of by `cut_off::with_cut_off_column`, which would reformat the
+        /// document's JSON.
         #[serde(skip_serializing_if = "Option::is_none")]
         node_cut_off_since: Option<String>,
     }
@@ -310,20 +318,24 @@ async fn row(client: &Client, record: &KeptRecord, with_receipt: bool) -> anyhow
     Ok(serde_json::to_string(&Row { record, receipt, node_cut_off_since: cut_off::since() })?)
 }
 
-fn table(found: &[KeptRecord], added: &[additions::Record], are_results: bool) -> Table {
+fn table(
+    records: &[KeptRecord],
+    extra_fields: &[additions::Record],
+    are_control_results: bool,
+) -> Table {
     let mut headings = vec!["MEMBER", "RECORD", "REFERENCE", "VERSION", "SUMMARY"];
-    headings.extend(["FOUND", "ROUTE"].into_iter().filter(|_| are_results));
+    headings.extend(["FOUND", "ROUTE"].into_iter().filter(|_| are_control_results));
     headings.extend(["RECORDED AT (UTC)", "REPORTING DELAY"]);
     let mut table = Table::new(headings);
-    for (record, added) in found.iter().zip(added) {
+    for (record, extra_fields) in records.iter().zip(extra_fields) {
         let is_uncovered = record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty());
         let withdrawn = record.withdrawn.as_ref().map(|it| format!("WITHDRAWN ({it}), was: "));
         let corrected =
-            added.replaces_held.map(|it| format!("CORRECTED since version {it}, now: "));
+            extra_fields.replaces_held.map(|it| format!("CORRECTED since version {it}, now: "));
         let mut cells = vec![
             record.member.clone(),
             record.id.clone(),
-            added
+            extra_fields
                 .reference
                 .as_deref()
                 .map_or_else(|| reference(record.record.as_deref()), output::plain),
@@ -332,7 +344,7 @@ fn table(found: &[KeptRecord], added: &[additions::Record], are_results: bool) -
                 + &facts(&record.public.facts)
                 + if is_uncovered { " (no agreement in force)" } else { "" },
         ];
-        if are_results {
+        if are_control_results {
             let document =
                 record.record.as_ref().and_then(|it| serde_json::from_str::<Value>(it.get()).ok());
             let result = ResultOutline::of(&document.unwrap_or_default());
@@ -347,7 +359,8 @@ fn table(found: &[KeptRecord], added: &[additions::Record], are_results: bool) -
     table
 }
 
-/// The administration's own reference of a document.
+/// Returns the reference that the administration assigned to a document, or a placeholder if it is
+/// not available.
 pub(super) fn reference(document: Option<&RawValue>) -> String {
     let document = document.and_then(|it| serde_json::from_str::<Value>(it.get()).ok());
     let Some(document) = document else { return "(not at this node)".into() };
@@ -357,7 +370,7 @@ pub(super) fn reference(document: Option<&RawValue>) -> String {
 
 /// Formats the public facts that are strings or lists of strings, and omits the others.
 fn facts(facts: &Value) -> String {
-    let shown = |value: &Value| match value {
+    let format_value = |value: &Value| match value {
         Value::String(text) => Some(text.clone()),
         Value::Array(list) if !list.is_empty() => {
             Some(list.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("+"))
@@ -365,13 +378,16 @@ fn facts(facts: &Value) -> String {
         _ => None,
     };
     let values = facts.as_object().into_iter().flat_map(|facts| facts.values());
-    values.filter_map(shown).collect::<Vec<_>>().join(" ")
+    values.filter_map(format_value).collect::<Vec<_>>().join(" ")
 }
 
 /// Prints a record as text.
-pub(super) fn print(record: &KeptRecord, added: &additions::Record) {
-    let withdrawn = super::documents::state_suffix(record, added);
-    output::line(format_args!("record      {}, version {}{withdrawn}", record.id, record.version));
+pub(super) fn print(record: &KeptRecord, extra_fields: &additions::Record) {
+    let state_suffix = super::documents::state_suffix(record, extra_fields);
+    output::line(format_args!(
+        "record      {}, version {}{state_suffix}",
+        record.id, record.version
+    ));
     output::line(format_args!("owner       {}", record.member));
     output::line(format_args!("recorded at {} UTC", output::time(record.recorded_ms)));
     if let Some(Delay { entry_ms, recording_ms }) = record.delay {
@@ -400,15 +416,15 @@ pub(super) fn print(record: &KeptRecord, added: &additions::Record) {
         Some(document) => output::line(format_args!("\n{}", document.get())),
         None => output::line(format_args!("\nThis node does not have the document.")),
     }
-    if let Some(version) = added.replaces_held {
+    if let Some(version) = extra_fields.replaces_held {
         output::line(format_args!(
             "It holds version {version}, which the owner has corrected. To read that version, add --version {version}."
         ));
     }
-    if !added.withheld.is_empty() {
+    if !extra_fields.withheld.is_empty() {
         output::line(format_args!(
             "\nThe record's owner does not share these fields: {}",
-            output::plain(&added.withheld.join(" "))
+            output::plain(&extra_fields.withheld.join(" "))
         ));
     } else if record.partial {
         output::line(format_args!("\nThe record's owner does not share the other fields."));

@@ -13,8 +13,7 @@ use crate::output::{
     received::{Receive, Received},
 };
 
-/// Maximum number of characters that are shown of a value. `record show --version` prints the whole
-/// value.
+/// Values are truncated to this many characters. `record show --version` prints them in full.
 const MAX_VALUE_CHARS: usize = 60;
 
 /// Prints the versions of a record. `member` is its owner, and defaults to the node's member.
@@ -24,21 +23,25 @@ pub(super) async fn run(
     json: bool,
 ) -> anyhow::Result<()> {
     let mut versions = Received::list();
-    let mut from = None;
+    let mut cursor = None;
     loop {
-        let page = client.record_versions(record_type.name(), id, member, from).received().await?;
-        from = versions.gather(page, "versions", |it| &mut it.versions).next;
-        if from.is_none() {
+        let page =
+            client.record_versions(record_type.name(), id, member, cursor).received().await?;
+        cursor = versions.gather(page, "versions", |it| &mut it.versions).next;
+        if cursor.is_none() {
             break;
         }
     }
     if json {
         output::json(&serde_json::json!({ "versions": versions }));
     } else {
-        let added: Vec<additions::Record> = versions.decode()?;
-        versions.iter().zip(&added).for_each(|(version, added)| print(version, added));
-        if let Some(held) = versions.iter().rfind(|it| it.version.sharing.is_some()) {
-            super::documents::note_terms(&held.version);
+        let extra_fields: Vec<additions::Record> = versions.decode()?;
+        versions
+            .iter()
+            .zip(&extra_fields)
+            .for_each(|(version, extra_fields)| print(version, extra_fields));
+        if let Some(shared_version) = versions.iter().rfind(|it| it.version.sharing.is_some()) {
+            super::documents::print_sharing_note(&shared_version.version);
         }
     }
     Ok(())
@@ -46,13 +49,13 @@ pub(super) async fn run(
 
 fn print(
     RecordVersion { version, author, changes, more_changes }: &RecordVersion,
-    added: &additions::Record,
+    extra_fields: &additions::Record,
 ) {
-    let withdrawn = super::documents::state_suffix(version, added);
-    let author = author.as_ref().map(|it| format!(", {}", author_of(it)));
+    let state_suffix = super::documents::state_suffix(version, extra_fields);
+    let author = author.as_ref().map(|it| format!(", {}", format_author(it)));
     let recorded = output::time(version.recorded_ms);
     let author = author.unwrap_or_default();
-    output::line(format_args!("version {}, {recorded} UTC{author}{withdrawn}", version.version));
+    output::line(format_args!("version {}, {recorded} UTC{author}{state_suffix}", version.version));
     print_changes(changes.as_deref().unwrap_or_default(), *more_changes);
 }
 
@@ -70,7 +73,7 @@ pub(super) fn print_changes(changes: &[Change], more_changes: Option<usize>) {
 
 /// Formats a version's author, which is either a pseudonym, or an object with a pseudonym and a
 /// method.
-fn author_of(author: &Value) -> String {
+fn format_author(author: &Value) -> String {
     let text = |name: &str| author.get(name).and_then(Value::as_str);
     let pseudonym = author.as_str().or(text("pseudonym")).unwrap_or_default();
     let method = text("method").map(|it| format!(" ({it})")).unwrap_or_default();
@@ -94,9 +97,9 @@ mod tests {
     #[test]
     fn authors_and_values_are_shortened() {
         let pseudonym = "5f0c1e7a9b3d4862a1c0ffee00d1ce42";
-        assert_eq!(author_of(&json!(pseudonym)), "by 5f0c1e7a9b3d4862");
+        assert_eq!(format_author(&json!(pseudonym)), "by 5f0c1e7a9b3d4862");
         let author = json!({ "pseudonym": pseudonym, "method": "goods" });
-        assert_eq!(author_of(&author), "by 5f0c1e7a9b3d4862 (goods)");
+        assert_eq!(format_author(&author), "by 5f0c1e7a9b3d4862 (goods)");
         assert_eq!(abbreviate(&json!("ñ".repeat(100))).chars().count(), MAX_VALUE_CHARS + 3);
         assert_eq!(abbreviate(&json!({ "a": 1 })), "{\"a\":1}");
     }

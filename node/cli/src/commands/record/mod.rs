@@ -1,5 +1,4 @@
-//! `precinto record`: private records, which the member's node stores and notarizes. `file` writes
-//! and `find` searches.
+//! `precinto record`: commands for private records, which the member's node stores and notarizes.
 
 mod approval;
 mod codes;
@@ -76,7 +75,7 @@ pub enum RecordCommand {
     /// version. Filing the same document again changes nothing (idempotent), so you can repeat an
     /// interrupted run
     File(File),
-    /// File the rows of a table (CSV, XLSX, XLS, ODS or JSON) as records
+    /// Import the rows of a table (CSV, XLSX, XLS, ODS or JSON) as records
     #[command(after_help = import::HELP)]
     Import(Box<import::Import>),
     /// Find records
@@ -106,7 +105,7 @@ pub enum RecordCommand {
         #[command(flatten)]
         proof: ProofArgs,
     },
-    /// Write a complete record of your member and its proof to one JSON file, which
+    /// Write one of your member's records, complete and with its proof, to a JSON file that
     /// `precinto verify` checks offline
     #[command(disable_version_flag = true)]
     Export(export::Export),
@@ -146,15 +145,14 @@ pub enum RecordCommand {
         #[arg(required = true)]
         files: Vec<PathBuf>,
     },
-    /// List the uploaded files that no record or table names; the node erases them after seven
+    /// List the uploaded files that no record or table refers to; the node erases them after seven
     /// days. Needs the role `admin`
     Uploads {
         /// Erase this upload now; may be repeated
         #[arg(long, value_name = "SHA256")]
         remove: Vec<precinto_protocol::hash::Hash>,
     },
-    /// Download the files that a record lists to a directory, from your node or from the owner's
-    /// node
+    /// Download a record's files into a directory, from your node or from the owner's node
     Fetch {
         /// Type of the record
         #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
@@ -186,8 +184,9 @@ pub enum RecordCommand {
         /// Id of the record
         id: String,
     },
-    /// Show a partner node's complete access report for one period, as notarized in a transaction
-    /// that `record holders` lists. With --json, also print the proof for third parties
+    /// Show a partner node's complete access report for one period. Specify the transaction that
+    /// notarized the report, as listed by `record holders`. With --json, also print the proof for
+    /// third parties
     Reading {
         /// Id of the transaction
         transaction: String,
@@ -207,9 +206,9 @@ pub enum RecordCommand {
         #[arg(long, value_name = "VERSION")]
         follows: Option<u32>,
     },
-    /// List every record and version at this node that mentions a person or a firm, with its
-    /// holders and their reads, to answer a request for access. Needs the role `supervisor` or
-    /// `auditor`
+    /// List every record and version at this node that mentions a person or a firm, and show who
+    /// holds and has read each. Use this to answer a data subject access request. Needs the role
+    /// `supervisor` or `auditor`
     Mentions(mentions::Mentions),
     /// Erase the replaced versions of your record permanently, at your member and at all partners.
     /// The newest version stays. Needs the role `supervisor`
@@ -243,7 +242,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             let record_type = record_type.name();
             let member = member.as_deref();
             let started_ms = proof.start(&client).await?;
-            let found = match version {
+            let record = match version {
                 None => client.record(record_type, &id, member).received().await?,
                 Some(number) => {
                     client.record_version(record_type, &id, member, number).received().await?
@@ -256,29 +255,31 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
                     ProofOf::Record {
                         record_type,
                         id: &id,
-                        member: &found.member,
+                        member: &record.member,
                         version,
                         fields: &fields,
                     },
                     started_ms,
                 )
                 .await?;
-            let added: additions::Record = found.decode()?;
-            let is_lost = client.is_lost(record_type, &found).await?;
+            let extra_fields: additions::Record = record.decode()?;
+            let is_lost = client.is_lost(record_type, &record).await?;
             if document {
-                documents::note_terms(&found);
-                if let Some(marks) = documents::state_suffix(&found, &added).strip_prefix(", ") {
-                    output::notice(format_args!("note: this version is {marks}"));
+                documents::print_sharing_note(&record);
+                if let Some(state) =
+                    documents::state_suffix(&record, &extra_fields).strip_prefix(", ")
+                {
+                    output::notice(format_args!("note: this version is {state}"));
                 }
-                output::line(format_args!("{}", documents::of(&found, &added, is_lost)?));
+                output::line(format_args!("{}", documents::of(&record, &extra_fields, is_lost)?));
             } else if json && is_lost {
-                let mut marked = serde_json::to_value(&found)?;
-                marked["lost"] = true.into();
-                output::json(&marked);
+                let mut record_json = serde_json::to_value(&record)?;
+                record_json["lost"] = true.into();
+                output::json(&record_json);
             } else if json {
-                output::json(&found);
+                output::json(&record);
             } else {
-                find::print(&found, &added);
+                find::print(&record, &extra_fields);
                 if is_lost {
                     output::line(format_args!(
                         "The owner has lost it, and no partner could return it."
@@ -303,26 +304,26 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             files::fetch(&client()?, (record_type, &id, member.as_deref()), &to, json).await
         }
         RecordCommand::Agree { id, member } => {
-            let answer =
+            let response =
                 client()?.agree_with_annotations(&id, &member, Some(WAIT)).received().await?;
             if json {
-                return tx::report(&answer, json);
+                return tx::report(&response, json);
             }
-            tx::check_final(&answer)?;
+            tx::check_final(&response)?;
             output::line(format_args!("agreed with the annotations of {id}"));
             Ok(())
         }
         RecordCommand::Holders { record_type, id } => {
-            // Check for a recovery first. If it ended between the two requests, a holder could be
-            // missing without a warning.
+            // Check first whether the node is recovering. A later check would miss a recovery that
+            // ended between the two requests, and a holder could be missing without a warning.
             if client()?.exchange_report().await.is_ok_and(|it| it.recovery.is_some()) {
                 output::notice(format_args!("{}", crate::commands::exchange::RECOVERING));
             }
-            let answer = client()?.holders(record_type.name(), &id).received().await?;
+            let response = client()?.holders(record_type.name(), &id).received().await?;
             if json {
-                output::json(&answer)
+                output::json(&response)
             } else {
-                holders::print(&answer.decode::<HoldersAnswer>()?.holders)
+                holders::print(&response.decode::<HoldersAnswer>()?.holders)
             }
             Ok(())
         }

@@ -9,8 +9,8 @@ use serde_json::json;
 
 use crate::output;
 
-/// Prints text from another member's file. Control characters could hide from a signer what the
-/// file decides.
+/// Prints text from another member's file, with control characters replaced. They could otherwise
+/// hide part of the decision from the signer.
 fn line(text: &str) {
     output::line(format_args!("{}", text.replace(char::is_control, "\u{fffd}")));
 }
@@ -41,14 +41,14 @@ pub(super) fn decision(decision: &Decision, json: bool) {
     for (method, policy) in &decision.policies {
         line(&format!("  {method}: {policy}"));
     }
-    for (fate, nodes) in
+    for (verb, nodes) in
         [("Keep", &decision.kept), ("Retire", &decision.retired), ("Add", &decision.added)]
     {
         for node in nodes {
-            let at = if node.addresses.is_empty() { "" } else { ", at " };
+            let address_prefix = if node.addresses.is_empty() { "" } else { ", at " };
             let addresses = node.addresses.join(", ");
             line(&format!(
-                "{fate} node {} of {}: {}{at}{addresses}",
+                "{verb} node {} of {}: {}{address_prefix}{addresses}",
                 node.node, node.member, node.role
             ));
             for (purpose, id) in &node.key_ids {
@@ -67,7 +67,7 @@ pub(super) fn decision(decision: &Decision, json: bool) {
         transactions("Transactions cut off at the drafting node", &decision.cut_off);
     }
     let voters = decision.kept.iter().chain(&decision.added).filter(|it| it.role == "voter");
-    if is_recovery && let Some(risk) = precinto_api::no_fault_tolerance(voters.count()) {
+    if is_recovery && let Some(risk) = precinto_api::fault_tolerance_warning(voters.count()) {
         line(&format!("Warning: after the recovery, {risk}"));
     }
     if let Some(version) = decision.activates {
@@ -123,16 +123,16 @@ pub(super) fn call(request: &RootRequest, files: &[String], json: bool) {
     line(&format!("The call expires at {expires} UTC"));
 }
 
-pub(super) fn applied(applied: &RecoveryReport, json: bool) {
+pub(super) fn applied(recovery: &RecoveryReport, json: bool) {
     if json {
-        return output::json(applied);
+        return output::json(recovery);
     }
-    if let Some(report) = &applied.report {
-        transactions("Transactions of this node that the recovery loses", &applied.lost);
+    if let Some(report) = &recovery.report {
+        transactions("Transactions of this node that the recovery loses", &recovery.lost);
         line(&format!("The report is in {report}"));
     }
-    let RecoveryReport { node, epoch, .. } = applied;
-    match applied.outcome {
+    let RecoveryReport { node, epoch, .. } = recovery;
+    match recovery.outcome {
         Outcome::Survivor => line(&format!("Node {node} is now in epoch {epoch}: start the node")),
         Outcome::Successor => {
             line(&format!("Node {node} is ready to join epoch {epoch}: start the node"))

@@ -1,4 +1,5 @@
-//! `precinto root submit`, which also reports the channels that a change has not reached.
+//! `precinto root submit`: submits a change, and reports the channels in which it is not yet in
+//! effect.
 
 use std::{collections::BTreeMap, path::Path};
 
@@ -24,7 +25,8 @@ use crate::{
 
 const UNFINISHED: &str = "channels-unfinished";
 
-/// The result. A transaction is absent if the change was already in effect.
+/// The result of `root submit`. A channel's entry is `None` if the change was already in effect
+/// there.
 #[derive(Serialize)]
 struct SubmitResult {
     #[serde(flatten)]
@@ -35,14 +37,14 @@ struct SubmitResult {
 
 impl SubmitResult {
     async fn print(&mut self, client: &Client, member: &str, json: bool) -> anyhow::Result<()> {
-        let text = |answer: &Option<RootAnswer>| match answer {
+        let describe = |response: &Option<RootAnswer>| match response {
             Some(it) => format!("Committed transaction {} in block {}", it.transaction, it.height),
             None => "The change is already in effect".to_owned(),
         };
         if !json {
-            output::line(format_args!("{}", text(&self.first)));
-            for (name, answer) in &self.channels {
-                output::line(format_args!("{} (channel {name})", text(answer)));
+            output::line(format_args!("{}", describe(&self.first)));
+            for (name, response) in &self.channels {
+                output::line(format_args!("{} (channel {name})", describe(response)));
             }
         }
         self.channel_differences = reach::differences(client, member).await?;
@@ -72,13 +74,13 @@ pub(super) async fn submit(file: &Path, target: &TargetArgs, json: bool) -> anyh
     }
     let target = Target::from_args(target)?;
     let client = target.client()?;
-    let answer = match &document {
+    let response = match &document {
         Document::Statement(statement) => client.submit_root_statement(&statement.signed).await?,
         Document::Seal(file) => client.submit_seal(&file.seal).await?,
-        Document::Call(call) => return calls(file, call, &target, json).await,
+        Document::Call(call) => return submit_calls(file, call, &target, json).await,
     };
     let member = client.status().await?.member;
-    SubmitResult::new(Some(answer)).print(&client, &member, json).await?;
+    SubmitResult::new(Some(response)).print(&client, &member, json).await?;
     match action.filter(|_| target.channel() == MAIN_CHANNEL) {
         Some(RootAction::Enable(_)) => output::notice(format_args!(
             "note: each additional channel needs its own statement. Every member runs `precinto status` at each of its \
@@ -94,19 +96,25 @@ pub(super) async fn submit(file: &Path, target: &TargetArgs, json: bool) -> anyh
 
 /// Submits a root call and, if the target channel is `main`, the matching calls of the additional
 /// channels. After a failure in an additional channel, continues with the others.
-async fn calls(file: &Path, first: &RootCall, target: &Target, json: bool) -> anyhow::Result<()> {
+async fn submit_calls(
+    file: &Path,
+    first: &RootCall,
+    target: &Target,
+    json: bool,
+) -> anyhow::Result<()> {
     let client = target.client()?;
     let request = &first.request;
     let is_main = target.channel() == MAIN_CHANNEL;
-    let others = if is_main { root::calls_beside(file, request)? } else { Vec::new() };
-    let mut done = SubmitResult::new(match others.is_empty() {
+    let additional_calls =
+        if is_main { root::find_sibling_calls(file, request)? } else { Vec::new() };
+    let mut outcome = SubmitResult::new(match additional_calls.is_empty() {
         true => Some(client.submit_root_call(first).await?),
         false => submit_unless_in_effect(&client, first).await?,
     });
-    let served = reach::channels(target).await?;
-    let mut failed = Vec::new();
-    for (name, call) in others {
-        let result = if served.contains(&name) {
+    let served_channels = reach::channels(target).await?;
+    let mut failures = Vec::new();
+    for (name, call) in additional_calls {
+        let result = if served_channels.contains(&name) {
             submit_unless_in_effect(&target.in_channel(&name).client()?, &call).await
         } else {
             let message = format!(
@@ -116,25 +124,31 @@ async fn calls(file: &Path, first: &RootCall, target: &Target, json: bool) -> an
             Err(Failure::failed(UNFINISHED, message, "").into())
         };
         match result {
-            Ok(answer) => drop(done.channels.insert(name, answer)),
-            Err(error) => failed.push((name, error)),
+            Ok(response) => drop(outcome.channels.insert(name, response)),
+            Err(error) => failures.push((name, error)),
         }
     }
-    done.print(&client, &request.member, json).await?;
+    outcome.print(&client, &request.member, json).await?;
     if !is_main {
         return Ok(());
     }
     reach::warn_of_other_nodes(&client, &request.member).await?;
-    reach::all_succeeded(failed, "Keep the old key. It is safe to repeat this command")?;
+    reach::all_succeeded(failures, "Keep the old key. It is safe to repeat this command")?;
     let key_id = Some(KeyId::of(&request.key).to_string());
-    let lacks = |it: &&ChannelDifference| it.key_id == key_id || it.code == "not-compared";
-    let behind: Vec<&str> =
-        done.channel_differences.iter().filter(lacks).map(|it| it.channel.as_str()).collect();
-    if behind.is_empty() {
+    let is_unconfirmed = |it: &&ChannelDifference| it.key_id == key_id || it.code == "not-compared";
+    let unconfirmed_channels: Vec<&str> = outcome
+        .channel_differences
+        .iter()
+        .filter(is_unconfirmed)
+        .map(|it| it.channel.as_str())
+        .collect();
+    if unconfirmed_channels.is_empty() {
         return Ok(());
     }
-    let message =
-        format!("the change is in effect in main, but not confirmed in: {}", behind.join(", "));
+    let message = format!(
+        "the change is in effect in main, but not confirmed in: {}",
+        unconfirmed_channels.join(", ")
+    );
     let hint =
         "keep the old key, and run the commands that `precinto status` lists at the member's node";
     Err(Failure::failed(UNFINISHED, message, hint).into())
@@ -152,11 +166,12 @@ async fn submit_unless_in_effect(
             admins.retain(|it| {
                 it.roles.contains(&Role::Admin) && it.status == IdentityStatus::Active
             });
-            let new = admins.iter().find(|it| it.public_key == *key);
+            let new_admin = admins.iter().find(|it| it.public_key == *key);
             // With `revoke_others`, the call is in effect only if no older admin key is still
             // active.
-            new.is_some_and(|new| {
-                !revoke_others || admins.iter().all(|it| it.valid_from_ms >= new.valid_from_ms)
+            new_admin.is_some_and(|new_admin| {
+                !revoke_others
+                    || admins.iter().all(|it| it.valid_from_ms >= new_admin.valid_from_ms)
             })
         }
         _ => configuration.member(member).is_some_and(|it| it.root_key == *key),

@@ -46,8 +46,9 @@ pub struct ScoreArgs {
     /// is selected for a random control
     #[arg(long, value_name = "FILE", conflicts_with_all = ["model", "random_share"])]
     model_file: Option<PathBuf>,
-    /// Score each declaration with only the results that were known before the day on which it was
-    /// accepted, and print the model's figures on your control results of these days
+    /// Score each declaration using only the control results that were known before its day of
+    /// acceptance. Also print how well the model performs on your control results from the same
+    /// period
     #[arg(long, conflicts_with = "random_share")]
     backtest: bool,
     /// Number of reasons for each score, at most 20. Scoring without reasons is much faster
@@ -56,7 +57,7 @@ pub struct ScoreArgs {
     /// Fraction of the declarations to select for a random control, from 0 to 1; default: 0.05
     #[arg(long, value_name = "SHARE")]
     random_share: Option<f64>,
-    /// Print only this number of declarations with the highest scores, highest first
+    /// Print only the NUMBER highest-scoring declarations, highest first
     #[arg(long, value_name = "NUMBER")]
     top: Option<usize>,
     /// Rank the top declarations by a threat's score or by the money at stake, instead of the
@@ -77,7 +78,7 @@ pub struct ScoreArgs {
     table: TableOptions,
 }
 
-/// The outcomes of a file, with the warnings about the model.
+/// The outcome for each declaration in a file, and the warnings about the model.
 #[derive(Default)]
 struct ScoreResults {
     outcomes: Vec<Outcome>,
@@ -85,13 +86,15 @@ struct ScoreResults {
     standing: Option<ModelStanding>,
     /// Lines that summarize the metrics of a backtest.
     notices: Vec<String>,
-    /// Number of declarations that were scored with later results (hindsight), and that `--top`
-    /// removed from `outcomes`.
+    /// Number of declarations that were scored with hindsight but are missing from `outcomes`
+    /// because of `--top`. Hindsight means that the score used control results that were not yet
+    /// known at the time.
     more_hindsight: usize,
 }
 
 impl ScoreResults {
-    /// Adds a later part of the file. Its warnings replace those with the same code.
+    /// Appends the results for a later part of the file. A new warning replaces an existing one
+    /// with the same code.
     fn extend(&mut self, ScoreResults { outcomes, warnings, standing, .. }: ScoreResults) {
         self.outcomes.extend(outcomes);
         self.warnings.retain(|known| warnings.iter().all(|it| it.code != known.code));
@@ -118,7 +121,7 @@ impl ScoreArgs {
                 local::print_features(client, &documents, version, self.output.as_deref());
             return conclude(invalid + printed.await?);
         }
-        let mut scored = match self.top {
+        let mut results = match self.top {
             _ if self.backtest || self.model_file.is_some() => {
                 self.locally(client, &documents, json).await?
             }
@@ -127,18 +130,18 @@ impl ScoreArgs {
         };
         // A scoring request does not wait for the model's evaluation. A health request does, so
         // send one to get the verdict.
-        if scored.standing.as_ref().is_some_and(|it| it.verdict == "pending") {
+        if results.standing.as_ref().is_some_and(|it| it.verdict == "pending") {
             let model = registry::find(client, self.model.as_deref()).await?;
             if let Some(it) = health::of(client, &model).await? {
-                scored.extend(ScoreResults {
+                results.extend(ScoreResults {
                     warnings: it.warnings,
                     standing: it.since_training,
                     ..ScoreResults::default()
                 });
             }
         }
-        let ScoreResults { mut outcomes, warnings, standing, notices, more_hindsight } = scored;
-        let hindsight = more_hindsight + with_hindsight(&outcomes);
+        let ScoreResults { mut outcomes, warnings, standing, notices, more_hindsight } = results;
+        let hindsight_count = more_hindsight + count_with_hindsight(&outcomes);
         outcomes.extend(bad_rows);
         outcomes.sort_by_key(Outcome::place);
         if let Some(top) = self.top {
@@ -152,8 +155,8 @@ impl ScoreArgs {
         }
         notices.iter().for_each(|it| output::notice(format_args!("{it}")));
         health::warn(&warnings);
-        health::note_inconclusive(standing.as_ref());
-        self.report_hindsight(hindsight);
+        health::warn_if_inconclusive(standing.as_ref());
+        self.report_hindsight(hindsight_count);
         conclude(outcomes.iter().filter(|it| it.is_refused()).count())
     }
 
@@ -173,7 +176,8 @@ impl ScoreArgs {
         }
     }
 
-    /// Scores all declarations without reasons, then explains only the highest.
+    /// Scores all declarations without computing reasons, then scores the `top` highest again with
+    /// reasons.
     async fn top_at_node(
         &mut self,
         client: &Client,
@@ -183,9 +187,9 @@ impl ScoreArgs {
     ) -> anyhow::Result<ScoreResults> {
         let ScoreResults { mut outcomes, warnings, .. } =
             self.at_node(client, &documents, 0, json).await?;
-        let hindsight = with_hindsight(&outcomes);
+        let hindsight_count = count_with_hindsight(&outcomes);
         outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
-        let more_hindsight = hindsight - with_hindsight(&outcomes);
+        let more_hindsight = hindsight_count - count_with_hindsight(&outcomes);
         outcomes.sort_by_key(Outcome::place);
         documents.retain(|it| outcomes.binary_search_by_key(&it.place, Outcome::place).is_ok());
         // Keep the warnings about the whole file. The top declarations are outliers by definition,
@@ -209,35 +213,35 @@ impl ScoreArgs {
         let mut progress = None;
         let start = || Progress::new("Scoring", Some(documents.len()), !json);
         let mut batches = batches(documents).into_iter();
-        let mut all = ScoreResults::default();
+        let mut all_results = ScoreResults::default();
         let mut options = ScoreOptions {
             model: self.model.clone(),
             reasons: Some(reasons),
             random_share: self.random_share,
         };
-        let mut add = |scored: ScoreResults| {
-            progress.get_or_insert_with(start).add(scored.outcomes.len());
-            all.extend(scored);
+        let mut add = |results: ScoreResults| {
+            progress.get_or_insert_with(start).add(results.outcomes.len());
+            all_results.extend(results);
         };
         // All later requests use the model of the first response, even if a supervisor activates
         // another model meanwhile.
         for batch in batches.by_ref() {
-            let scored = send(client, batch, &options).await?;
-            let named = || scored.outcomes.iter().find_map(|it| it.model.clone());
-            options.model = options.model.or_else(named);
-            add(scored);
+            let results = send(client, batch, &options).await?;
+            let model_in_response = || results.outcomes.iter().find_map(|it| it.model.clone());
+            options.model = options.model.or_else(model_in_response);
+            add(results);
             if options.model.is_some() {
                 break;
             }
         }
         self.model.clone_from(&options.model);
-        let mut answers =
+        let mut responses =
             stream::iter(batches.map(|it| send(client, it, &options))).buffered(IN_FLIGHT);
-        while let Some(scored) = answers.next().await.transpose()? {
-            add(scored);
+        while let Some(results) = responses.next().await.transpose()? {
+            add(results);
         }
-        drop(answers);
-        Ok(all)
+        drop(responses);
+        Ok(all_results)
     }
 }
 
@@ -246,18 +250,19 @@ async fn send(
     batch: &[Document],
     options: &ScoreOptions,
 ) -> anyhow::Result<ScoreResults> {
-    // A text that is not JSON cannot be part of a request.
-    let (fit, unfit): (Vec<_>, Vec<_>) = batch.iter().partition(|it| is_sendable(&it.text));
+    // Validate malformed and oversized documents locally, because they cannot be sent in a request.
+    let (sendable, unsendable): (Vec<_>, Vec<_>) =
+        batch.iter().partition(|it| is_sendable(&it.text));
     let refuse =
         |it: &Document| Some(Outcome::invalid(it, read_declaration(it.text.as_bytes()).err()?));
-    let mut scored = ScoreResults {
-        outcomes: unfit.into_iter().filter_map(refuse).collect(),
+    let mut results = ScoreResults {
+        outcomes: unsendable.into_iter().filter_map(refuse).collect(),
         ..ScoreResults::default()
     };
-    if !fit.is_empty() {
-        let texts = fit.iter().map(|it| RawValue::from_string(it.text.clone()));
+    if !sendable.is_empty() {
+        let texts = sendable.iter().map(|it| RawValue::from_string(it.text.clone()));
         let texts = texts.collect::<Result<Vec<_>, _>>()?;
-        let answer = match CONTROL_RESULTS
+        let response = match CONTROL_RESULTS
             .when_loaded(client, || client.score_in_detail(&texts, options))
             .await
         {
@@ -265,32 +270,32 @@ async fn send(
             // batch.
             Err(error) if error.code() == Some("too-many-items") && batch.len() > 1 => {
                 let (first, second) = batch.split_at(batch.len() / 2);
-                let mut scored = Box::pin(send(client, first, options)).await?;
-                let model = scored.outcomes.iter().find_map(|it| it.model.clone());
+                let mut results = Box::pin(send(client, first, options)).await?;
+                let model = results.outcomes.iter().find_map(|it| it.model.clone());
                 let options = ScoreOptions { model: model.or(options.model.clone()), ..*options };
-                scored.extend(Box::pin(send(client, second, &options)).await?);
-                return Ok(scored);
+                results.extend(Box::pin(send(client, second, &options)).await?);
+                return Ok(results);
             }
-            answer => answer?,
+            response => response?,
         };
-        let scores = fit.iter().zip(answer.scores);
-        scored
-            .outcomes
-            .extend(scores.map(|(it, score)| Outcome::new(it, Some(answer.model.clone()), score)));
-        scored.warnings = answer.warnings;
-        scored.standing = answer.since_training;
+        let scores = sendable.iter().zip(response.scores);
+        results.outcomes.extend(
+            scores.map(|(it, score)| Outcome::new(it, Some(response.model.clone()), score)),
+        );
+        results.warnings = response.warnings;
+        results.standing = response.since_training;
     }
-    Ok(scored)
+    Ok(results)
 }
 
-fn with_hindsight(outcomes: &[Outcome]) -> usize {
+fn count_with_hindsight(outcomes: &[Outcome]) -> usize {
     outcomes.iter().filter(|it| it.score.later_results).count()
 }
 
-fn conclude(refused: usize) -> anyhow::Result<()> {
-    if refused == 0 {
+fn conclude(refused_count: usize) -> anyhow::Result<()> {
+    if refused_count == 0 {
         return Ok(());
     }
-    output::notice(format_args!("Invalid declarations that were not scored: {refused}"));
+    output::notice(format_args!("Invalid declarations that were not scored: {refused_count}"));
     Err(ProblemsFound.into())
 }

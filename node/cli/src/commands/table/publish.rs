@@ -1,5 +1,5 @@
-//! `table publish`: checks a table's file, stores it at the node, notarizes its digest and names
-//! its receivers.
+//! `table publish`: validates a table's file, uploads it to the node and notarizes its digest. Then
+//! prints the members that receive the table.
 
 use std::{io::Cursor, path::PathBuf};
 
@@ -28,7 +28,7 @@ use crate::{
 /// Maximum size of a file, which is read into memory. The largest tariffs have tens of megabytes.
 const MAX_FILE_BYTES: usize = 256 * 1024 * 1024;
 
-/// Number of codes that are printed.
+/// Maximum number of rows whose codes a dry run prints.
 const MAX_SHOWN: usize = 10;
 
 /// Maximum number of printed errors. It equals the number of bad rows that a publisher can accept.
@@ -64,14 +64,14 @@ pub struct Publish {
     /// column of the older edition and then that of the newer [default: detected]
     #[arg(long, value_name = "NAME")]
     column: Vec<String>,
-    /// Publish the file as it is although it has bad rows: they admit no code, and the table's
-    /// layout records that
+    /// Publish the file unchanged even if it has invalid rows. Codes in those rows are ignored, and
+    /// the table's layout records this choice
     #[arg(long)]
     skip_bad: bool,
     /// Deprecated: use --skip-bad. Accept the bad row on this line; may be repeated
     #[arg(long, value_name = "LINE", hide = crate::help::hides_deprecated())]
     accept_row: Vec<u64>,
-    /// The only sheet to read, of a workbook that has several
+    /// Sheet to read, if the workbook has several
     #[arg(long, value_name = "NAME")]
     sheet: Option<String>,
     /// Line that has the headings [default: detected]
@@ -92,7 +92,7 @@ impl Publish {
     /// Publishes the file, unless it has errors.
     pub async fn run(self, target: &Target, json: bool) -> anyhow::Result<()> {
         let bytes = input::read_all(&self.file, MAX_FILE_BYTES)?;
-        let failed = |error| failure(&self.file, error);
+        let to_failure = |error| failure(&self.file, error);
         let mapping = Mapping {
             sheet: self.sheet.clone(),
             heading_row: self.heading_row,
@@ -101,19 +101,19 @@ impl Publish {
             ..Mapping::default()
         };
         let choices = Choices {
-            options: mapping.options().map_err(failed)?,
+            options: mapping.options().map_err(to_failure)?,
             columns: self.column.clone(),
             skip_bad: self.skip_bad,
             accept_rows: self.accept_row.clone(),
         };
         let version = (self.kind, self.name.as_str(), self.label.as_str());
-        let refused = |error: Error| {
+        let advise_and_fail = |error: Error| {
             if let Some(advice) = tables::advise(&bytes, version, &choices).filter(|_| !json) {
                 print_advice(&advice, &error);
             }
-            failed(error)
+            to_failure(error)
         };
-        let publication = tables::prepare(&bytes, version, &choices).map_err(refused)?;
+        let publication = tables::prepare(&bytes, version, &choices).map_err(advise_and_fail)?;
         let table = &publication.table;
         let digest = sha256(&[&bytes]);
         if self.dry_run {
@@ -123,9 +123,9 @@ impl Publish {
             print_problems(&publication);
         }
         if let Some(error) = table.refusal() {
-            return Err(refused(error));
+            return Err(advise_and_fail(error));
         }
-        let source = publication.source(&self.source).map_err(failed)?;
+        let source = publication.source(&self.source).map_err(to_failure)?;
         if self.dry_run {
             return Ok(());
         }
@@ -142,18 +142,19 @@ impl Publish {
             source,
             common: self.common,
         };
-        let published = client.publish_table(&request, Some(WAIT)).received().await;
-        let is_repeated =
-            published.as_ref().is_err_and(|it| it.code() == Some("already-published"));
-        let names_receivers = !json && (published.is_ok() || is_repeated);
-        let reported = published.map_err(anyhow::Error::from).and_then(|it| report(&it, json));
-        // A node of an earlier release does not have this route.
-        if names_receivers
+        let response = client.publish_table(&request, Some(WAIT)).received().await;
+        let is_already_published =
+            response.as_ref().is_err_and(|it| it.code() == Some("already-published"));
+        let should_print_receivers = !json && (response.is_ok() || is_already_published);
+        let outcome = response.map_err(anyhow::Error::from).and_then(|it| report(&it, json));
+        // Ignore a failure of this request, because nodes of earlier releases do not have the
+        // route.
+        if should_print_receivers
             && let Ok(receivers) = client.table_receivers(&digest, request.common).await
         {
             print_receivers(&receivers);
         }
-        reported
+        outcome
     }
 
     /// Prints the result of a dry run.
@@ -163,9 +164,9 @@ impl Publish {
         digest: Hash,
         json: bool,
     ) {
-        let first = table.understood.iter().take(MAX_SHOWN);
+        let first_rows = table.preview_rows.iter().take(MAX_SHOWN);
         if json {
-            let first = first
+            let first_rows = first_rows
                 .map(|(place, codes)| serde_json::json!({ "line": place.line, "codes": codes }));
             output::json(&serde_json::json!({
                 "dry_run": true,
@@ -181,7 +182,7 @@ impl Publish {
                 "columns": table.columns,
                 "layout": layout,
                 "notices": notices,
-                "understood": first.collect::<Vec<_>>(),
+                "understood": first_rows.collect::<Vec<_>>(),
                 "skipped": table.skipped.iter().map(|it| it.line).collect::<Vec<_>>(),
                 "accepted": table.accepted.iter().map(|it| it.line).collect::<Vec<_>>(),
             "errors": table.errors,
@@ -203,11 +204,11 @@ impl Publish {
         if let Some(layout) = layout.as_ref().filter(|_| table.errors.is_empty()) {
             output::line(format_args!("layout     {layout}"));
         }
-        if !table.understood.is_empty() {
-            let between = if table.columns.len() > 1 { " -> " } else { ", " };
-            output::line(format_args!("columns    {}", table.columns.join(between)));
-            let codes: Vec<String> = first.map(|(_, codes)| codes.join(between)).collect();
-            let more = if table.understood.len() > MAX_SHOWN { ", ..." } else { "" };
+        if !table.preview_rows.is_empty() {
+            let separator = if table.columns.len() > 1 { " -> " } else { ", " };
+            output::line(format_args!("columns    {}", table.columns.join(separator)));
+            let codes: Vec<String> = first_rows.map(|(_, codes)| codes.join(separator)).collect();
+            let more = if table.preview_rows.len() > MAX_SHOWN { ", ..." } else { "" };
             output::line(format_args!("codes      {}{more}", codes.join(", ")));
         }
         output::line(format_args!("Dry run: nothing was uploaded or published."));
@@ -246,11 +247,11 @@ fn print_problems(Publication { table, notices, .. }: &Publication) {
     print_errors(&table.errors);
 }
 
-/// Prints all options that the file needs, unless its error already names them.
+/// Prints the options with which the file could be published, unless `error` already suggests them.
 fn print_advice(Advice { remedies, errors }: &Advice, error: &Error) {
-    if let ([only], Some(named)) = (&remedies[..], &error.remedy)
-        && only.option == named.option
-        && (!named.values.is_empty() || named.option == "skip_bad")
+    if let ([only], Some(suggested)) = (&remedies[..], &error.remedy)
+        && only.option == suggested.option
+        && (!suggested.values.is_empty() || suggested.option == "skip_bad")
     {
         return;
     }

@@ -1,4 +1,4 @@
-//! Verifying the proof of a checked list.
+//! Verifies the proof for a list of operators that was checked with `precinto aeo check`.
 
 use precinto_client::{Client, types::Identifier};
 use precinto_protocol::{
@@ -23,7 +23,7 @@ use super::{
     signers::{self, refused_by_chain, refused_with_key},
     trust::{self, TrustFile},
 };
-use crate::{commands::aeo::check::clipped, exit::Failure, output};
+use crate::{commands::aeo::check::truncate_cell, exit::Failure, output};
 
 /// The verified result of a list proof.
 #[derive(Serialize)]
@@ -116,16 +116,18 @@ impl Verify {
 }
 
 fn query(inquiry: &Inquiry, row: ListRow, contract: u32) -> Query {
-    let own = row
+    let operator_prefixes = row
         .subjects
         .iter()
         .flat_map(|it| [aeo::HISTORY, aeo::ALIAS].map(|kind| key_of(contract, kind, it.tag)));
-    let prefixes =
-        own.chain([StateKey::new(contract).component(aeo::MRA).ok()]).flatten().collect();
+    let prefixes = operator_prefixes
+        .chain([StateKey::new(contract).component(aeo::MRA).ok()])
+        .flatten()
+        .collect();
     Query { about: QueryKind::Row(inquiry.clone(), row), as_of: inquiry.as_of, prefixes }
 }
 
-/// Answers a row from listings that are already verified.
+/// Computes the answer for one row again, from listings that are already verified.
 pub(super) fn reevaluate(
     inquiry: &Inquiry,
     row: &ListRow,
@@ -141,8 +143,8 @@ pub(super) fn reevaluate(
     Ok(ShownRow::new(row, &results.rows[0]).answer())
 }
 
-/// Returns the results of a list under the node's own trust file, to compare them with the node's
-/// response.
+/// Verifies a list proof against the node's own trust file. Returns the proven rows, so that the
+/// caller can compare them with the node's response.
 pub(crate) async fn rows_at_node(
     client: &Client,
     list: &ListProof,
@@ -155,7 +157,7 @@ pub(crate) async fn rows_at_node(
 
 impl<'a> ShownRow<'a> {
     fn new(row: &'a ListRow, result: &'a ProvenRow) -> ShownRow<'a> {
-        let deciding = result.verdict.as_ref().map(|it| &it.0.authorization.authorization);
+        let authorization = result.verdict.as_ref().map(|it| &it.0.authorization.authorization);
         let identifier = |PublicIdentifier { scheme, value }| Identifier { scheme, value };
         ShownRow {
             entry: &row.entry,
@@ -163,8 +165,8 @@ impl<'a> ShownRow<'a> {
             proven: result.is_proven(),
             eligible: result.is_proven().then(|| result.is_due()),
             reason: result.reason,
-            issuer: deciding.map(|it| it.member.as_str()),
-            number: deciding.map(|it| it.number.as_str()),
+            issuer: authorization.map(|it| it.member.as_str()),
+            number: authorization.map(|it| it.number.as_str()),
             name: result.name.as_deref(),
             standing: result.verdict.as_ref().map(|it| it.1),
             tie: result.tie.map(Tie::name),
@@ -181,13 +183,14 @@ impl<'a> ShownRow<'a> {
     }
 
     fn entry(&self) -> Entry {
-        let name = self.name.map(clipped);
-        let deciding = self.issuer.zip(self.number).map(|it| holder(it.0, it.1, name.as_deref()));
+        let name = self.name.map(truncate_cell);
+        let authorization =
+            self.issuer.zip(self.number).map(|it| holder(it.0, it.1, name.as_deref()));
         let identifiers =
-            self.identifiers.iter().map(|it| clipped(&format!("{} {}", it.scheme, it.value)));
+            self.identifiers.iter().map(|it| truncate_cell(&format!("{} {}", it.scheme, it.value)));
         Entry {
-            entry: clipped(self.entry),
-            subject: Vec::from_iter(deciding.into_iter().chain(identifiers)).join(", "),
+            entry: truncate_cell(self.entry),
+            subject: Vec::from_iter(authorization.into_iter().chain(identifiers)).join(", "),
             answer: self.answer(),
             link: self.tie.or(self.number.map(|_| "officer's claim")).unwrap_or("-"),
             overtaken: None,
@@ -199,14 +202,14 @@ impl ShownList<'_> {
     fn finding(&self, as_of: AsOf, proven_ms: u64) -> Finding {
         let aeo_type = self.aeo_type.unwrap_or("any");
         let role = self.role.unwrap_or("any");
-        let on = output::time(as_of.effective_ms);
+        let effective_time = output::time(as_of.effective_ms);
         let cut_off = cut_off(as_of, proven_ms);
         let party = output::plain(self.party);
         Finding {
             kind: "list",
             subject: format!("list of {} entries", self.rows.len()),
             question: format!(
-                "Eligibility at {party} (type: {aeo_type}; role: {role}) on {on} UTC{cut_off}"
+                "Eligibility at {party} (type: {aeo_type}; role: {role}) on {effective_time} UTC{cut_off}"
             ),
             answer: self.totals(),
             notes: self.notes().collect(),
@@ -215,15 +218,15 @@ impl ShownList<'_> {
         }
     }
 
-    fn count(&self, counts: impl Fn(&ShownRow<'_>) -> bool) -> usize {
-        self.rows.iter().filter(|it| counts(it)).count()
+    fn count(&self, predicate: impl Fn(&ShownRow<'_>) -> bool) -> usize {
+        self.rows.iter().filter(|it| predicate(it)).count()
     }
 
     fn totals(&self) -> String {
-        let [eligible, refused, unproven] =
+        let [eligible, ineligible, unproven] =
             [Some(true), Some(false), None].map(|it| self.count(|row| row.eligible == it));
         format!(
-            "Of {} rows: {eligible} eligible, {refused} not eligible, {unproven} not proven",
+            "Of {} rows: {eligible} eligible, {ineligible} not eligible, {unproven} not proven",
             self.rows.len()
         )
     }
@@ -231,19 +234,19 @@ impl ShownList<'_> {
     /// Returns up to two notes. One explains why the totals differ from the officer's result. The
     /// other counts the rows whose link to an authorization is only the officer's claim.
     fn notes(&self) -> impl Iterator<Item = String> {
-        let absent = self.count(|it| it.proven && it.number.is_none());
-        let open = self.count(|it| it.reason == "not-identified");
-        let totals = (absent + open > 0).then(|| {
+        let unauthorized_count = self.count(|it| it.proven && it.number.is_none());
+        let unidentified_count = self.count(|it| it.reason == "not-identified");
+        let totals = (unauthorized_count + unidentified_count > 0).then(|| {
             format!(
-                "The officer's result counts {} rows as \"not identified\": {absent} here are not eligible because their \
-                 identifier has no authorization, and {open} are not proven because they name no operator.",
-                absent + open
+                "The officer's result counts {} rows as \"not identified\": {unauthorized_count} here are not eligible because their \
+                 identifier has no authorization, and {unidentified_count} are not proven because they name no operator.",
+                unauthorized_count + unidentified_count
             )
         });
-        let untied = self.count(|it| it.number.is_some() && it.tie.is_none());
-        let claim = (untied > 0).then(|| {
+        let unlinked_count = self.count(|it| it.number.is_some() && it.tie.is_none());
+        let claim = (unlinked_count > 0).then(|| {
             format!(
-                "The officer's claim in {untied} rows, not proven: that the entry means the holder of that authorization. \
+                "The officer's claim in {unlinked_count} rows, not proven: that the entry means the holder of that authorization. \
                  Compare the entry with the holder's name."
             )
         });

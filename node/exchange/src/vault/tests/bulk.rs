@@ -28,7 +28,7 @@ fn held_records_are_counted_whether_near_or_far_apart() {
     let entries: Vec<Entry> = (1..=100).map(|number| entry(2 * number, 5, &[])).collect();
     vault.put(&entries).unwrap();
     let count = |numbers: &[u8]| {
-        vault.count_held(numbers.iter().map(|it| Hash([*it; 32])).collect()).unwrap()
+        vault.count_stored(numbers.iter().map(|it| Hash([*it; 32])).collect()).unwrap()
     };
     assert_eq!(count(&[]), 0);
     assert_eq!(count(&[255, 200, 1, 4, 2, 99, 150, 150]), 5);

@@ -104,7 +104,7 @@ fn validate(mut record: Record) -> Result<Declaration, RefusedRecord> {
     };
     let origins = record.origins();
     let error = |fault: precinto_records::Problem| {
-        RowError::of_fault(origins.locate(&fault.pointer), fault, &document)
+        RowError::from_validation_error(origins.locate(&fault.pointer), fault, &document)
     };
     let mut errors: Vec<_> = faults.into_iter().map(error).collect();
     errors.sort_by_key(RowError::place);

@@ -12,7 +12,7 @@ use crate::{
     Binding, Mapping, Notice, RowError, Rule, Source,
     binding::bad_columns,
     mapping::label,
-    records::layout::{Layout, class, qualified},
+    records::layout::{Layout, class, required_field_of},
 };
 
 const KEY: &str = "reference";
@@ -91,7 +91,7 @@ impl Plan {
             plan.notices
                 .push(Notice { value: Some(key.clone()), ..Notice::new("unused-default", detail) });
         }
-        let is_used = |name: &&String| qualified(name).is_none_or(|it| names.contains(&it));
+        let is_used = |name: &&String| required_field_of(name).is_none_or(|it| names.contains(&it));
         plan.missing = missing(&names.iter().filter(is_used).collect::<Vec<_>>());
         Ok(plan)
     }

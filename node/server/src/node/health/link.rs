@@ -114,7 +114,7 @@ impl Link {
 
     /// Returns the reason why the node is cut off, unless it has just started or is only catching
     /// up.
-    pub(in crate::node) fn lost(&self) -> Option<String> {
+    pub(in crate::node) fn outage_cause(&self) -> Option<String> {
         self.cut_off().filter(|_| self.started.elapsed() >= self.validity)?;
         self.obstacle()
     }
@@ -192,7 +192,7 @@ impl LinkWatch {
                 state.obstacle = obstacle;
                 state.current_ms = state.current_ms.max(head.map_or(0, |it| it.block.time_ms));
             }
-            let outage_cause = self.link.lost();
+            let outage_cause = self.link.outage_cause();
             match &outage_cause {
                 Some(cause) if !was_cut_off => tracing::warn!(cause, "this node is cut off"),
                 None if was_cut_off => tracing::info!("this node reaches a quorum again"),
@@ -270,7 +270,7 @@ mod tests {
             (40, None, Some(true), false),
         ] {
             let link = confirmed(seconds, obstacle);
-            let found = (link.cut_off().map(|it| it.stale), link.lost().is_some());
+            let found = (link.cut_off().map(|it| it.stale), link.outage_cause().is_some());
             assert_eq!(found, (stale, is_lost), "{seconds} s, {obstacle:?}");
             assert_eq!(link.present_ms(7) == 7, stale.is_none());
         }
@@ -298,7 +298,7 @@ mod tests {
         let head_ms = wall_clock_ms() - 9 * HOUR_MS;
         let link = Link::new(head_ms, Duration::from_secs(1), Duration::ZERO);
         link.state.lock().obstacle = Some("no leader".into());
-        assert_eq!((link.cut_off().unwrap().since_ms, link.lost()), (head_ms, None));
+        assert_eq!((link.cut_off().unwrap().since_ms, link.outage_cause()), (head_ms, None));
         link.set_clock_ahead(Some(4 * HOUR_MS as i64));
         assert_eq!((link.present_ms(head_ms) - head_ms) / HOUR_MS, 5);
         assert!(link.wrong_clock().unwrap().contains("14400 s ahead"));

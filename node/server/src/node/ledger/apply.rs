@@ -177,7 +177,7 @@ impl Applier {
     }
 
     fn report_invalid_items(&self, effects: &BlockEffects) {
-        for (item, reason) in effects.blamed() {
+        for (item, reason) in effects.items_blamed_on_leader() {
             tracing::error!(
                 height = effects.height,
                 item,

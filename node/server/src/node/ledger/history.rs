@@ -93,7 +93,7 @@ impl History {
     /// Returns the height from which this node has the history. Returns `None` until the node's own
     /// registration is in its ledger, because a new node's empty ledger would otherwise look
     /// complete.
-    pub(in crate::node) fn own(&self) -> Option<u64> {
+    pub(in crate::node) fn own_history_from(&self) -> Option<u64> {
         let has_joined = self.registered.borrow().iter().any(|it| it.id == self.node);
         self.ledger.view().history_from().ok().filter(|_| has_joined)
     }
@@ -101,7 +101,11 @@ impl History {
     /// Returns the height from which `node` has the history. For a peer, this is the value that it
     /// last reported.
     pub(in crate::node) fn of(&self, node: NodeId) -> Option<u64> {
-        if node == self.node { self.own() } else { self.reports.lock().get(&node)?.history_from }
+        if node == self.node {
+            self.own_history_from()
+        } else {
+            self.reports.lock().get(&node)?.history_from
+        }
     }
 
     /// Returns whether the backfill of the missing history has stopped making progress.

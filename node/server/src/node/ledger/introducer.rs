@@ -72,10 +72,10 @@ impl Introducer {
             if self.reaches_leader() {
                 leader_seen_at = Instant::now();
             }
-            let wanted = (leader_seen_at.elapsed() >= LEADERLESS_FOR).then(|| sender.clone());
+            let incoming = (leader_seen_at.elapsed() >= LEADERLESS_FOR).then(|| sender.clone());
             if self
                 .network
-                .set_introductions(Introductions { own: own_introduction.clone(), wanted })
+                .set_introductions(Introductions { own: own_introduction.clone(), incoming })
                 .await
                 .is_err()
             {

@@ -50,7 +50,7 @@ pub(in crate::node) struct EvidenceStore {
     /// The evidence entries, in order of arrival.
     pub entries: Vec<EvidenceEntry>,
     /// Active nodes whose misconduct is proven by this evidence or by a report on the ledger.
-    pub convicted: Vec<NodeId>,
+    pub proven_faulty: Vec<NodeId>,
 }
 
 /// An evidence entry and its status.
@@ -97,14 +97,14 @@ impl GovernanceTask for Reporter {
                 }
             }
         }
-        evidence_store.convicted.clear();
+        evidence_store.proven_faulty.clear();
         for node in evidence_store.nodes.iter().filter(|it| it.is_active()) {
             let proves_misconduct =
                 |it: &EvidenceEntry| it.node == node.id && it.misconduct.is_some();
             if evidence_store.entries.iter().any(proves_misconduct)
                 || evidence::is_reported(view, node.id)?
             {
-                evidence_store.convicted.push(node.id);
+                evidence_store.proven_faulty.push(node.id);
             }
         }
         self.update_metrics(&evidence_store);

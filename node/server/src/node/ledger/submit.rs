@@ -137,14 +137,14 @@ impl Submitter {
     }
 
     /// Serves a peer's forwarded transactions.
-    pub(in crate::node) fn take_forwarded(&self, transactions: Vec<ByteVec>) -> ForwardReply {
+    pub(in crate::node) fn accept_forwarded(&self, transactions: Vec<ByteVec>) -> ForwardReply {
         // Drop the transactions that this node must refuse; the peer resends them. This shifts the
         // indices in the reply, which affects only the timing of resends.
         let acceptable =
             transactions.into_iter().filter(|it| self.inner.halt.refusal(it).is_none());
         let transactions: Vec<Vec<u8>> = acceptable.map(Vec::from).collect();
         let status = self.inner.raft.status();
-        let reply = self.inner.intake.take_forwarded(transactions, &status, now());
+        let reply = self.inner.intake.accept_forwarded(transactions, &status, now());
         self.send(Due::New);
         reply
     }
@@ -191,5 +191,5 @@ async fn forward(parts: &SubmitterParts, leader: NodeId, request: Batch) {
             None
         }
     };
-    parts.intake.forwarded(&ids, reply, now());
+    parts.intake.handle_forward_reply(&ids, reply, now());
 }

@@ -117,7 +117,7 @@ impl SharedPort {
                 .retryable(),
             );
         }
-        let cause = self.0.link.lost()?;
+        let cause = self.0.link.outage_cause()?;
         let message = format!("nothing was submitted, because this node is cut off: {cause}");
         let hint = Some(
             "Repeat the request when `precinto status` no longer lists the problem cut-off.".into(),

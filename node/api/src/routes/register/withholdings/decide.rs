@@ -258,7 +258,8 @@ fn find_partner_operator(
     number: &str,
 ) -> Result<(Hash, Option<String>), ApiError> {
     let time_ms = register.state().time_ms;
-    let found = register.numbered(number, AsOf { effective_ms: time_ms, recorded_ms: time_ms });
+    let found =
+        register.find_by_number(number, AsOf { effective_ms: time_ms, recorded_ms: time_ms });
     let found = found.into_iter().map(|it| it.authorization);
     let (own_authorizations, partner_authorizations): (Vec<_>, Vec<_>) = found
         .filter(|it| issuer.is_none_or(|issuer| issuer == it.member))

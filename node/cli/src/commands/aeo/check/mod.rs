@@ -19,7 +19,7 @@ use precinto_protocol::{
 use precinto_tabular::{MAX_FILE_BYTES, Options};
 use precinto_wire::checks::{CheckAnswer, CheckRow};
 
-pub(crate) use self::results::clipped;
+pub(crate) use self::results::truncate_cell;
 pub(super) use self::results::{cells, note, yes_or_no};
 use self::results::{print_rows, print_summary, warn_of_missing_names, write_table};
 pub use self::spellings::SpellingCommand;

@@ -43,7 +43,7 @@ pub(in crate::commands::aeo) fn yes_or_no(yes: bool) -> String {
 }
 
 /// Truncates a user's text for a printed table, so that one long cell does not widen every row.
-pub(crate) fn clipped(text: &str) -> String {
+pub(crate) fn truncate_cell(text: &str) -> String {
     match text.char_indices().nth(MAX_SHOWN_CHARS) {
         Some((end, _)) => output::plain(&text[..end]) + "...",
         None => output::plain(text),
@@ -92,7 +92,7 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, findings: b
     shown_columns.extend(others.iter().take(MAX_SHOWN_COLUMNS));
     shown_columns.sort_unstable();
     let input_cells =
-        shown_columns.iter().map(|index| clipped(&manifest.headings[*index]).to_uppercase());
+        shown_columns.iter().map(|index| truncate_cell(&manifest.headings[*index]).to_uppercase());
     let input_cells = input_cells.chain(shown_columns.is_empty().then(|| "ENTRY".into()));
     let results =
         ["MATCH", "ELIGIBLE", "REASON", "ISSUED BY", "AUTHORIZATION NO.", "STATUS", "NAME"];
@@ -104,8 +104,8 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, findings: b
         let input_cells =
             shown_columns.iter().map(|index| entry.cells.get(*index).map_or("", String::as_str));
         let input_cells =
-            input_cells.chain(shown_columns.is_empty().then_some(&*row.entry)).map(clipped);
-        let mut results = cells(&row.result).map(|it| clipped(&it));
+            input_cells.chain(shown_columns.is_empty().then_some(&*row.entry)).map(truncate_cell);
+        let mut results = cells(&row.result).map(|it| truncate_cell(&it));
         if row.confirmed.is_some() {
             results[0] = "confirmed".into();
         } else if row.result.evidence == ["name"] {
@@ -186,7 +186,7 @@ pub(super) fn print_summary(manifest: &Manifest, checked: &CheckAnswer, as_of: &
             "with candidates to confirm"
         )
     ));
-    let party = manifest.party.as_ref().map(|it| format!("Party: {}. ", clipped(it)));
+    let party = manifest.party.as_ref().map(|it| format!("Party: {}. ", truncate_cell(it)));
     let role = manifest.role.map_or("any", |it| it.name());
     output::line(format_args!("{}Role: {role}", party.unwrap_or_default()));
     print_as_known(as_of);

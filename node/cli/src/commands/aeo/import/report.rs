@@ -40,7 +40,7 @@ impl InterpretedRow {
     }
 
     fn values(&self) -> BTreeMap<&'static str, String> {
-        let mut values = self.row().understood();
+        let mut values = self.row().parsed_values();
         values.extend(self.standing.map(|it| ("status", it.to_string())));
         values
     }

@@ -67,7 +67,7 @@ impl RatesVersion {
         let references = rates.history.references().clone();
         RatesVersion {
             changes: rates.added + rates.removed,
-            results: rates.history.labelled(),
+            results: rates.history.labelled_count(),
             references,
         }
     }

@@ -48,7 +48,7 @@ impl Lineage {
                 && (*added == rates.added || uncovered.iter().all(|it| *it == 0))
         });
         let uncovered =
-            still_valid.map_or_else(|| self.trained_on.uncovered(&rates.history), |it| it.1);
+            still_valid.map_or_else(|| self.trained_on.count_missing(&rates.history), |it| it.1);
         let (_, uncovered) = last_comparison.insert(([rates.added, rates.removed], uncovered));
         self.trained_on.health(&rates.history, uncovered)
     }

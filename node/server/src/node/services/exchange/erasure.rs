@@ -117,7 +117,7 @@ impl Exchange {
         // remaining versions before it declares anything.
         self.vault.record_erasures(&erasures).map_err(vault_error)?;
         self.vault.destroy_all(versions).map_err(vault_error)?;
-        self.touch(erasures.iter().map(|(record, _)| record.clone()).collect());
+        self.notify_changed(erasures.iter().map(|(record, _)| record.clone()).collect());
         for (RecordRef { owner, id, .. }, _) in &erasures {
             tracing::info!(owner, record = %id, "destroyed a record");
         }

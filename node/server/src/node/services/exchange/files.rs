@@ -49,7 +49,7 @@ impl Exchange {
         requested: ChunkRequest,
     ) -> Option<Option<ChunkReply>> {
         let member = self.member_of(from)?;
-        let _guard = self.quotas.turn(&member).await;
+        let _guard = self.quotas.lock_member(&member).await;
         if !self.is_up_to_date().await {
             return None;
         }
@@ -106,9 +106,9 @@ impl Exchange {
         let is_recorded = deliveries.iter().any(|it| (it.record, it.node) == (*record, *node));
         self.charge(member, usize::from(begins_record || !is_recorded), bytes);
         if !is_recorded {
-            let record = self.own(record);
+            let record = self.own_record_ref(record);
             self.vault.record_deliveries(&[delivery]).map_err(vault_error)?;
-            self.touch(vec![record]);
+            self.notify_changed(vec![record]);
         }
         Ok(())
     }
@@ -246,7 +246,7 @@ impl Exchange {
     /// holders must be known. The record must also predate this node's start, because a client may
     /// still upload the files of a newer record.
     fn may_be_lost(&self, record: &VersionRef) -> Result<bool, NodeError> {
-        let version = LedgerState::newest(&self.ledger)?.version(&self.own(record))?;
+        let version = LedgerState::newest(&self.ledger)?.version(&self.own_record_ref(record))?;
         Ok(version.is_some_and(|it| {
             it.commitment == record.commitment && it.recorded_ms < self.started_ms
         }) && self.recovery.borrow().as_ref().is_some_and(|it| it.awaited.is_empty()))

@@ -201,13 +201,13 @@ impl Exchange {
     }
 
     /// Announces a change of these records' delivery status.
-    fn touch(&self, records: Vec<RecordRef>) {
+    fn notify_changed(&self, records: Vec<RecordRef>) {
         // Sending fails until the counters subscribe. That is harmless, because their first pass
         // sees the change.
         let _ = self.touched.send(records);
     }
 
-    fn own(&self, record: &VersionRef) -> RecordRef {
+    fn own_record_ref(&self, record: &VersionRef) -> RecordRef {
         RecordRef { owner: self.member.clone(), record_type: record.record_type, id: record.id }
     }
 
@@ -234,7 +234,7 @@ impl Exchange {
         if self.has_caught_up.load(Ordering::Relaxed) {
             return Ok(());
         }
-        if self.link.lost().is_some() || !self.leader_confirms().await {
+        if self.link.outage_cause().is_some() || !self.leader_confirms().await {
             return Err(not_caught_up());
         }
         self.has_caught_up.store(true, Ordering::Relaxed);

@@ -48,7 +48,7 @@ impl Quotas {
     }
 
     /// Waits until no other request of this member is being served.
-    pub(super) async fn turn(&self, member: &MemberId) -> OwnedMutexGuard<()> {
+    pub(super) async fn lock_member(&self, member: &MemberId) -> OwnedMutexGuard<()> {
         let turn = self.with_usage(member, |usage| usage.turn.clone());
         turn.lock_owned().await
     }

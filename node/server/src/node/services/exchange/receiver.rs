@@ -339,7 +339,7 @@ impl Exchange {
                 }
             }
         }
-        self.rules(agreed).due(RecordType::Aeo, version).map_err(rules_error)
+        self.rules(agreed).required_action(RecordType::Aeo, version).map_err(rules_error)
     }
 
     fn consider(
@@ -360,7 +360,7 @@ impl Exchange {
         let action = if record_type == RecordType::Aeo && !is_own {
             self.action_for_details(agreed, version, watched)?
         } else {
-            self.rules(agreed).due(record_type, version).map_err(rules_error)?
+            self.rules(agreed).required_action(record_type, version).map_err(rules_error)?
         };
         let record = || RecordKey::of(version).with(record_type);
         if action != RequiredAction::Destroy {

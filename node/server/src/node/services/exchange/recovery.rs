@@ -209,8 +209,9 @@ impl Exchange {
                     } else if all_replied {
                         lost.push(wanted);
                     } else {
-                        status.missing +=
-                            u64::from(!self.vault.is_lost(&self.own(&wanted), &wanted.commitment));
+                        status.missing += u64::from(
+                            !self.vault.is_lost(&self.own_record_ref(&wanted), &wanted.commitment),
+                        );
                     }
                 }
                 let this = self.clone();
@@ -341,7 +342,7 @@ impl Exchange {
                     requested_ms,
                 )?);
             }
-            touched.push(self.own(&record));
+            touched.push(self.own_record_ref(&record));
             if with_content && reply != ReclaimReply::Held {
                 let open =
                     |it| validation::open(&self.checker, (&record, version), it, requested_ms).ok();
@@ -373,7 +374,7 @@ impl Exchange {
             }
             self.arrived.send_replace(self.vault.newest_arrival());
         }
-        self.touch(touched);
+        self.notify_changed(touched);
         Ok(page)
     }
 
@@ -386,7 +387,7 @@ impl Exchange {
         (record, version): (VersionRef, &Version<Facts>),
         requested_ms: u64,
     ) -> Result<Option<DeliveryEntry>, NodeError> {
-        let record_ref = self.own(&record);
+        let record_ref = self.own_record_ref(&record);
         let record_type = record.record_type;
         let existing = self.vault.holders(record_type, &record.id).map_err(vault_error)?;
         let declarations = agreed.ledger.destructions(&record_ref)?;
@@ -445,7 +446,7 @@ impl Exchange {
             records = marked.len(),
             "records are lost: `precinto exchange status` lists them"
         );
-        self.touch(marked);
+        self.notify_changed(marked);
         Ok(())
     }
 

@@ -72,7 +72,7 @@ impl Exchange {
         + Send
         + 'static,
     ) -> Option<T> {
-        let _guard = self.quotas.turn(&self.member_of(from)?).await;
+        let _guard = self.quotas.lock_member(&self.member_of(from)?).await;
         if !self.is_up_to_date().await {
             return None;
         }

@@ -40,7 +40,7 @@ impl Exchange {
         if !matches!(caught_up.await, Ok(Ok(_))) {
             return None;
         }
-        let _guard = self.quotas.turn(&member).await;
+        let _guard = self.quotas.lock_member(&member).await;
         // Check this only after the member's earlier requests have finished, because a confirmation
         // could become stale during that wait.
         if !self.is_up_to_date().await {
@@ -76,13 +76,15 @@ impl Exchange {
         let within_quota = self.within_quota(member);
         let affected_records =
             request.records.iter().chain(request.receipts.iter().map(|it| &it.record));
-        let affected_records = affected_records.map(|it| self.own(it)).collect();
+        let affected_records = affected_records.map(|it| self.own_record_ref(it)).collect();
         let requested = request.records.clone();
         let delivery = self.rules(&agreed).deliver((member, node), request, within_quota);
-        self.touch(affected_records);
+        self.notify_changed(affected_records);
         let Delivery { mut replies, records, bytes, unreadable } = delivery.map_err(rules_error)?;
         for (record, reply) in requested.iter().zip(&mut replies) {
-            if reply.is(NOT_HELD) && self.vault.is_lost(&self.own(record), &record.commitment) {
+            if reply.is(NOT_HELD)
+                && self.vault.is_lost(&self.own_record_ref(record), &record.commitment)
+            {
                 *reply = RecordReply::Nothing(LOST.into());
             }
         }

@@ -117,7 +117,7 @@ impl Exchange {
         for (record, _) in
             lost_files.into_iter().filter(|(_, file)| self.stored_bytes(file).is_none())
         {
-            let newest = ledger.version(&self.own(&record))?;
+            let newest = ledger.version(&self.own_record_ref(&record))?;
             if newest.is_some_and(|it| it.commitment == record.commitment && it.withdrawn.is_none())
             {
                 affected.insert(record);

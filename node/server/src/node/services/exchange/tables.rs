@@ -147,7 +147,7 @@ impl Exchange {
         index: u32,
     ) -> Option<ChunkReply> {
         let member = self.member_of(from).filter(|it| common || *it == self.member)?;
-        let _guard = self.quotas.turn(&member).await;
+        let _guard = self.quotas.lock_member(&member).await;
         if !self.is_up_to_date().await {
             return None;
         }
@@ -170,7 +170,9 @@ impl Exchange {
         if !common {
             // Do not serve a file that belongs to a record: it is copied and erased together with
             // that record.
-            return Ok(!published.is_empty() && self.vault.referring(file).next().is_none());
+            return Ok(
+                !published.is_empty() && self.vault.records_referring_to(file).next().is_none()
+            );
         }
         let is_received = self.vault.is_common(file).map_err(vault_error)?;
         Ok(published.iter().any(|(_, publisher)| is_received || *publisher == self.member)
@@ -181,7 +183,10 @@ impl Exchange {
     /// `file`.
     pub(in crate::node) fn sharing_record(&self, file: &Hash) -> Option<RecordRef> {
         let record_type = RecordType::ReferenceTable;
-        let entries = self.vault.referring(file).filter_map(|it| self.vault.get(&it.ok()?).ok()?);
+        let entries = self
+            .vault
+            .records_referring_to(file)
+            .filter_map(|it| self.vault.get(&it.ok()?).ok()?);
         entries
             .filter(|it| it.kind == record_type.name() && it.member != self.member)
             .map(|it| RecordRef { owner: it.member, record_type, id: it.id })
@@ -195,7 +200,7 @@ impl Exchange {
             it.and_then(|it| self.vault.get(&it))
                 .is_ok_and(|it| it.is_some_and(|it| it.kind == RecordType::ReferenceTable.name()))
         };
-        Ok(self.vault.referring(file).any(is_table_record)
+        Ok(self.vault.records_referring_to(file).any(is_table_record)
             && self.is_private(file, true)?
             && !self.publications(|it| it == file)?.iter().any(|(it, _)| it.owner == self.member))
     }
@@ -211,7 +216,7 @@ impl Exchange {
         }
         let record_type = RecordType::ReferenceTable;
         let mut table_records = Vec::new();
-        for commitment in self.vault.referring(file) {
+        for commitment in self.vault.records_referring_to(file) {
             match self.vault.get(&commitment.map_err(vault_error)?) {
                 Ok(None) => {}
                 Ok(Some(it)) if it.kind == record_type.name() => {

@@ -164,7 +164,7 @@ impl Presence {
 
     fn count(&mut self, vault: &Vault) -> Result<(), NodeError> {
         let total = self.uncounted.len();
-        let held = vault.count_held(std::mem::take(&mut self.uncounted)).map_err(vault_error)?;
+        let held = vault.count_stored(std::mem::take(&mut self.uncounted)).map_err(vault_error)?;
         self.held += held as u64;
         self.missing += (total - held) as u64;
         Ok(())

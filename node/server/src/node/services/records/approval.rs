@@ -100,7 +100,7 @@ impl Inner {
         current: Option<&Version<Facts>>,
     ) -> Result<(), NodeError> {
         let Some((follows, current)) = proposal.follows.zip(current) else { return Ok(()) };
-        let record_ref = self.own(proposal.record.record_type, current.id);
+        let record_ref = self.own_record_ref(proposal.record.record_type, current.id);
         let base_commitment = self
             .ledger()?
             .version_by_number(&record_ref, follows)?
@@ -214,7 +214,7 @@ impl Inner {
         let mut pending = Vec::new();
         for proposal in proposals {
             let Proposal { record, withdrawal, by, proposed_ms, erases_before, .. } = proposal;
-            let record_ref = self.own(record_type, record.id);
+            let record_ref = self.own_record_ref(record_type, record.id);
             let last = erases_before
                 .map(|it| ledger.version_by_number(&record_ref, it - 1))
                 .transpose()?
@@ -248,7 +248,7 @@ impl Inner {
         &Proposal { record, withdrawal, erases_before, .. }: &Proposal,
     ) -> Result<bool, NodeError> {
         let VersionRef { record_type, id, commitment } = record;
-        let record = self.own(record_type, id);
+        let record = self.own_record_ref(record_type, id);
         let Some((newest, _)) = ledger.record(&record)? else { return Ok(false) };
         // A record that was withdrawn for `Rights` can never change again.
         if newest.withdrawn == Some(WithdrawalReason::Rights) {
@@ -278,7 +278,7 @@ impl Inner {
             return Err(NodeError::new("same-person", message).into());
         }
         let approved_by = Some(approver.pseudonym);
-        let record_ref = self.own(record_type, record.id);
+        let record_ref = self.own_record_ref(record_type, record.id);
         let current = self.ledger()?.record(&record_ref)?.map(|(version, _)| version);
         let number = current.as_ref().map(|current| current.number);
         self.check_unchanged(&proposal, current.as_ref())?;
@@ -313,7 +313,7 @@ impl Inner {
         let _guard = self.proposal_lock.lock();
         let id = self.proposed(record_type, proposed)?.record.id;
         self.check_undecided(&self.ledger()?, record_type, &id)?;
-        self.destroy_drafts(&self.own(record_type, id))?;
+        self.destroy_drafts(&self.own_record_ref(record_type, id))?;
         let result = self.exchange.vault.forget_proposal(record_type, &id);
         result.map_err(|error| internal(&error.into()))
     }

@@ -158,7 +158,7 @@ impl Inner {
             checked.into_iter().zip(documents).zip(pending).map(|((record, document), pending)| {
                 let record = record?;
                 if let Some(accepted) = pending {
-                    return Ok(Draft::repeating(accepted));
+                    return Ok(Draft::repeat_of(accepted));
                 }
                 let draft =
                     self.draft_one((&record, document), options, (&ledger, keys), &mut writes);

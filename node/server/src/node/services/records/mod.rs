@@ -208,7 +208,10 @@ impl RecordsPort for RecordService {
         let digest =
             digest("withdraw", record_type, follows, &[&id.0, reason.to_string().as_bytes()]);
         Box::pin(self.change_one((officer, digest), move |inner| {
-            Ok((officer, inner.withdraw(officer, &inner.own(record_type, id), reason, follows)?))
+            Ok((
+                officer,
+                inner.withdraw(officer, &inner.own_record_ref(record_type, id), reason, follows)?,
+            ))
         }))
     }
 
@@ -261,7 +264,9 @@ impl RecordsPort for RecordService {
         id: RecordId,
         version: Option<u32>,
     ) -> PortFuture<'_, RecordOpening> {
-        Box::pin(self.read(move |inner| inner.opening(&inner.own(record_type, id), version)))
+        Box::pin(
+            self.read(move |inner| inner.opening(&inner.own_record_ref(record_type, id), version)),
+        )
     }
 
     fn show(
@@ -304,7 +309,10 @@ impl RecordsPort for RecordService {
     ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>> {
         let digest = digest("erase-replaced", record_type, follows, &[&id.0]);
         Box::pin(self.change_one((officer, digest), move |inner| {
-            Ok((officer, inner.erase_replaced(officer, inner.own(record_type, id), follows)?))
+            Ok((
+                officer,
+                inner.erase_replaced(officer, inner.own_record_ref(record_type, id), follows)?,
+            ))
         }))
     }
 
@@ -545,7 +553,7 @@ impl Inner {
     }
 
     /// Returns the reference to a record of this node's member.
-    fn own(&self, record_type: RecordType, id: RecordId) -> RecordRef {
+    fn own_record_ref(&self, record_type: RecordType, id: RecordId) -> RecordRef {
         RecordRef { owner: self.node.member(), record_type, id }
     }
 

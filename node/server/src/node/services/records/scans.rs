@@ -14,7 +14,7 @@ impl Inner {
         let id =
             record.value()["control_result"].as_str().and_then(|it| it.parse::<RecordId>().ok());
         let Some(id) = id else { return Ok(()) };
-        let control_result = self.own(RecordType::ControlResult, id);
+        let control_result = self.own_record_ref(RecordType::ControlResult, id);
         if self.ledger()?.version(&control_result)?.is_some() {
             return Ok(());
         }

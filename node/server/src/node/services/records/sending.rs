@@ -122,7 +122,7 @@ impl RecordService {
     ) -> Result<AcceptedChange, FilingError> {
         let draft = move |inner: &Inner, mut pending: Vec<Option<AcceptedChange>>| {
             let (officer, draft) = match pending.pop().flatten() {
-                Some(accepted) => (caller, Draft::repeating(accepted)),
+                Some(accepted) => (caller, Draft::repeat_of(accepted)),
                 None => draft(inner)?,
             };
             Ok((officer, vec![Ok(draft)]))
@@ -184,7 +184,7 @@ impl RecordService {
 
 impl Draft {
     /// Returns the draft of a change that repeats a pending one.
-    pub(super) fn repeating(
+    pub(super) fn repeat_of(
         AcceptedChange { id, version, transaction, .. }: AcceptedChange,
     ) -> Draft {
         Draft { id, version, step: transaction.map_or(Step::Nothing, Step::Pending) }

@@ -239,7 +239,7 @@ impl Inner {
     ) -> Result<bool, NodeError> {
         let vault = &self.exchange.vault;
         let ledger = self.ledger()?;
-        for commitment in vault.referring(&file) {
+        for commitment in vault.records_referring_to(&file) {
             let commitment = commitment.map_err(|it| internal(&it.into()))?;
             let entry = match vault.get(&commitment) {
                 // The entry's type cannot be determined, so assume that it is private.
