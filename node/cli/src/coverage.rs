@@ -16,16 +16,16 @@ use crate::output::progress::Progress;
 /// attempts to fetch a record.
 const STALLED_AFTER: Duration = Duration::from_secs(20);
 
-const POLL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The records that a command needs.
 #[derive(Clone, Copy)]
 pub struct RequiredRecords<'a> {
     /// Name of the record type.
     pub record_type: &'a str,
-    /// The purpose, if only records shared for it count.
+    /// If set, only records that are shared for this purpose are needed.
     pub purpose: Option<Purpose>,
-    /// The owner, if only one member's records count.
+    /// If set, only this member's records are needed.
     pub member: Option<&'a str>,
 }
 
@@ -50,9 +50,9 @@ impl RequiredRecords<'_> {
     /// With the code `incomplete`, if records are missing and none has arrived for a while.
     pub async fn wait(self, client: &Client, incomplete: bool) -> anyhow::Result<Coverage> {
         let report = self.await_missing(client, incomplete).await?;
-        for (owner, count) in &report.lost {
+        for (owner, count_missing) in &report.lost {
             output::notice(format_args!(
-                "Records that {owner} has lost: {count}; continuing without them"
+                "Records that {owner} has lost: {count_missing}; continuing without them"
             ));
         }
         Ok(report.coverage)
@@ -63,26 +63,27 @@ impl RequiredRecords<'_> {
         client: &Client,
         incomplete: bool,
     ) -> anyhow::Result<CoverageReport> {
-        let count =
-            |it: &CoverageReport| it.coverage.sources.iter().map(|it| it.missing).sum::<u64>();
+        let count_missing = |report: &CoverageReport| {
+            report.coverage.sources.iter().map(|it| it.missing).sum::<u64>()
+        };
         let mut report = self.report(client).await?;
         let Some(missing) = describe_missing(&report.coverage) else { return Ok(report) };
         let action = if incomplete { "continuing without them" } else { "waiting" };
         output::notice(format_args!("{missing}; {action}"));
-        let mut least = count(&report);
-        let mut since = Instant::now();
-        let mut progress = Progress::new("Receiving", Some(least as usize), true);
+        let mut fewest_missing = count_missing(&report);
+        let mut last_arrival = Instant::now();
+        let mut progress = Progress::new("Receiving", Some(fewest_missing as usize), true);
         while let Some(missing) = describe_missing(&report.coverage).filter(|_| !incomplete) {
-            if since.elapsed() > STALLED_AFTER {
+            if last_arrival.elapsed() > STALLED_AFTER {
                 let hint = "check `precinto exchange status` and try again, or pass --incomplete";
                 return Err(Failure::retry("incomplete", missing, hint).into());
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
             report = self.report(client).await?;
-            if count(&report) < least {
-                progress.add((least - count(&report)) as usize);
-                least = count(&report);
-                since = Instant::now();
+            if count_missing(&report) < fewest_missing {
+                progress.add((fewest_missing - count_missing(&report)) as usize);
+                fewest_missing = count_missing(&report);
+                last_arrival = Instant::now();
             }
         }
         Ok(report)

@@ -18,8 +18,8 @@ use crate::{
 /// The column or field that is added to an export while the node is cut off.
 pub(crate) const COLUMN: &str = precinto_import::CUT_OFF_COLUMN;
 
-/// The last cut-off status that a response to this command reported.
-static SEEN: Mutex<Option<CutOff>> = Mutex::new(None);
+/// The most recent cut-off status that the node reported during this command.
+static LAST_STATUS: Mutex<Option<CutOff>> = Mutex::new(None);
 
 /// Whether the user specified `--max-age`, which the node then enforces.
 static HAS_MAX_AGE: AtomicBool = AtomicBool::new(false);
@@ -27,14 +27,14 @@ static HAS_MAX_AGE: AtomicBool = AtomicBool::new(false);
 /// Whether the command's output says that the node is cut off.
 static IS_PRINTED: AtomicBool = AtomicBool::new(false);
 
-fn seen() -> Option<CutOff> {
-    *SEEN.lock()
+fn last_status() -> Option<CutOff> {
+    *LAST_STATUS.lock()
 }
 
 /// Awaits client calls, and records whether their responses report that the node is cut off. A
 /// spawned task must wrap its own calls.
 pub(crate) fn observed<F: Future>(calls: F) -> impl Future<Output = F::Output> {
-    on_cut_off(|it| *SEEN.lock() = Some(it), calls)
+    on_cut_off(|it| *LAST_STATUS.lock() = Some(it), calls)
 }
 
 /// Runs a command, and warns after its output if the node was cut off.
@@ -59,17 +59,16 @@ pub(crate) fn print() {
     }
 }
 
-/// Returns a message with the time since which the node is cut off; `None` if the node is
-/// connected.
+/// Returns a message that says when the node was cut off, or `None` if the node is connected.
 pub(crate) fn notice() -> Option<String> {
-    seen().map(|it| {
-        format!("the node is cut off from the network since {} UTC", output::time(it.since_ms))
+    last_status().map(|status| {
+        format!("the node is cut off from the network since {} UTC", output::time(status.since_ms))
     })
 }
 
 /// Returns the value of [`COLUMN`], if the node is cut off.
 pub(crate) fn since() -> Option<String> {
-    seen().map(|it| rfc_3339(it.since_ms))
+    last_status().map(|it| rfc_3339(it.since_ms))
 }
 
 /// Adds [`COLUMN`] to a JSON object, or to each object of an array. Returns `None` if the node is
@@ -98,7 +97,7 @@ pub(crate) fn verdict(check: bool, is_met: bool) -> anyhow::Result<()> {
         _ if !check => Ok(()),
         _ if !is_met => Err(ConditionNotMet.into()),
         Some(notice)
-            if seen().is_some_and(|it| it.stale) && !HAS_MAX_AGE.load(Ordering::Relaxed) =>
+            if last_status().is_some_and(|it| it.stale) && !HAS_MAX_AGE.load(Ordering::Relaxed) =>
         {
             let hint = "use another node, or accept the age of this result with --max-age, such as --max-age 12h";
             Err(Failure::retry("cut-off", format!("the result is not confirmed: {notice}"), hint)
@@ -111,8 +110,8 @@ pub(crate) fn verdict(check: bool, is_met: bool) -> anyhow::Result<()> {
 /// Parses a number of seconds, or a number with the unit `s`, `m`, `h` or `d`.
 pub(crate) fn age(text: &str) -> Result<Duration, &'static str> {
     let units = [("s", 1), ("m", 60), ("h", 3600), ("d", 86_400), ("", 1)];
-    let seconds = units.into_iter().find_map(|(unit, length)| {
-        text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(length)
+    let seconds = units.into_iter().find_map(|(unit, unit_seconds)| {
+        text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(unit_seconds)
     });
     seconds
         .map(Duration::from_secs)

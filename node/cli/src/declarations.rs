@@ -40,9 +40,10 @@ pub(crate) struct TableOptions {
     reading: ReadOptions,
 }
 
-/// The declarations of a file, in its order.
+/// The declarations in a file, in the order in which they appear.
 pub(crate) struct Declarations {
-    /// The documents. Those of a table are valid; those of a JSON file are not checked yet.
+    /// The declarations as JSON documents. They are already validated if they come from a table,
+    /// but not if they come from a JSON file.
     pub(crate) documents: Vec<Document>,
     pub(crate) refused: Vec<InvalidDeclaration>,
 }
@@ -75,8 +76,8 @@ impl TableOptions {
                 }
             }
         }
-        let (all, summary) =
-            declarations::read(Cursor::new(&bytes), &mapping, &defaults).map_err(|error| {
+        let (parsed, summary) = declarations::read(Cursor::new(&bytes), &mapping, &defaults)
+            .map_err(|error| {
                 // Detect a table in an unsupported format, such as Parquet.
                 match json_documents(&bytes) {
                     Err(other)
@@ -100,32 +101,33 @@ impl TableOptions {
         if !summary.unread.is_empty() {
             output::notice(format_args!("{name}: not read: {}", summary.unread.join(", ")));
         }
-        let mut read = Declarations { documents: Vec::new(), refused: Vec::new() };
-        for declaration in all {
+        let mut result = Declarations { documents: Vec::new(), refused: Vec::new() };
+        for declaration in parsed {
             match declaration {
-                Ok(it) => read.documents.push(Document { place: it.place, text: it.text }),
-                Err(it) => {
-                    let faults = it.errors.into_iter().map(|error| fault(it.place, error));
-                    read.refused.push(InvalidDeclaration {
-                        reference: it.reference,
-                        place: it.place,
+                Ok(it) => result.documents.push(Document { place: it.place, text: it.text }),
+                Err(invalid) => {
+                    let faults =
+                        invalid.errors.into_iter().map(|error| fault(invalid.place, error));
+                    result.refused.push(InvalidDeclaration {
+                        reference: invalid.reference,
+                        place: invalid.place,
                         faults: faults.collect(),
                     });
                 }
             }
         }
-        Ok(read)
+        Ok(result)
     }
 
     fn defaults(&self) -> Result<Defaults, Failure> {
-        let plain = [
+        let options = [
             ("direction", &self.direction),
             ("transport_mode", &self.transport_mode),
             ("hs_edition", &self.hs_edition),
             ("currency", &self.currency),
         ];
-        let plain = plain.into_iter().filter_map(|(key, it)| Some((key.into(), it.clone()?)));
-        let mut defaults: Defaults = plain.collect();
+        let options = options.into_iter().filter_map(|(key, it)| Some((key.into(), it.clone()?)));
+        let mut defaults: Defaults = options.collect();
         for text in &self.operator_scheme {
             let (key, scheme) = match text.split_once('=') {
                 Some((role, scheme)) => (format!("{role}/scheme"), scheme),
@@ -144,13 +146,14 @@ impl TableOptions {
     }
 }
 
-/// Describes an error of the declaration that begins at `first`. In a table, the column takes the
-/// place of the pointer.
-fn fault(first: Place, error: RowError) -> Fault {
-    let row = (error.place() != first).then(|| format!("on line {}:", error.place()));
+/// Converts a row error into a [`Fault`] of the declaration that starts at `first_row`. The fault's
+/// `pointer` holds the column's name instead of a JSON pointer.
+fn fault(first_row: Place, error: RowError) -> Fault {
+    let row = (error.place() != first_row).then(|| format!("on line {}:", error.place()));
     let RowError { field, value, reason, hint, remedy, .. } = error;
     let hint = crate::remedy::with_flags(&hint, remedy.as_deref());
-    // A validation error has no hint, and its reason describes the value.
+    // Include the value only if the error has a hint. An error without a hint is a validation
+    // error, whose reason already describes the value.
     let value = (!value.is_empty() && !hint.is_empty()).then(|| format!("{value:?}"));
     let words = [row, value, Some(reason), (!hint.is_empty()).then(|| format!("({hint})"))];
     let hint = words.into_iter().flatten().collect::<Vec<_>>().join(" ");

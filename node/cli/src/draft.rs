@@ -1,4 +1,5 @@
-//! The draft of a mapping, as a file for the user to complete.
+//! Writes a draft mapping file for the user to complete. A mapping tells an import which column of
+//! a table holds which field.
 
 use std::{
     fmt::Write as _,
@@ -22,9 +23,9 @@ use crate::{
 
 /// Maximum number of values that are listed in detail. Longer lists of allowed codes omit the
 /// codes' names.
-const MAX_NAMED: usize = 25;
+const MAX_LISTED_VALUES: usize = 25;
 
-/// Longest line of a list of allowed values, in characters.
+/// Lists of allowed values are wrapped at this line length.
 const WIDTH: usize = 110;
 
 const INTRODUCTION: &str = "\
@@ -47,8 +48,9 @@ A row whose value in one of these columns changes becomes a new record. Keep the
 /// The option with which a user asks for a draft.
 #[derive(Debug, Default, clap::Args)]
 pub struct DraftOptions {
-    /// Only write a draft mapping to this new file; it completes --mapping [default:
-    /// FILE.mapping.toml, if an import without a mapping needs one]
+    /// Write a draft mapping to this new file instead of importing. With --mapping, the draft
+    /// extends that mapping [default: FILE.mapping.toml, written if the import needs a mapping and
+    /// has none]
     #[arg(long, value_name = "FILE", help_heading = "Reading the file")]
     draft: Option<PathBuf>,
 }
@@ -94,7 +96,7 @@ impl ImportTable<'_> {
     pub fn offer(&self, has_mapping: bool) {
         let Ok(draft) = self.draft() else { return };
         if has_mapping {
-            return print_open(&draft, self.path);
+            return print_open_questions(&draft, self.path);
         }
         if !draft.is_useful() {
             return;
@@ -125,16 +127,16 @@ impl ImportTable<'_> {
 }
 
 /// Prints the open questions, and the command that writes them into a mapping.
-fn print_open(draft: &Draft, table: &Path) {
+fn print_open_questions(draft: &Draft, table: &Path) {
     let question =
         |it: &Question| format!("{} ({})", it.detail, with_flags(&it.hint, Some(&it.remedy)));
-    let mut open: Vec<String> = draft.questions.iter().map(question).collect();
+    let mut open_questions: Vec<String> = draft.questions.iter().map(question).collect();
     for field in &draft.fields {
         if field.state == State::Required {
-            open.push(format!("{} needs a column or a value", field.name));
+            open_questions.push(format!("{} needs a column or a value", field.name));
         }
         if field.state == State::Proposed && field.column.is_none() {
-            open.push(format!("{} has a proposal that you must confirm", field.name));
+            open_questions.push(format!("{} has a proposal that you must confirm", field.name));
         }
         let values: Vec<&String> =
             field.codes.iter().filter(|it| it.1.is_none()).map(|it| &it.0).collect();
@@ -142,25 +144,25 @@ fn print_open(draft: &Draft, table: &Path) {
             && values.is_empty()
             && field.codes.iter().any(|it| it.1.as_ref() != Some(&it.0))
         {
-            open.push(format!(
+            open_questions.push(format!(
                 "{} has values whose proposed translations you must confirm",
                 field.name
             ));
         }
         if !values.is_empty() {
-            let first = &values[..values.len().min(MAX_NAMED)];
-            open.push(format!(
+            let first = &values[..values.len().min(MAX_LISTED_VALUES)];
+            open_questions.push(format!(
                 "{} needs translations for {} values: {first:?}",
                 field.name,
                 values.len()
             ));
         }
     }
-    if open.is_empty() {
+    if open_questions.is_empty() {
         return;
     }
     output::notice(format_args!("The mapping leaves these questions open:"));
-    open.iter().for_each(|it| output::notice(format_args!("  {}", output::plain(it))));
+    open_questions.iter().for_each(|it| output::notice(format_args!("  {}", output::plain(it))));
     let command: Vec<String> =
         std::env::args_os().map(|it| quoted(&it.to_string_lossy())).collect();
     let names = (2..100).map(|number| format!("{}.mapping-{number}.toml", table.display()));
@@ -194,15 +196,18 @@ fn summary(draft: &Draft, name: &str) -> String {
     )
 }
 
-/// Returns a value as TOML on one line. JSON has the same escapes, except that it leaves DEL as it
-/// is.
+/// Formats a value as one line of TOML. Strings use JSON escaping, which TOML accepts, except that
+/// TOML also requires DEL to be escaped.
 fn toml(value: &Value) -> String {
     match value {
-        Value::Array(all) => format!("[{}]", all.iter().map(toml).collect::<Vec<_>>().join(", ")),
-        Value::Object(all) => {
+        Value::Array(items) => {
+            format!("[{}]", items.iter().map(toml).collect::<Vec<_>>().join(", "))
+        }
+        Value::Object(items) => {
             format!(
                 "{{ {} }}",
-                all.iter()
+                items
+                    .iter()
                     .map(|(name, it)| format!("{} = {}", key(name), toml(it)))
                     .collect::<Vec<_>>()
                     .join(", ")
@@ -233,13 +238,13 @@ fn text(draft: &Draft) -> String {
         .into_iter()
         .flatten()
         .filter(|it| !["draft", "fields"].contains(&it.0.as_str()) && !is_for_one_run(it.0));
-    for (at, (name, value)) in options.enumerate() {
-        let _ = writeln!(out, "{}{name} = {}", if at == 0 { "\n" } else { "" }, toml(value));
+    for (index, (name, value)) in options.enumerate() {
+        let _ = writeln!(out, "{}{name} = {}", if index == 0 { "\n" } else { "" }, toml(value));
     }
     let unread = draft.columns.iter().filter(|it| !it.is_read && !it.samples.is_empty());
-    for (at, column) in unread.enumerate() {
-        out += if at == 0 { "\n# Columns that are not read:\n" } else { "" };
-        unread_column(&mut out, column);
+    for (index, column) in unread.enumerate() {
+        out += if index == 0 { "\n# Columns that are not read:\n" } else { "" };
+        write_unread_column(&mut out, column);
     }
     if !draft.optional.is_empty() {
         out.push('\n');
@@ -247,19 +252,20 @@ fn text(draft: &Draft) -> String {
         for field in &draft.optional {
             let note = field.note.map(|it| format!(" ({it})")).unwrap_or_default();
             comment(&mut out, &format!("  {}{note}", field.name));
-            allowed(&mut out, field, "    ");
+            write_allowed_values(&mut out, field, "    ");
         }
     }
     out += "\n[fields]\n";
-    // In TOML, the keys of a table precede its own tables.
+    // Write the fields with code translations last. They become subtables, which TOML requires to
+    // come after the plain keys.
     let (coded, plain): (Vec<_>, Vec<_>) = draft.fields.iter().partition(|it| !it.codes.is_empty());
     plain.into_iter().chain(coded).for_each(|it| field(&mut out, draft, it));
     out
 }
 
-/// Writes the values of a column that is not read, and the codes that it needs if the user assigns
-/// it.
-fn unread_column(out: &mut String, column: &DraftColumn) {
+/// Writes a comment about a column that the mapping does not use. It shows the column's values, and
+/// the code translations needed to map it to a field.
+fn write_unread_column(out: &mut String, column: &DraftColumn) {
     let has_codes = column.codes.iter().any(|it| it.1.is_some());
     let is_complete = !has_codes && !column.codes.is_empty();
     let values = match is_complete {
@@ -282,12 +288,18 @@ fn is_for_one_run(option: &str) -> bool {
 
 /// Writes a question for the user to answer. If several questions concern the same list option, the
 /// list is written once, after the last of them, with the user's entries and all suggested entries.
-fn write_question(out: &mut String, question: &Question, all: &[Question], options: &mut Value) {
+fn write_question(
+    out: &mut String,
+    question: &Question,
+    all_questions: &[Question],
+    options: &mut Value,
+) {
     let Question { detail, hint, remedy, .. } = question;
     out.push('\n');
     comment(out, detail);
     comment(out, &format!("({hint})"));
-    let alike: Vec<&Question> = all.iter().filter(|it| it.remedy.option == remedy.option).collect();
+    let related_questions: Vec<&Question> =
+        all_questions.iter().filter(|it| it.remedy.option == remedy.option).collect();
     if is_for_one_run(&remedy.option) {
         comment(out, &format!("Pass your answer to the import: {}", flags(remedy)));
     } else if !remedy.is_list() {
@@ -295,13 +307,13 @@ fn write_question(out: &mut String, question: &Question, all: &[Question], optio
             comment(out, &format!("One of: {}", toml(&json!(remedy.values))));
         }
         let _ = writeln!(out, "#? {} = \"?\"", remedy.option);
-    } else if alike.last() == Some(&question) {
-        let given = options.as_object_mut().and_then(|it| it.remove(&*remedy.option));
-        let entries = given.and_then(|it| it.as_array().cloned()).unwrap_or_default();
+    } else if related_questions.last() == Some(&question) {
+        let user_value = options.as_object_mut().and_then(|it| it.remove(&*remedy.option));
+        let entries = user_value.and_then(|it| it.as_array().cloned()).unwrap_or_default();
         let _ = writeln!(out, "{} = [", remedy.option);
         out.extend(entries.iter().map(|it| format!("  {},\n", toml(it))));
         out.extend(
-            alike
+            related_questions
                 .iter()
                 .flat_map(|it| &it.remedy.values)
                 .map(|it| format!("#? {},\n", toml(&json!(it)))),
@@ -337,7 +349,7 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
         comment(out, &format!("({note})"));
     }
     if source.is_none() || field.codes.iter().any(|it| it.1.is_none()) {
-        allowed(out, field, "");
+        write_allowed_values(out, field, "");
     }
     let is_open_reference = field.name == "reference" && source.is_none();
     if is_open_reference {
@@ -396,12 +408,13 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
     }
 }
 
-fn allowed(out: &mut String, field: &DraftField, indent: &str) {
-    let is_short = field.allowed.len() <= MAX_NAMED;
+fn write_allowed_values(out: &mut String, field: &DraftField, indent: &str) {
+    let is_short = field.allowed.len() <= MAX_LISTED_VALUES;
     let mut line = format!("{indent}One of:");
-    for (at, (code, name)) in field.allowed.iter().enumerate() {
+    for (index, (code, name)) in field.allowed.iter().enumerate() {
         let name = if is_short && !name.is_empty() { format!(" ({name})") } else { String::new() };
-        let entry = format!(" {code}{name}{}", if at + 1 < field.allowed.len() { "," } else { "" });
+        let entry =
+            format!(" {code}{name}{}", if index + 1 < field.allowed.len() { "," } else { "" });
         if line.len() + entry.len() > WIDTH {
             comment(out, &std::mem::replace(&mut line, format!("{indent} ")));
         }

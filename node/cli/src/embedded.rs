@@ -16,8 +16,7 @@ use super::output::{self, Table};
 /// Name and content of each module and manifest; `build.rs` writes the list.
 static CONTRACTS: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/contracts.rs"));
 
-/// The network file that takes precedence over the template `dev`, relative to the working
-/// directory.
+/// If this file exists in the working directory, it is used instead of the template `dev`.
 const LOCAL_CONFIG: &str = "network-configs/dev.toml";
 
 const DEV: &str = include_str!("../../../network-configs/dev.toml");
@@ -80,11 +79,11 @@ pub(crate) fn export_contracts(dir: &Path, json: bool) -> anyhow::Result<()> {
         "this binary was built without contracts: rebuild it with `make build`"
     );
     let files = CONTRACTS.iter().map(|(name, content)| (dir.join(name), *content));
-    let new: Vec<_> =
+    let new_files: Vec<_> =
         files.filter(|(file, content)| !fs::read(file).is_ok_and(|it| it == *content)).collect();
-    new.iter().try_for_each(|(file, _)| check_absent(file))?;
+    new_files.iter().try_for_each(|(file, _)| check_absent(file))?;
     fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display()))?;
-    new.iter().try_for_each(|(file, content)| write_new(file, content))?;
+    new_files.iter().try_for_each(|(file, content)| write_new(file, content))?;
     let mut table = Table::new(["MODULE", "SHA-256"]);
     let mut modules = Vec::new();
     for (name, content) in CONTRACTS {
@@ -121,8 +120,8 @@ impl Sources {
         self.config.as_deref().or_else(|| Some(Path::new(LOCAL_CONFIG)).filter(|it| it.exists()))
     }
 
-    /// Calls `create` with the network file and the directory of contracts. Embedded files exist
-    /// only during the call.
+    /// Calls `create` with the paths of the network file and of the contracts directory. Embedded
+    /// files are extracted to a temporary directory, which is removed after the call.
     pub(crate) fn with<T>(
         &self,
         create: impl FnOnce(&Path, &Path) -> anyhow::Result<T>,
@@ -146,7 +145,8 @@ impl Sources {
 
 /// Writes `dev.toml` and `contracts/` to a new temporary directory.
 fn extract() -> std::io::Result<Temporary> {
-    // The files become part of a genesis, so no other user may replace them.
+    // Use a private directory. The files become part of a genesis, so other users must not be able
+    // to replace them.
     let dir = Temporary::directory_in(&std::env::temp_dir())?;
     let contracts = dir.path().join("contracts");
     fs::write(dir.path().join("dev.toml"), DEV)?;

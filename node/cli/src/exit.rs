@@ -70,9 +70,9 @@ impl Failure {
     /// Creates the failure for a missing session at `url`. It has the same code as the node's error
     /// for an expired session.
     pub(crate) fn not_logged_in(url: &str) -> Self {
-        let failed =
+        let failure =
             Self::failed("unauthorized", format!("not logged in at {url}"), "run `precinto login`");
-        Failure { exit: Exit::Denied, ..failed }
+        Failure { exit: Exit::Denied, ..failure }
     }
 
     /// Attaches the reason why a proof was refused, so that a report can classify the refusal.
@@ -126,24 +126,26 @@ pub fn report(error: &anyhow::Error, json: bool) -> ExitCode {
     if error.is::<ProblemsFound>() {
         return ExitCode::from(Exit::Failed as u8);
     }
-    let described = describe(error);
+    let error_report = describe(error);
     if json {
-        let line = serde_json::json!({ "error": described });
+        let line = serde_json::json!({ "error": error_report });
         output::notice(format_args!("{line}"));
     } else {
-        output::notice(format_args!("error: {} [{}]", described.detail, described.code));
-        if !described.hint.is_empty() {
-            output::notice(format_args!("hint: {}", described.hint));
+        output::notice(format_args!("error: {} [{}]", error_report.detail, error_report.code));
+        if !error_report.hint.is_empty() {
+            output::notice(format_args!("hint: {}", error_report.hint));
         }
-        if let Some(path) = served_page(&described.hint).or_else(|| served_page(&described.detail))
+        if let Some(path) =
+            served_page(&error_report.hint).or_else(|| served_page(&error_report.detail))
         {
             output::notice(format_args!("manual: every node serves that page at {path}"));
         }
     }
-    ExitCode::from(described.exit)
+    ExitCode::from(error_report.exit)
 }
 
-/// Returns the URL path of the first page of the manual that the text names.
+/// Finds the first manual page (`docs/....md`) mentioned in `text`, and returns the URL path at
+/// which nodes serve it.
 fn served_page(text: &str) -> Option<String> {
     let words = text.split(|c: char| c.is_whitespace() || c == '(');
     let page = words.filter_map(|it| it.strip_prefix("docs/")?.split_once(".md")).next()?.0;
@@ -155,14 +157,14 @@ fn is_closed_pipe(error: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 fn describe(error: &anyhow::Error) -> ErrorReport {
-    let of = |detail: String, code: &str, hint: &str, exit: Exit| ErrorReport {
+    let build_report = |detail: String, code: &str, hint: &str, exit: Exit| ErrorReport {
         detail,
         code: code.to_owned(),
         hint: hint.to_owned(),
         exit: exit as u8,
     };
     if let Some(failure) = error.downcast_ref::<Failure>() {
-        return of(format!("{error:#}"), failure.code, &failure.hint, failure.exit);
+        return build_report(format!("{error:#}"), failure.code, &failure.hint, failure.exit);
     }
     match error.downcast_ref::<ClientError>() {
         Some(ClientError::Problem(problem)) => {
@@ -171,28 +173,28 @@ fn describe(error: &anyhow::Error) -> ErrorReport {
                 401 | 403 => Exit::Denied,
                 _ => Exit::Failed,
             };
-            of(problem.detail.clone(), &problem.code, &problem.hint, exit)
+            build_report(problem.detail.clone(), &problem.code, &problem.hint, exit)
         }
         Some(tls) if tls.is_tls() => {
             let hint = "check the node's address and certificate; for a private CA, pass its PEM file with \
                         --ca-file or PRECINTO_CA_FILE";
-            of(tls.summary(), "tls-failed", hint, Exit::Failed)
+            build_report(tls.summary(), "tls-failed", hint, Exit::Failed)
         }
         Some(transport @ ClientError::Transport(_)) => {
             let hint = "check that the node is running and that the address is correct. A command that changes \
                         data may still have taken effect: check before you repeat it";
-            of(transport.summary(), "no-answer", hint, Exit::Retry)
+            build_report(transport.summary(), "no-answer", hint, Exit::Retry)
         }
         Some(other) => {
             let exit = if other.retryable() { Exit::Retry } else { Exit::Failed };
-            of(
+            build_report(
                 other.to_string(),
                 "bad-answer",
                 "check that this is the address of a Precinto node",
                 exit,
             )
         }
-        None => of(format!("{error:#}"), "failed", "", Exit::Failed),
+        None => build_report(format!("{error:#}"), "failed", "", Exit::Failed),
     }
 }
 
@@ -230,18 +232,21 @@ mod tests {
 
     #[test]
     fn an_error_report_has_the_context_the_code_and_the_hint() {
-        let described = describe(&problem(409, false));
-        assert_eq!((described.detail.as_str(), described.code.as_str()), ("what", "some-code"));
-        assert_eq!(described.hint, "how");
-        let failure: anyhow::Error = Failure::failed("bad-rows", "3 rows are bad", "mend").into();
-        let described = describe(&failure.context("list.csv"));
+        let error_report = describe(&problem(409, false));
         assert_eq!(
-            (described.detail.as_str(), described.code.as_str()),
+            (error_report.detail.as_str(), error_report.code.as_str()),
+            ("what", "some-code")
+        );
+        assert_eq!(error_report.hint, "how");
+        let failure: anyhow::Error = Failure::failed("bad-rows", "3 rows are bad", "mend").into();
+        let error_report = describe(&failure.context("list.csv"));
+        assert_eq!(
+            (error_report.detail.as_str(), error_report.code.as_str()),
             ("list.csv: 3 rows are bad", "bad-rows")
         );
         let io: Result<(), _> = Err(io::Error::other("gone"));
-        let described = describe(&io.context("cannot read list.csv").unwrap_err());
-        assert_eq!(described.detail, "cannot read list.csv: gone");
+        let error_report = describe(&io.context("cannot read list.csv").unwrap_err());
+        assert_eq!(error_report.detail, "cannot read list.csv: gone");
     }
 
     #[test]

@@ -43,12 +43,11 @@ pub fn read_all(file: &Path, limit: usize) -> anyhow::Result<Vec<u8>> {
     lines(file, limit, limit)
 }
 
-/// Reads all of `file`, or of standard input if it is `-`, and stops at the first line that is too
-/// long.
+/// Reads all of `file`, or of standard input if `file` is `-`. Fails as soon as a line is too long.
 ///
 /// # Errors
-/// If it cannot be read, has more than `limit` bytes, or has a line of more than `line_limit`
-/// bytes.
+/// If the input cannot be read, has more than `limit` bytes, or has a line of more than
+/// `line_limit` bytes.
 pub fn lines(file: &Path, limit: usize, line_limit: usize) -> anyhow::Result<Vec<u8>> {
     let name = file.display();
     let mut source = BufReader::new(open(file)?);

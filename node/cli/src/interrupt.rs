@@ -9,10 +9,11 @@ use signal_hook::{
     low_level::emulate_default_handler,
 };
 
-/// Starts the thread that removes the files. The process still ends by the signal, as shells and
-/// systemd expect.
+/// Starts a thread that removes the temporary files when a fatal signal arrives. The signal then
+/// still terminates the process, as shells and systemd expect.
 pub(crate) fn clean_up_on_signals() -> io::Result<()> {
-    // A command under `nohup` must keep ignoring SIGHUP.
+    // Do not handle signals that are already ignored: a command run under `nohup` must keep
+    // ignoring SIGHUP.
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|it| it.strip_prefix("SigIgn:"));
     let ignored = mask.and_then(|it| u64::from_str_radix(it.trim(), 16).ok()).unwrap_or(0);

@@ -12,18 +12,19 @@ use zeroize::Zeroizing;
 const _: () =
     assert!(limits::MAX_TRAINING_TREES == MAX_TREES && limits::MAX_TRAINING_DEPTH == MAX_DEPTH);
 
-/// Added to the node's nice value. A busy node then leaves the job about a tenth of a core.
+/// The job's nice value is this much higher than the node's. When the node is busy, the job gets
+/// about a tenth of a core.
 const NICENESS: i32 = 10;
 
 static CLIENT: OnceLock<Client> = OnceLock::new();
 
-/// If a node started this process, lowers its priority, reads its credential, and makes it end with
-/// the node.
+/// Sets this process up as a job, if a node started it. Lowers the process's priority, reads an API
+/// token from standard input, and arranges to exit when the node does.
 ///
 /// Call this before any thread starts: on Linux, only later threads inherit the priority.
 ///
 /// # Errors
-/// If the system refuses a step, or the standard input has no credential.
+/// If a system call fails, or standard input has no token.
 pub fn adopt() -> anyhow::Result<()> {
     if env::var_os(JOB_VARIABLE).is_none() {
         return Ok(());
@@ -31,15 +32,16 @@ pub fn adopt() -> anyhow::Result<()> {
     rustix::process::nice(NICENESS).context("failed to lower the priority of the job")?;
     #[cfg(target_os = "linux")]
     {
-        // A host without free memory then kills the job, and not the node. Some containers forbid
-        // the write.
+        // Ask the kernel to kill the job rather than the node when memory runs out. Ignore errors,
+        // because some containers forbid this write.
         let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
-        // A core dump would hold the token and partners' records.
+        // Disable core dumps, which would contain the token and partners' records.
         rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)?;
     }
-    let mut access = Zeroizing::new(String::new());
-    io::stdin().read_line(&mut access)?;
-    let (url, token) = access.trim_end().split_once(' ').context("the node sent no token")?;
+    let mut url_and_token = Zeroizing::new(String::new());
+    io::stdin().read_line(&mut url_and_token)?;
+    let (url, token) =
+        url_and_token.trim_end().split_once(' ').context("the node sent no token")?;
     let client = Client::new(url, token)?;
     CLIENT.get_or_init(|| client);
     // Exit when the node does. The pipe closes whenever the node ends, even after SIGKILL.
@@ -50,7 +52,8 @@ pub fn adopt() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns the client that acts for the job's analyst; `None` if this process is not a job.
+/// Returns the client that acts for the analyst who started the job, or `None` if this process is
+/// not a job.
 pub(crate) fn client() -> Option<&'static Client> {
     CLIENT.get()
 }

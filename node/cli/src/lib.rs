@@ -1,11 +1,12 @@
 //! The `precinto` command line.
 //!
-//! clap parses the arguments into [`Cli`], which runs one module of [`commands`]. Commands reach
-//! the running node that [`target`] selects only through `precinto-client`, and work on directories
-//! through `precinto-admin`. `node run` starts `precinto-server`. [`exit`] maps errors to exit
-//! codes, and [`output`] prints results as text or as JSON.
+//! clap parses the arguments into [`Cli`], which dispatches to a module in [`commands`]. The module
+//! [`target`] selects the node to talk to. Commands reach a running node only through
+//! `precinto-client`, and work on directories through `precinto-admin`. `node run` starts
+//! `precinto-server`. The module [`exit`] maps errors to exit codes, and [`output`] prints results
+//! as text or as JSON.
 //!
-//! This crate must never depend on a crate of `tests/` or `benches/`.
+//! This crate must never depend on a crate in `tests/` or `benches/`.
 #![forbid(unsafe_code)]
 
 pub mod commands;
@@ -198,7 +199,7 @@ impl Cli {
                 interrupt::clean_up_on_signals()?;
             }
         }
-        let of = Target::from_args;
+        let resolve = Target::from_args;
         match command {
             Command::Network(command) => network::run(command, &target, json).await,
             Command::Channel(command) => channel::run(command, &target, json).await,
@@ -209,33 +210,35 @@ impl Cli {
             Command::Fsck(args) => fsck::run(&args, json),
             Command::Verify(verify) => verify.run(&target, json),
             Command::Trust(args) => args.run(&target, json).await,
-            Command::Evidence(args) => evidence::run(args, &of(&target)?, json).await,
-            Command::Identity(command) => identity::run(command, &of(&target)?, json).await,
-            Command::Proposal(command) => proposal::run(command, &of(&target)?, json).await,
-            Command::Aeo(command) => aeo::run(command, &of(&target)?, json).await,
+            Command::Evidence(args) => evidence::run(args, &resolve(&target)?, json).await,
+            Command::Identity(command) => identity::run(command, &resolve(&target)?, json).await,
+            Command::Proposal(command) => proposal::run(command, &resolve(&target)?, json).await,
+            Command::Aeo(command) => aeo::run(command, &resolve(&target)?, json).await,
             Command::Sample(args) => args.run(json),
             Command::Record(command) => record::run(command, &target, json).await,
-            Command::Agreement(command) => agreement::run(command, &of(&target)?, json).await,
-            Command::Exchange(command) => exchange::run(command, &of(&target)?, json).await,
-            Command::Library(command) => library::run(command, &of(&target)?.client()?, json).await,
+            Command::Agreement(command) => agreement::run(command, &resolve(&target)?, json).await,
+            Command::Exchange(command) => exchange::run(command, &resolve(&target)?, json).await,
+            Command::Library(command) => {
+                library::run(command, &resolve(&target)?.client()?, json).await
+            }
             Command::Model(command) => match job::client() {
                 Some(client) => model::run(command, client, json).await,
-                None => model::run(command, &of(&target)?.client()?, json).await,
+                None => model::run(command, &resolve(&target)?.client()?, json).await,
             },
-            Command::Score(args) => args.run(&of(&target)?.client()?, json).await,
+            Command::Score(args) => args.run(&resolve(&target)?.client()?, json).await,
             Command::Document(command) => document::run(command, &target, json).await,
-            Command::Table(command) => table::run(command, &of(&target)?, json).await,
-            Command::Tx(command) => tx::run(command, &of(&target)?, json).await,
-            Command::Block(command) => block::run(command, &of(&target)?, json).await,
-            Command::Status { check } => network::status(&of(&target)?, check, json).await,
-            Command::Events(command) => events::run(command, &of(&target)?, json).await,
-            Command::Webhook(command) => webhook::run(command, &of(&target)?, json).await,
+            Command::Table(command) => table::run(command, &resolve(&target)?, json).await,
+            Command::Tx(command) => tx::run(command, &resolve(&target)?, json).await,
+            Command::Block(command) => block::run(command, &resolve(&target)?, json).await,
+            Command::Status { check } => network::status(&resolve(&target)?, check, json).await,
+            Command::Events(command) => events::run(command, &resolve(&target)?, json).await,
+            Command::Webhook(command) => webhook::run(command, &resolve(&target)?, json).await,
             Command::Completions { shell } => {
                 completions::print(shell);
                 Ok(())
             }
-            Command::Login(args) => login::log_in(args, &of(&target)?, json).await,
-            Command::Logout => login::log_out(&of(&target)?, json).await,
+            Command::Login(args) => login::log_in(args, &resolve(&target)?, json).await,
+            Command::Logout => login::log_out(&resolve(&target)?, json).await,
             Command::User(command) => user::run(command, &Target::from_args(&target)?, json).await,
             Command::Audit(args) => audit::run(args, &target, json).await,
         }
@@ -250,13 +253,13 @@ mod tests {
 
     /// Returns the subcommands, at any depth, that have an argument with one of `ids`.
     fn commands_with_arguments(command: &clap::Command, ids: &[Id]) -> Vec<String> {
-        let of = |command: &clap::Command| {
+        let search = |command: &clap::Command| {
             let mut found = commands_with_arguments(command, ids);
-            let shadows = command.get_arguments().any(|it| ids.contains(it.get_id()));
-            found.extend(shadows.then(|| command.get_name().to_owned()));
+            let has_argument = command.get_arguments().any(|it| ids.contains(it.get_id()));
+            found.extend(has_argument.then(|| command.get_name().to_owned()));
             found
         };
-        command.get_subcommands().flat_map(of).collect()
+        command.get_subcommands().flat_map(search).collect()
     }
 
     /// An argument with the id of a global option would silently receive that option's value.

@@ -4,15 +4,15 @@ mod version;
 
 use std::process::ExitCode;
 
-/// A node allocates and frees millions of small objects on several threads. With the system
-/// allocator, it uses an eighth more CPU time per transaction, and retains more memory. RocksDB
-/// uses this allocator too.
+/// jemalloc is used because a node allocates and frees millions of small objects on several
+/// threads. With the system allocator, a node needs an eighth more CPU time per transaction, and
+/// retains more memory. RocksDB uses jemalloc too.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
-/// Options that jemalloc reads at start; `MALLOC_CONF` overrides them. Without a background thread,
-/// jemalloc returns freed pages only while the process allocates, so an idle node would retain its
-/// peak. Few arenas limit fragmentation.
+/// Options that jemalloc reads at startup; `MALLOC_CONF` overrides them. The background thread
+/// returns freed pages to the system even when nothing allocates. Without it, an idle node would
+/// stay at its peak memory use. The number of arenas is kept low to limit fragmentation.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 #[used]
 #[unsafe(export_name = "malloc_conf")]

@@ -1,4 +1,4 @@
-//! Present and former members in arguments and results.
+//! Looks up current and former members, to validate member ids in arguments and to report removals.
 
 use precinto_client::{Client, ClientError, types::FormerMember};
 
@@ -32,8 +32,8 @@ pub async fn known_member(client: &Client, member: &str) -> anyhow::Result<()> {
 /// Refuses an id that does not belong to a current member. Proposals use this check.
 pub async fn present_member(client: &Client, member: &str) -> anyhow::Result<()> {
     match former(client).await?.iter().find(|it| it.id == member) {
-        Some(it) => {
-            let message = left(member, it.removed_ms);
+        Some(former_member) => {
+            let message = left(member, former_member.removed_ms);
             Err(Failure::usage("unknown-member", message, "name only present members").into())
         }
         None => known_member(client, member).await,
@@ -42,8 +42,8 @@ pub async fn present_member(client: &Client, member: &str) -> anyhow::Result<()>
 
 /// Prints a line for each of these members that has left the network.
 pub async fn print_former(client: &Client, members: Vec<&String>) -> anyhow::Result<()> {
-    for it in former(client).await?.iter().filter(|it| members.contains(&&it.id)) {
-        output::line(format_args!("{}", left(&it.id, it.removed_ms)));
+    for former_member in former(client).await?.iter().filter(|it| members.contains(&&it.id)) {
+        output::line(format_args!("{}", left(&former_member.id, former_member.removed_ms)));
     }
     Ok(())
 }

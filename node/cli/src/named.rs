@@ -1,5 +1,5 @@
-//! Arguments with a fixed set of values, which the help lists, shells complete, and errors suggest
-//! after a typo.
+//! Parsers for arguments that accept a fixed set of values. The values appear in the help, in shell
+//! completions, and as suggestions after a typo.
 
 use std::ffi::OsStr;
 
@@ -30,20 +30,20 @@ impl<T: Copy + Send + Sync + 'static> TypedValueParser for EnumParser<T> {
     type Value = T;
 
     fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<T, Error> {
-        let written = value.to_string_lossy();
-        if let Some(at) = self.names().position(|name| name == written) {
-            return Ok(self.0[at]);
+        let input = value.to_string_lossy();
+        if let Some(index) = self.names().position(|name| name == input) {
+            return Ok(self.0[index]);
         }
-        let near = nearest(&written, &self.names().collect::<Vec<_>>()).join("' or '");
+        let suggestions = nearest(&input, &self.names().collect::<Vec<_>>()).join("' or '");
         let names = self.names().map(str::to_owned).collect();
         let mut error = Error::new(ErrorKind::InvalidValue).with_cmd(command);
         if let Some(arg) = arg {
             error.insert(ContextKind::InvalidArg, ContextValue::String(arg.to_string()));
         }
-        error.insert(ContextKind::InvalidValue, ContextValue::String(written.into_owned()));
+        error.insert(ContextKind::InvalidValue, ContextValue::String(input.into_owned()));
         error.insert(ContextKind::ValidValue, ContextValue::Strings(names));
-        if !near.is_empty() {
-            error.insert(ContextKind::SuggestedValue, ContextValue::String(near));
+        if !suggestions.is_empty() {
+            error.insert(ContextKind::SuggestedValue, ContextValue::String(suggestions));
         }
         Err(error)
     }
@@ -53,9 +53,10 @@ impl<T: Copy + Send + Sync + 'static> TypedValueParser for EnumParser<T> {
     }
 }
 
-/// Parses a status filter: one of these statuses, or `issuer-left`.
-pub fn status<T: Copy>(all: &[T], name: fn(T) -> &'static str) -> PossibleValuesParser {
-    PossibleValuesParser::new(all.iter().copied().map(name).chain([ISSUER_LEFT]))
+/// Returns a parser for a status filter. It accepts the name of any of `statuses`, or
+/// `issuer-left`.
+pub fn status<T: Copy>(statuses: &[T], name: fn(T) -> &'static str) -> PossibleValuesParser {
+    PossibleValuesParser::new(statuses.iter().copied().map(name).chain([ISSUER_LEFT]))
 }
 
 #[cfg(test)]

@@ -88,11 +88,12 @@ pub fn json_line<T: serde::Serialize>(value: &T) {
     line(format_args!("{}", text.expect("our own types serialize")));
 }
 
-/// Replaces the characters with which another member's text could control the terminal or reorder a
-/// line.
+/// Replaces control characters and bidirectional formatting characters with spaces. Text from
+/// another member could otherwise control the terminal or reorder a line.
 pub fn plain(text: &str) -> String {
-    let reorders = |it: char| matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    text.replace(|it: char| it.is_control() || reorders(it), " ")
+    let is_bidi_control =
+        |it: char| matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    text.replace(|it: char| it.is_control() || is_bidi_control(it), " ")
 }
 
 /// Shortens a tag or a hash to a prefix that is long enough to distinguish it in a listing.
@@ -104,9 +105,9 @@ pub fn short(hash: &str) -> &str {
 pub fn span(span_ms: u64) -> String {
     let seconds = span_ms / 1000;
     let units = [(86_400, "d"), (3600, "h"), (60, "min")];
-    let unit = units.into_iter().find(|(length, _)| seconds >= *length);
-    let (length, name) = unit.unwrap_or((1, "s"));
-    format!("{} {name}", seconds / length)
+    let unit = units.into_iter().find(|(unit_seconds, _)| seconds >= *unit_seconds);
+    let (unit_seconds, name) = unit.unwrap_or((1, "s"));
+    format!("{} {name}", seconds / unit_seconds)
 }
 
 /// Formats Unix time in milliseconds as `YYYY-MM-DD HH:MM:SS` in UTC.
@@ -116,7 +117,7 @@ pub fn time(time_ms: u64) -> String {
     format!("{date} {:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
 }
 
-/// Returns a count with its noun, whose plural must end in "s".
+/// Formats a count and a noun, such as `2 changes`. The plural is formed by adding "s".
 pub fn count_with_noun(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

@@ -75,31 +75,36 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
     let client = target.client()?;
     match command {
         TxCommand::Show { id, proof } => {
-            let answer = client.transaction(id).received().await?;
-            print(&answer, json);
-            if let (Status::Unknown, Some(message)) = (answer.status, &answer.message) {
+            let response = client.transaction(id).received().await?;
+            print(&response, json);
+            if let (Status::Unknown, Some(message)) = (response.status, &response.message) {
                 let hint = "repeat the command later, or at a node that has the whole history: see `precinto status`";
                 return Err(Failure::retry("history-not-held", message.clone(), hint).into());
             }
             proof
-                .write(&client, ProofOf::Transaction(&id.to_string()), answer.time_ms.unwrap_or(0))
+                .write(
+                    &client,
+                    ProofOf::Transaction(&id.to_string()),
+                    response.time_ms.unwrap_or(0),
+                )
                 .await
         }
         TxCommand::Submit { file, no_wait } => {
             let transaction = read(&file)?;
-            let answer = client.submit(&transaction, (!no_wait).then_some(WAIT)).received().await?;
-            print(&answer, json);
-            if no_wait { Ok(()) } else { committed(&answer) }
+            let response =
+                client.submit(&transaction, (!no_wait).then_some(WAIT)).received().await?;
+            print(&response, json);
+            if no_wait { Ok(()) } else { committed(&response) }
         }
         TxCommand::Wait { id, timeout, attested } => {
             let timeout = Duration::from_secs(timeout);
-            let answer = match attested {
+            let response = match attested {
                 true => client.wait_attested(id, timeout).received().await?,
                 false => client.wait(id, timeout).received().await?,
             };
-            print(&answer, json);
-            committed(&answer)?;
-            if attested && answer.attested != Some(true) {
+            print(&response, json);
+            committed(&response)?;
+            if attested && response.attested != Some(true) {
                 let message = format!("too few members have signed transaction {id} yet");
                 let hint = "try again, or run `precinto status` to see which nodes are signing";
                 return Err(Failure::retry("not-attested", message, hint).into());
@@ -110,8 +115,8 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
     }
 }
 
-/// Maximum size of a transaction file. It is several times the size of the largest statement, which
-/// leaves space for endorsements.
+/// Maximum size of a transaction file. It is several times the maximum size of a statement, to
+/// leave space for endorsements.
 const MAX_FILE_BYTES: usize = 4 * MAX_STATEMENT_BYTES;
 
 fn read(file: &Path) -> anyhow::Result<Transaction> {
@@ -128,15 +133,15 @@ fn read(file: &Path) -> anyhow::Result<Transaction> {
 ///
 /// # Errors
 /// If the transaction was rejected, has expired, or is not final yet.
-pub fn committed(answer: &TransactionAnswer) -> anyhow::Result<()> {
-    let id = answer.id;
-    let status = answer.status;
+pub fn committed(response: &TransactionAnswer) -> anyhow::Result<()> {
+    let id = response.id;
+    let status = response.status;
     match status {
         Status::Committed => Ok(()),
         Status::Rejected => {
-            let why = answer.code.as_deref().unwrap_or_default();
-            let message = answer.message.as_deref().unwrap_or_default();
-            let message = format!("transaction {id} was rejected with {why}: {message}");
+            let code = response.code.as_deref().unwrap_or_default();
+            let message = response.message.as_deref().unwrap_or_default();
+            let message = format!("transaction {id} was rejected with {code}: {message}");
             Err(Failure::failed("rejected", message, "fix the cause, then sign a new transaction")
                 .into())
         }
@@ -153,10 +158,10 @@ pub fn committed(answer: &TransactionAnswer) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// If the transaction did not become final in time.
-pub fn check_final(done: &TransactionAnswer) -> anyhow::Result<()> {
-    match done.height {
+pub fn check_final(transaction: &TransactionAnswer) -> anyhow::Result<()> {
+    match transaction.height {
         Some(_) => Ok(()),
-        None => Err(pending(done.id, done.status).into()),
+        None => Err(pending(transaction.id, transaction.status).into()),
     }
 }
 
@@ -164,18 +169,21 @@ pub fn check_final(done: &TransactionAnswer) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// If the transaction did not become final in time.
-pub fn report(done: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()> {
+pub fn report(transaction: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()> {
     if json {
-        output::json(done);
+        output::json(transaction);
     }
-    match done.height {
+    match transaction.height {
         Some(_) if json => Ok(()),
         Some(height) => {
-            let id = &done.id;
-            output::line(format_args!("{} at height {height}: transaction {id}", done.status));
+            let id = &transaction.id;
+            output::line(format_args!(
+                "{} at height {height}: transaction {id}",
+                transaction.status
+            ));
             Ok(())
         }
-        None => Err(pending(done.id, done.status).into()),
+        None => Err(pending(transaction.id, transaction.status).into()),
     }
 }
 
@@ -186,30 +194,30 @@ pub fn pending(id: TransactionId, status: Status) -> Failure {
 }
 
 /// Prints a transaction's status and details.
-fn print(answer: &Received<TransactionAnswer>, json: bool) {
+fn print(response: &Received<TransactionAnswer>, json: bool) {
     if json {
-        return output::json(answer);
+        return output::json(response);
     }
-    let mut table = Table::new(["TRANSACTION", &answer.id.to_string()]);
+    let mut table = Table::new(["TRANSACTION", &response.id.to_string()]);
     let mut row = |name: &str, value: Option<String>| {
         if let Some(value) = value {
             table.row([name.to_owned(), value]);
         }
     };
-    row("status", Some(answer.status.to_string()));
-    row("attested", answer.attested.map(|it| if it { "yes" } else { "not yet" }.to_owned()));
-    row("code", answer.code.clone());
-    row("message", answer.message.clone());
-    row("height", answer.height.map(|height| height.to_string()));
-    row("time (UTC)", answer.time_ms.map(output::time));
-    row("member", answer.member.clone());
-    row("author", answer.author.clone());
-    if let Some(call) = &answer.call {
+    row("status", Some(response.status.to_string()));
+    row("attested", response.attested.map(|it| if it { "yes" } else { "not yet" }.to_owned()));
+    row("code", response.code.clone());
+    row("message", response.message.clone());
+    row("height", response.height.map(|height| height.to_string()));
+    row("time (UTC)", response.time_ms.map(output::time));
+    row("member", response.member.clone());
+    row("author", response.author.clone());
+    if let Some(call) = &response.call {
         row("call", Some(format!("{}.{}", call.contract, call.method)));
         let officer = call.on_behalf.as_ref().map(|o| format!("{} {}", o.role, o.pseudonym));
         row("on behalf of", officer);
     }
-    row("log leaf", answer.leaf.map(|leaf| leaf.to_string()));
-    row("fuel", answer.fuel.map(|fuel| fuel.to_string()));
+    row("log leaf", response.leaf.map(|leaf| leaf.to_string()));
+    row("fuel", response.fuel.map(|fuel| fuel.to_string()));
     output::table(&table);
 }

@@ -74,13 +74,13 @@ pub enum UserCommand {
     Export {
         /// Name of the account
         name: String,
-        /// New file for the copy; it holds no token, but links the account to its pseudonyms, so
+        /// File to create. It contains no token, but it links the account to its pseudonyms, so
         /// delete it after the import
         #[arg(long, short, value_name = "FILE")]
         output: PathBuf,
     },
-    /// Add an account that `user export` copied at another node of your member, or replace the
-    /// copy's roles and tokens
+    /// Add an account that `user export` wrote at another node of your member. If it was imported
+    /// before, replace its roles and tokens
     Import {
         /// File of the copy; - for standard input
         file: PathBuf,
@@ -134,7 +134,7 @@ pub struct PasswordInput {
 /// Runs a `user` subcommand.
 pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
-    let restricts = matches!(
+    let may_restrict_access = matches!(
         command,
         UserCommand::SetRoles { .. }
             | UserCommand::Disable { .. }
@@ -142,16 +142,19 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             | UserCommand::Token(TokenCommand::Revoke { .. })
     );
     // List the other nodes first, because the change may end the caller's own session.
-    let others = if restricts { other_nodes(&client).await? } else { Vec::new() };
+    let other_node_ids = if may_restrict_access { other_nodes(&client).await? } else { Vec::new() };
     let user = match command {
         UserCommand::List => {
-            let answer = client.users().received().await?;
-            return show(&answer.part("users", |it| it.users.clone()), json);
+            let response = client.users().received().await?;
+            return show(&response.part("users", |it| it.users.clone()), json);
         }
-        UserCommand::Add { name, roles, no_password, from } => {
+        UserCommand::Add { name, roles, no_password, from: password_input } => {
             let password = match no_password {
                 true => None,
-                false => Some(new_password(&format!("Password for {name}"), from.password_stdin)?),
+                false => Some(new_password(
+                    &format!("Password for {name}"),
+                    password_input.password_stdin,
+                )?),
             };
             client.add_user(&name, &roles, password.as_ref().map(|p| p.as_str())).received().await?
         }
@@ -160,13 +163,14 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
         }
         UserCommand::Disable { name } => client.set_user_disabled(&name, true).received().await?,
         UserCommand::Enable { name } => client.set_user_disabled(&name, false).received().await?,
-        UserCommand::Passwd { name: Some(name), from } => {
-            let password = new_password(&format!("Password for {name}"), from.password_stdin)?;
+        UserCommand::Passwd { name: Some(name), from: password_input } => {
+            let password =
+                new_password(&format!("Password for {name}"), password_input.password_stdin)?;
             client.reset_user_password(&name, &password).received().await?
         }
-        UserCommand::Passwd { name: None, from } => {
-            let current = password("Current password", from.password_stdin)?;
-            let new = new_password("New password", from.password_stdin)?;
+        UserCommand::Passwd { name: None, from: password_input } => {
+            let current = password("Current password", password_input.password_stdin)?;
+            let new = new_password("New password", password_input.password_stdin)?;
             client.change_password(&current, &new).await?;
             let text = format_args!("Password changed; your other sessions have ended");
             output::result(json, &serde_json::json!({ "password_changed": true }), text);
@@ -213,11 +217,11 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             client.revoke_user_token(&user, &name).received().await?
         }
     };
-    if !others.is_empty() {
+    if !other_node_ids.is_empty() {
         output::notice(format_args!(
             "Each node has its own accounts. Repeat every revocation, change of roles and disabling of a copied account at \
              your member's other nodes: {}",
-            others.join(", ")
+            other_node_ids.join(", ")
         ));
     }
     let mut users = Received::list();
@@ -239,8 +243,8 @@ fn show(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
         return Ok(());
     }
     let mut table = Table::new(["NAME", "ROLES", "STATUS", "PASSWORD", "TOKENS", "LAST USE (UTC)"]);
-    let added: Vec<additions::User> = users.decode()?;
-    for (user, added) in users.iter().zip(added) {
+    let extra_fields: Vec<additions::User> = users.decode()?;
+    for (user, extra_fields) in users.iter().zip(extra_fields) {
         let tokens: Vec<_> = user.tokens.iter().map(|token| token.name.as_str()).collect();
         table.row([
             user.name.clone(),
@@ -248,12 +252,12 @@ fn show(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
             if user.disabled { "disabled" } else { "enabled" }.to_owned(),
             match user.has_password {
                 true => "yes",
-                false if added.sso => "sso",
+                false if extra_fields.sso => "sso",
                 false => "no",
             }
             .to_owned(),
             tokens.join(", "),
-            added
+            extra_fields
                 .last_used_ms
                 .map_or_else(|| "none recorded".into(), |it| Date::of_ms(it).to_string()),
         ]);

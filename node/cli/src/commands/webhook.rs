@@ -24,7 +24,7 @@ pub enum WebhookCommand {
         #[arg(long, hide = crate::help::hides_deprecated())]
         received: bool,
         /// Instead of events, post the current state of authorizations, records and findings;
-        /// --topic then names a type, such as authorization or control-result
+        /// --topic then selects a type, such as authorization or control-result
         #[arg(long, conflicts_with_all = ["received", "from"])]
         feed: bool,
         /// With --feed, mark the records that may be used for this purpose, such as
@@ -41,7 +41,8 @@ pub enum WebhookCommand {
     Rotate {
         /// Id of the webhook
         id: String,
-        /// Hours for which the replaced secret also signs deliveries, 0 to 720; default: 24
+        /// Keep signing deliveries with the old secret too for this many hours, 0 to 720; default:
+        /// 24
         #[arg(long, value_name = "HOURS")]
         overlap_hours: Option<u32>,
     },
@@ -57,30 +58,30 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
     let client = target.client()?;
     match command {
         WebhookCommand::Add { address, topics, received, feed, purpose, from } => {
-            let added = if feed {
+            let new_webhook = if feed {
                 client.add_feed_webhook(&address, &topics, purpose.as_deref()).received().await?
             } else {
                 let filter = WebhookFilter { topics, received };
                 client.add_webhook(&address, &filter, from.as_deref()).received().await?
             };
             if json {
-                output::json(&added);
+                output::json(&new_webhook);
                 return Ok(());
             }
             let start = match feed {
                 true => "with the whole current state".into(),
-                false => format!("at event {}", added.cursor),
+                false => format!("at event {}", new_webhook.cursor),
             };
-            output::line(format_args!("added webhook {}, starting {start}", added.id));
-            output::line(format_args!("secret: {}", added.secret));
+            output::line(format_args!("added webhook {}, starting {start}", new_webhook.id));
+            output::line(format_args!("secret: {}", new_webhook.secret));
             output::notice(format_args!(
                 "The secret is shown only once. Configure it in the receiving application."
             ));
         }
         WebhookCommand::List => {
-            let answer = client.webhooks().received().await?;
+            let response = client.webhooks().received().await?;
             if json {
-                output::json(&answer);
+                output::json(&response);
                 return Ok(());
             }
             let mut table = Table::new([
@@ -91,7 +92,7 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
                 "DELIVERED (UTC)",
                 "PROBLEM",
             ]);
-            for webhook in answer.value.webhooks {
+            for webhook in response.value.webhooks {
                 let problem = webhook.problem.map(|it| format!("{it} ({}x)", webhook.failures));
                 table.row([
                     webhook.id,

@@ -45,8 +45,8 @@ Every node serves the manual at /manual/, such as http://127.0.0.1:8701/manual/ 
 const GLOBAL_OPTIONS: &str =
     "`precinto --help` lists the options of every command, such as --at, --url and --json.";
 
-/// Whether the help omits deprecated options. With `--json`, a tool reads the help, so it lists
-/// every accepted option.
+/// Whether the help omits deprecated options. With `--json` the help is meant for a tool, so it
+/// lists every accepted option.
 pub(crate) fn hides_deprecated() -> bool {
     !std::env::args_os().any(|it| it == "--json")
 }
@@ -54,8 +54,9 @@ pub(crate) fn hides_deprecated() -> bool {
 /// Returns the parser of the command line, with its help.
 pub(crate) fn command() -> Command {
     let root = Cli::command();
-    // Give each subcommand hidden copies of the global options. clap does not propagate a global
-    // option to a command that already has one with the same id.
+    // Hide the global options in each subcommand's help by giving the subcommand hidden copies.
+    // This works because clap does not propagate a global option to a command that already has one
+    // with the same id.
     let global = root.get_arguments().filter(|arg| arg.is_global_set());
     let hidden: Vec<Arg> = global.map(|arg| arg.clone().hide(true)).collect();
     let template = template(&root);
@@ -71,20 +72,25 @@ pub(crate) fn examples(command: &Command, name: &str) -> Vec<&'static str> {
     if command.has_subcommands() {
         return Vec::new();
     }
-    let calls = |line: &str| {
+    let invokes_command = |line: &str| {
         line.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
     };
-    EXAMPLES.trim_end().split("\n\n").filter(|example| example.lines().any(calls)).collect()
+    EXAMPLES
+        .trim_end()
+        .split("\n\n")
+        .filter(|example| example.lines().any(invokes_command))
+        .collect()
 }
 
-/// Builds the top-level page. clap itself lists all subcommands under one heading.
+/// Builds the top-level help template, with the commands grouped by audience. By default, clap
+/// would list them all under one heading.
 fn template(root: &Command) -> String {
     let header = root.get_styles().get_header();
     let literal = root.get_styles().get_literal();
     let width = root.get_subcommands().map(|it| it.get_name().len()).max().unwrap_or_default();
     let mut page = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
-    for (readers, names) in GROUPS {
-        let _ = writeln!(page, "\n{header}Commands for {readers}:{header:#}");
+    for (audience, names) in GROUPS {
+        let _ = writeln!(page, "\n{header}Commands for {audience}:{header:#}");
         for command in names.iter().filter_map(|name| root.find_subcommand(name)) {
             let name = command.get_name();
             let about = command.get_about().cloned();
@@ -99,8 +105,8 @@ fn template(root: &Command) -> String {
     page + "{options}{after-help}"
 }
 
-/// Appends the examples and a reference to the global options to the help of a command and of its
-/// subcommands.
+/// Adds a footer to the help of `command` and of its subcommands. The footer has the examples, and
+/// says where the global options are listed.
 fn with_footer(mut command: Command, parents: &str) -> Command {
     let name = format!("{parents} {}", command.get_name());
     let header = command.get_styles().get_header();
@@ -112,10 +118,10 @@ fn with_footer(mut command: Command, parents: &str) -> Command {
         let _ = writeln!(footer, "  {}\n", example.replace('\n', "\n  "));
     }
     footer += GLOBAL_OPTIONS;
-    let after = |text: &StyledStr| format!("{}\n\n{footer}", text.to_string().trim_end());
-    if let Some(long) = command.get_after_long_help().map(after) {
+    let append_footer = |text: &StyledStr| format!("{}\n\n{footer}", text.to_string().trim_end());
+    if let Some(long) = command.get_after_long_help().map(append_footer) {
         command = command.after_long_help(long);
     }
-    let short = command.get_after_help().map(after).unwrap_or(footer);
+    let short = command.get_after_help().map(append_footer).unwrap_or(footer);
     command.after_help(short).mut_subcommands(|command| with_footer(command, &name))
 }

@@ -14,14 +14,15 @@ use crate::output::{self, progress::Progress};
 /// Longest wait for an index.
 const LOAD_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
-/// Pause before a request is repeated, and between two readings of the progress.
+/// Pause before a request is repeated, and between progress checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Delay before a notice is printed if standard error is not a terminal. A terminal shows a
 /// progress bar immediately.
 const NOTICE_AFTER: Duration = Duration::from_secs(10);
 
-/// The indexes that a command needs: the node's name for each, and the label of its bar.
+/// The indexes that a command needs. Each pair holds the index's name at the node and the label for
+/// its progress bar.
 #[derive(Clone, Copy)]
 pub(crate) struct Index(&'static [(&'static str, &'static str)]);
 
@@ -125,7 +126,7 @@ mod tests {
 
     use super::*;
 
-    /// Returns the client of a node whose status says that it is loading one index.
+    /// Starts a mock node that reports that it is loading `index`, and returns a client for it.
     async fn loading(index: &str) -> Client {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
@@ -143,7 +144,7 @@ mod tests {
 
     /// Serves `responses` in order to a repeated request, and returns the final result. An `Err`
     /// holds an error code.
-    async fn last(index: &str, responses: &[Result<&'static str, &str>]) -> String {
+    async fn final_result(index: &str, responses: &[Result<&'static str, &str>]) -> String {
         let client = loading(index).await;
         let responses = RefCell::new(responses.iter());
         let request = || {
@@ -160,8 +161,8 @@ mod tests {
     #[tokio::test]
     async fn a_query_is_repeated_only_while_its_own_index_is_loading() {
         let responses = [Ok("part 1"), Ok("part 2"), Err("request-timeout"), Ok("whole")];
-        assert_eq!(last("names", &responses).await, "whole");
-        assert_eq!(last("scans", &responses).await, "part 2");
-        assert_eq!(last("names", &[Err("role-required")]).await, "role-required");
+        assert_eq!(final_result("names", &responses).await, "whole");
+        assert_eq!(final_result("scans", &responses).await, "part 2");
+        assert_eq!(final_result("names", &[Err("role-required")]).await, "role-required");
     }
 }

@@ -22,7 +22,7 @@ pub struct Progress {
     reported: Option<Report>,
 }
 
-/// The state of a step at one time.
+/// A snapshot of the progress, as it is reported to the node.
 #[derive(Clone, Copy)]
 struct Report {
     at: Instant,
@@ -43,11 +43,11 @@ impl Report {
 
 impl Progress {
     /// Starts at zero. Without a `total`, the line shows a count instead of a bar.
-    pub fn new(what: &'static str, total: Option<usize>, shown: bool) -> Progress {
+    pub fn new(label: &'static str, total: Option<usize>, is_visible: bool) -> Progress {
         let target =
-            if shown { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
+            if is_visible { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
         let bar = ProgressBar::with_draw_target(None, target).with_style(style(COUNT));
-        let mut progress = Progress { bar: bar.with_prefix(what), reported: None };
+        let mut progress = Progress { bar: bar.with_prefix(label), reported: None };
         if let Some(total) = total {
             progress.expect(total);
         }
@@ -63,20 +63,20 @@ impl Progress {
         self.bar.set_length(total as u64);
     }
 
-    /// Shows the progress of the node's work. The node reports in large steps, which give no useful
-    /// rate.
-    pub fn set(&mut self, what: &'static str, done: u64, total: u64) {
+    /// Shows the progress of work that runs at the node. No rate is shown, because the node's
+    /// updates are too coarse to compute one.
+    pub fn set(&mut self, label: &'static str, done: u64, total: u64) {
         self.bar.set_style(style(PLAIN_BAR));
-        self.bar.set_prefix(what);
+        self.bar.set_prefix(label);
         self.bar.update(|state| {
             state.set_len(total);
             state.set_pos(done);
         });
     }
 
-    /// Counts `more` items as done.
-    pub fn add(&mut self, more: usize) {
-        self.bar.inc(more as u64);
+    /// Counts `count` items as done.
+    pub fn add(&mut self, count: usize) {
+        self.bar.inc(count as u64);
         self.report();
     }
 
@@ -90,7 +90,7 @@ impl Progress {
         let total = self.bar.length();
         let report = Report { at: Instant::now(), done, total };
         if self.reported.is_none_or(|last| report.is_due(last)) {
-            // More records can arrive than were expected.
+            // Raise the total if more records arrived than were expected.
             let total = total.map(|it| it.max(done));
             let line =
                 json!({ "progress": { "label": self.bar.prefix(), "done": done, "total": total } });

@@ -31,18 +31,18 @@ pub fn write_proof(mut proof: ProofFile, file: &Path) -> anyhow::Result<()> {
             file.display()
         ));
     }
-    let whole = proof.encode();
-    if whole.len() <= MAX_BYTES || proof.bundle.seals.is_empty() {
-        return write(&whole, file);
+    let full_proof = proof.encode();
+    if full_proof.len() <= MAX_BYTES || proof.bundle.seals.is_empty() {
+        return write(&full_proof, file);
     }
     proof.bundle = proof.bundle.short();
-    let short = proof.encode();
-    write(&short, file)?;
+    let short_proof = proof.encode();
+    write(&short_proof, file)?;
     output::notice(format_args!(
         "{} holds the short proof ({} bytes), because the whole proof does not fit. Its verifier needs a current \
          trust file: precinto trust --output FILE",
         file.display(),
-        short.len()
+        short_proof.len()
     ));
     Ok(())
 }
@@ -62,7 +62,8 @@ fn write(proof: &[u8], file: &Path) -> anyhow::Result<()> {
     std::fs::write(file, image).with_context(|| format!("cannot write {}", file.display()))
 }
 
-/// Encodes one alphanumeric segment. The library's own segmentation can need more space.
+/// Encodes `text` as a single alphanumeric segment, because the library's automatic segmentation
+/// can need more space.
 fn encode(text: &str, version: i16) -> QrResult<QrCode> {
     let mut bits = Bits::new(Version::Normal(version));
     bits.push_alphanumeric_data(text.as_bytes())?;
@@ -130,7 +131,7 @@ mod tests {
         let parts: Vec<&[u8]> = text.as_bytes().chunks(text.len().div_ceil(3)).collect();
         let scan = |order: &[usize]| {
             decode_if_scanned(
-                order.iter().map(|at| parts[*at]).collect::<Vec<_>>().join(&b"\r\n"[..]),
+                order.iter().map(|index| parts[*index]).collect::<Vec<_>>().join(&b"\r\n"[..]),
             )
         };
         assert_eq!(scan(&[0, 1, 2]).unwrap(), proof);

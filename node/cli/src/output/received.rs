@@ -1,7 +1,8 @@
-//! Responses that `--json` prints with every field that the node sent.
+//! Keeps the node's original JSON beside a typed response, so that `--json` prints every field that
+//! the node sent.
 //!
-//! The released types of the Rust client cannot gain fields, so a response that is serialized again
-//! would lose the newer ones.
+//! Fields cannot be added to the Rust client's released types. Serializing only the typed response
+//! would therefore lose any newer fields.
 
 use std::{mem, ops::Deref};
 
@@ -19,7 +20,8 @@ pub struct Received<T> {
     pub json: Value,
 }
 
-/// A call of the client whose response a command may print.
+/// Extends the futures that the client's methods return, so that a command can keep the response's
+/// JSON.
 pub trait Receive<T>: Future<Output = Result<T, ClientError>> + Sized {
     /// Awaits the call, and retains the node's JSON.
     fn received(self) -> impl Future<Output = Result<Received<T>, ClientError>> {
@@ -30,13 +32,14 @@ pub trait Receive<T>: Future<Output = Result<T, ClientError>> + Sized {
 impl<T, F: Future<Output = Result<T, ClientError>>> Receive<T> for F {}
 
 impl<T> Received<T> {
-    /// Extracts one field of the response. `field` is its name in the JSON, and `of` returns its
-    /// typed value.
-    pub fn part<U>(&self, field: &str, of: impl FnOnce(&T) -> U) -> Received<U> {
-        Received { value: of(&self.value), json: self.json[field].clone() }
+    /// Extracts one field of the response. `field` is its name in the JSON, and `extract` returns
+    /// its typed value.
+    pub fn part<U>(&self, field: &str, extract: impl FnOnce(&T) -> U) -> Received<U> {
+        Received { value: extract(&self.value), json: self.json[field].clone() }
     }
 
-    /// Returns the items of the list that the JSON has as `field`, each with its own JSON.
+    /// Splits the list in the response's field `field` into items, each with its own JSON. `items`
+    /// returns the typed list.
     pub fn parts<U>(&self, field: &str, items: impl FnOnce(&T) -> Vec<U>) -> Vec<Received<U>> {
         let list = &self.json[field];
         let items = items(&self.value).into_iter().enumerate();
@@ -66,8 +69,8 @@ impl<T> Received<Vec<T>> {
         field: &str,
         items: impl FnOnce(&mut P) -> &mut Vec<T>,
     ) -> P {
-        for (at, value) in mem::take(items(&mut page.value)).into_iter().enumerate() {
-            let json = page.json.get_mut(field).and_then(|it| it.get_mut(at)).map(Value::take);
+        for (index, value) in mem::take(items(&mut page.value)).into_iter().enumerate() {
+            let json = page.json.get_mut(field).and_then(|it| it.get_mut(index)).map(Value::take);
             self.push(Received { value, json: json.unwrap_or_default() });
         }
         page.value
@@ -78,7 +81,7 @@ impl<T> Received<Vec<T>> {
         self.value.push(item.value);
         match &mut self.json {
             Value::Array(items) => items.push(item.json),
-            none => *none = Value::Array(vec![item.json]),
+            other => *other = Value::Array(vec![item.json]),
         }
     }
 }
@@ -94,24 +97,24 @@ impl<T> Deref for Received<T> {
 impl<T: Serialize> Serialize for Received<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut typed = serde_json::to_value(&self.value).map_err(S::Error::custom)?;
-        complete(&mut typed, &self.json);
+        add_missing_fields(&mut typed, &self.json);
         typed.serialize(serializer)
     }
 }
 
-/// Adds the fields that only `sent` has, at every depth.
-fn complete(typed: &mut Value, sent: &Value) {
+/// Recursively copies into `typed` the fields that only `sent` has.
+fn add_missing_fields(typed: &mut Value, sent: &Value) {
     match (typed, sent) {
         (Value::Object(typed), Value::Object(sent)) => {
             for (name, sent) in sent {
                 typed
                     .entry(name)
-                    .and_modify(|it| complete(it, sent))
+                    .and_modify(|it| add_missing_fields(it, sent))
                     .or_insert_with(|| sent.clone());
             }
         }
         (Value::Array(typed), Value::Array(sent)) if typed.len() == sent.len() => {
-            typed.iter_mut().zip(sent).for_each(|(typed, sent)| complete(typed, sent));
+            typed.iter_mut().zip(sent).for_each(|(typed, sent)| add_missing_fields(typed, sent));
         }
         _ => {}
     }

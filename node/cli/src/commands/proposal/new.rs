@@ -22,14 +22,15 @@ use crate::{
     output::{self, received::Receive},
 };
 
-/// The changes, reason and times of a proposal.
+/// Arguments of `proposal new`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("changes").required(true).multiple(true)))]
 pub struct NewArgs {
     /// Reason for the proposal, which all members can read
     #[arg(long, value_name = "TEXT")]
     reason: String,
-    /// Add the member or node of a file from `precinto network request`; may be repeated
+    /// Add the member or node described in a file created by `precinto network request`; may be
+    /// repeated
     #[arg(long, value_name = "REQUEST", group = "changes")]
     add: Vec<PathBuf>,
     /// Remove a member and retire its nodes
@@ -57,8 +58,8 @@ pub struct NewArgs {
     /// Activate the next protocol version
     #[arg(long, value_name = "N", group = "changes")]
     protocol: Option<u32>,
-    /// Cancel a pending proposal, even an accepted one, with the quorum of that proposal; may be
-    /// repeated
+    /// Cancel a pending proposal, even an accepted one. This needs the same quorum as that
+    /// proposal; may be repeated
     #[arg(long, value_name = "PROPOSAL", group = "changes")]
     cancel: Vec<u64>,
     /// Number of days after which the proposal expires
@@ -106,8 +107,8 @@ fn start_time(text: &str) -> Result<u64, String> {
 }
 
 impl NewArgs {
-    /// Returns the actions and the modules to upload. The order lets an action refer to what an
-    /// earlier one creates.
+    /// Returns the proposal's actions, and the modules to upload. The actions are ordered so that
+    /// later ones can refer to a member, node or contract that an earlier one adds.
     async fn actions(&self, client: &Client) -> anyhow::Result<(Vec<Action>, Vec<Vec<u8>>)> {
         let mut actions: Vec<Action> =
             self.protocol.map(Action::ActivateProtocol).into_iter().collect();
@@ -172,11 +173,11 @@ pub(super) async fn run(
     for module in modules {
         client.upload_module(module).await?;
     }
-    let answer = match &args.author.admin_key {
+    let proposal = match &args.author.admin_key {
         None => client.propose(&terms, args.force).received().await?,
         Some(key) => {
-            let done = submit(client, key, "propose", cbor::encode(&terms)).await?;
-            let result = done.result.and_then(|result| hex::decode(result).ok());
+            let transaction = submit(client, key, "propose", cbor::encode(&terms)).await?;
+            let result = transaction.result.and_then(|result| hex::decode(result).ok());
             let id = result.and_then(|result| cbor::decode::<u64>(&result).ok());
             client
                 .proposal(id.context("the node did not return the proposal's number")?)
@@ -184,7 +185,7 @@ pub(super) async fn run(
                 .await?
         }
     };
-    print(&answer, &cautions, channel, json);
+    print(&proposal, &cautions, channel, json);
     Ok(())
 }
 

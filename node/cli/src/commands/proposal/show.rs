@@ -1,4 +1,4 @@
-//! Proposals as text for the administrator who decides on them.
+//! Prints proposals as text for the administrators who vote on them.
 
 use precinto_client::types::{
     Installs, Proposal, ProposalChange, ProposalPreview, ProposalWarning,
@@ -6,8 +6,8 @@ use precinto_client::types::{
 
 use crate::output::{self, Table, line, plain, time};
 
-/// Maximum number of characters of a proposal's reason in the list.
-const LISTED_CHARS: usize = 60;
+/// The list of proposals truncates each reason to this many characters.
+const MAX_REASON_CHARS: usize = 60;
 
 fn row<const N: usize>(table: &mut Table, cells: [&str; N]) {
     table.row(cells.map(plain));
@@ -26,19 +26,19 @@ pub(super) fn list(proposals: &[Proposal]) {
     }
     let mut table =
         Table::new(["No.", "Status", "Proposer", "Yes", "No", "Needed", "Expires (UTC)", "Reason"]);
-    for it in proposals {
-        let mut reason: String = it.reason.chars().take(LISTED_CHARS).collect();
-        if reason.len() < it.reason.len() {
+    for proposal in proposals {
+        let mut reason: String = proposal.reason.chars().take(MAX_REASON_CHARS).collect();
+        if reason.len() < proposal.reason.len() {
             reason.push_str("...");
         }
         table.row([
-            it.id.to_string(),
-            plain(&it.status),
-            plain(&it.proposer),
-            it.yes.to_string(),
-            it.no.to_string(),
-            it.needed.to_string(),
-            if it.closed_ms.is_none() { time(it.expires_ms) } else { "-".into() },
+            proposal.id.to_string(),
+            plain(&proposal.status),
+            plain(&proposal.proposer),
+            proposal.yes.to_string(),
+            proposal.no.to_string(),
+            proposal.needed.to_string(),
+            if proposal.closed_ms.is_none() { time(proposal.expires_ms) } else { "-".into() },
             plain(&reason),
         ]);
     }
@@ -58,59 +58,65 @@ pub(super) fn preview(preview: &ProposalPreview, cautions: &[ProposalWarning]) {
     warnings(cautions);
 }
 
-pub(super) fn proposal(it: &Proposal, cautions: &[ProposalWarning], channel: &str) {
-    line(format_args!("Proposal {} by {}: {}", it.id, plain(&it.proposer), plain(&it.status)));
-    // The prefix keeps a reason of several lines from imitating the rest of the output.
-    for text in it.reason.lines() {
+pub(super) fn proposal(proposal: &Proposal, cautions: &[ProposalWarning], channel: &str) {
+    line(format_args!(
+        "Proposal {} by {}: {}",
+        proposal.id,
+        plain(&proposal.proposer),
+        plain(&proposal.status)
+    ));
+    // Prefix each line, so that a multi-line reason cannot imitate the rest of the output.
+    for text in proposal.reason.lines() {
         line(format_args!("  > {}", plain(text)));
     }
     let times = [
-        ("Proposed", Some(it.created_ms)),
-        ("Not before", it.not_before_ms),
-        ("Expires", it.closed_ms.is_none().then_some(it.expires_ms)),
-        ("Closed", it.closed_ms),
+        ("Proposed", Some(proposal.created_ms)),
+        ("Not before", proposal.not_before_ms),
+        ("Expires", proposal.closed_ms.is_none().then_some(proposal.expires_ms)),
+        ("Closed", proposal.closed_ms),
     ];
     for (label, time_ms) in times {
         if let Some(time_ms) = time_ms {
             line(format_args!("{label}: {} UTC", time(time_ms)));
         }
     }
-    if let Some(height) = it.not_before_height {
+    if let Some(height) = proposal.not_before_height {
         line(format_args!("Not before height: {height}"));
     }
-    if let Some(failure) = &it.failure {
+    if let Some(failure) = &proposal.failure {
         line(format_args!("Cause: {}", plain(failure)));
     }
-    changes(&it.changes);
-    newcomers(it);
-    ballots(it);
-    if let Some(reports) = &it.installs {
+    changes(&proposal.changes);
+    new_keys_and_addresses(proposal);
+    ballots(proposal);
+    if let Some(reports) = &proposal.installs {
         installs(reports);
     }
-    warnings(&it.warnings);
+    warnings(&proposal.warnings);
     warnings(cautions);
-    next_step(it, channel);
+    next_step(proposal, channel);
 }
 
 fn changes(changes: &[ProposalChange]) {
     let mut table = Table::new(["Subject", "Name", "Before", "After"]);
-    for it in changes {
-        let [before, after] = [&it.before, &it.after].map(|it| it.as_deref().unwrap_or("-"));
-        row(&mut table, [it.subject.as_str(), it.name.as_str(), before, after]);
+    for change in changes {
+        let [before, after] =
+            [&change.before, &change.after].map(|it| it.as_deref().unwrap_or("-"));
+        row(&mut table, [change.subject.as_str(), change.name.as_str(), before, after]);
     }
     section("Changes", &table);
 }
 
-fn newcomers(proposal: &Proposal) {
+fn new_keys_and_addresses(proposal: &Proposal) {
     let mut keys = Table::new(["Member", "Node", "Purpose", "Key id"]);
-    for it in &proposal.new_keys {
-        let node = it.node.map_or_else(|| "-".to_owned(), |node| node.to_string());
-        keys.row([plain(&it.member), node, plain(&it.purpose), plain(&it.key_id)]);
+    for key in &proposal.new_keys {
+        let node = key.node.map_or_else(|| "-".to_owned(), |node| node.to_string());
+        keys.row([plain(&key.member), node, plain(&key.purpose), plain(&key.key_id)]);
     }
     section("New keys (confirm them with their holder before you vote)", &keys);
     let mut addresses = Table::new(["Node", "Addresses"]);
-    for it in &proposal.new_addresses {
-        addresses.row([it.node.to_string(), plain(&it.addresses.join(", "))]);
+    for entry in &proposal.new_addresses {
+        addresses.row([entry.node.to_string(), plain(&entry.addresses.join(", "))]);
     }
     section("New addresses", &addresses);
 }
@@ -131,19 +137,19 @@ fn ballots(proposal: &Proposal) {
 
 fn installs(installs: &Installs) {
     let mut table = Table::new(["Node", "Member", "Status", "Problem"]);
-    for it in &installs.nodes {
-        let status = if it.status == "pending" { "no report" } else { it.status.as_str() };
-        let node = it.node.to_string();
-        let problem = it.problem.as_deref().unwrap_or_default();
-        row(&mut table, [node.as_str(), it.member.as_str(), status, problem]);
+    for report in &installs.nodes {
+        let status = if report.status == "pending" { "no report" } else { report.status.as_str() };
+        let node = report.node.to_string();
+        let problem = report.problem.as_deref().unwrap_or_default();
+        row(&mut table, [node.as_str(), report.member.as_str(), status, problem]);
     }
     let Installs { installed, needed, .. } = installs;
     section(&format!("Members that have installed: {installed}; {needed} needed"), &table);
 }
 
 fn warnings(warnings: &[ProposalWarning]) {
-    for it in warnings {
-        line(format_args!("\nWarning: {} [{}]", plain(&it.message), plain(&it.code)));
+    for warning in warnings {
+        line(format_args!("\nWarning: {} [{}]", plain(&warning.message), plain(&warning.code)));
     }
 }
 
@@ -172,7 +178,8 @@ fn next_step(proposal: &Proposal, channel: &str) {
         }
         _ => return,
     };
-    // Each channel numbers its own proposals.
+    // Add `--channel` to the suggested command, because a proposal id is unique only within its
+    // channel.
     let step = match channel {
         precinto_server::node_config::MAIN_CHANNEL => step,
         name => step.replace(": precinto ", &format!(": precinto --channel {name} ")),

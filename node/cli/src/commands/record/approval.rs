@@ -37,9 +37,9 @@ pub(super) async fn pending(
     proposal: Option<String>,
     json: bool,
 ) -> anyhow::Result<()> {
-    let waiting = fetch_pending(client, record_type).await?;
+    let pending_records = fetch_pending(client, record_type).await?;
     if let Some(proposal) = proposal {
-        let chosen = choose(&waiting, &[proposal])?.remove(0);
+        let chosen = choose(&pending_records, &[proposal])?.remove(0);
         if chosen.withdrawal.is_some() {
             output::notice(format_args!(
                 "The proposal does not file this document. Its action: {}",
@@ -49,9 +49,9 @@ pub(super) async fn pending(
         let document = chosen.record.as_ref().map_or("", |it| it.get());
         output::line(format_args!("{document}"));
     } else if json {
-        output::json(&serde_json::json!({ "pending": waiting }));
+        output::json(&serde_json::json!({ "pending": pending_records }));
     } else {
-        output::table(&table(&waiting));
+        output::table(&table(&pending_records));
     }
     Ok(())
 }
@@ -59,14 +59,14 @@ pub(super) async fn pending(
 impl Decision {
     /// Approves the selected proposals.
     pub(super) async fn approve(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let waiting = fetch_pending(client, self.record_type).await?;
-        let chosen = choose(&waiting, &self.proposals)?;
+        let pending_records = fetch_pending(client, self.record_type).await?;
+        let chosen = choose(&pending_records, &self.proposals)?;
         let mut results = Received::list();
         for batch in chosen.chunks(BATCH) {
             let proposals: Vec<(&str, &str)> = batch.iter().map(|it| id_and_proposal(it)).collect();
             let kind = self.record_type.name();
-            let answer = client.approve_records(kind, &proposals, Some(WAIT)).received().await?;
-            results.gather(answer, "results", |it| &mut it.results);
+            let response = client.approve_records(kind, &proposals, Some(WAIT)).received().await?;
+            results.gather(response, "results", |it| &mut it.results);
         }
         if results.iter().any(super::file::is_pending) {
             let hint = "check the records with `precinto record find` after five minutes";
@@ -77,30 +77,30 @@ impl Decision {
             )
             .into());
         }
-        let refused = results.iter().any(|it| it.outcome == "refused");
+        let any_refused = results.iter().any(|it| it.outcome == "refused");
         if json {
             output::json(&results);
         } else {
             for (record, result) in chosen.iter().zip(&results.value) {
-                let why = result.error.iter().map(ToString::to_string);
-                let why = why.chain(result.faults.iter().map(|it| it.hint.clone()));
-                let why: String = why.map(|it| format!(": {it}")).collect();
+                let reasons = result.error.iter().map(ToString::to_string);
+                let reasons = reasons.chain(result.faults.iter().map(|it| it.hint.clone()));
+                let reasons: String = reasons.map(|it| format!(": {it}")).collect();
                 let is_removal = record.withdrawal.is_some() && result.outcome == "filed";
                 let outcome = if is_removal {
                     format!("approved ({})", action(record))
                 } else {
                     result.outcome.clone()
                 };
-                output::line(format_args!("{outcome}: record {}{why}", record.id));
+                output::line(format_args!("{outcome}: record {}{reasons}", record.id));
             }
         }
-        if refused { Err(ProblemsFound.into()) } else { Ok(()) }
+        if any_refused { Err(ProblemsFound.into()) } else { Ok(()) }
     }
 
     /// Declines the selected proposals.
     pub(super) async fn decline(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let waiting = fetch_pending(client, self.record_type).await?;
-        let chosen = choose(&waiting, &self.proposals)?;
+        let pending_records = fetch_pending(client, self.record_type).await?;
+        let chosen = choose(&pending_records, &self.proposals)?;
         for declined in &chosen {
             client.decline_record(self.record_type.name(), id_and_proposal(declined)).await?;
             if !json {
@@ -119,13 +119,13 @@ async fn fetch_pending(
     client: &Client,
     record_type: RecordType,
 ) -> anyhow::Result<Received<Vec<PendingRecord>>> {
-    let mut waiting = Received::list();
+    let mut pending_records = Received::list();
     let mut cursor = None;
     loop {
         let page = client.pending_records(record_type.name(), cursor.as_deref()).received().await?;
-        cursor = waiting.gather(page, "pending", |it| &mut it.pending).next;
+        cursor = pending_records.gather(page, "pending", |it| &mut it.pending).next;
         if cursor.is_none() {
-            return Ok(waiting);
+            return Ok(pending_records);
         }
     }
 }
@@ -144,11 +144,12 @@ fn id_and_proposal(record: &PendingRecord) -> (&str, &str) {
 
 /// Returns the proposal that matches each prefix. Fails unless each prefix has exactly one match.
 fn choose<'w>(
-    waiting: &'w [PendingRecord],
+    pending_records: &'w [PendingRecord],
     prefixes: &[String],
 ) -> anyhow::Result<Vec<&'w PendingRecord>> {
-    let one = |prefix: &String| {
-        let mut matching = waiting.iter().filter(|it| it.proposal.starts_with(prefix.as_str()));
+    let find_unique = |prefix: &String| {
+        let mut matching =
+            pending_records.iter().filter(|it| it.proposal.starts_with(prefix.as_str()));
         match (matching.next(), matching.next()) {
             (Some(only), None) => Ok(only),
             (None, _) => {
@@ -166,19 +167,19 @@ fn choose<'w>(
             }
         }
     };
-    prefixes.iter().map(one).collect()
+    prefixes.iter().map(find_unique).collect()
 }
 
-fn table(waiting: &[PendingRecord]) -> Table {
+fn table(pending_records: &[PendingRecord]) -> Table {
     let mut table =
         Table::new(["PROPOSAL", "REFERENCE", "ACTION", "PROPOSED BY", "PROPOSED (UTC)"]);
-    for it in waiting {
+    for record in pending_records {
         table.row([
-            output::short(&it.proposal).to_owned(),
-            reference(it.record.as_deref()),
-            action(it),
-            format!("{} {}", it.role, output::short(&it.proposed_by)),
-            output::time(it.proposed_ms),
+            output::short(&record.proposal).to_owned(),
+            reference(record.record.as_deref()),
+            action(record),
+            format!("{} {}", record.role, output::short(&record.proposed_by)),
+            output::time(record.proposed_ms),
         ]);
     }
     table
@@ -190,7 +191,7 @@ mod tests {
 
     #[test]
     fn a_unique_prefix_selects_a_proposal() {
-        let waiting = ["ab1", "ab2", "c"].map(|proposal| PendingRecord {
+        let pending_records = ["ab1", "ab2", "c"].map(|proposal| PendingRecord {
             id: format!("id of {proposal}"),
             proposal: proposal.into(),
             withdrawal: None,
@@ -200,7 +201,7 @@ mod tests {
             record: None,
         });
         let chosen = |prefix: &str| {
-            let chosen = choose(&waiting, &[prefix.into()]);
+            let chosen = choose(&pending_records, &[prefix.into()]);
             chosen.map(|it| it[0].id.as_str()).map_err(|error| error.to_string())
         };
         assert_eq!(chosen("c"), Ok("id of c"));

@@ -1,4 +1,4 @@
-//! `record codes`.
+//! `record codes`: prints the code lists that records use.
 
 use precinto_records::CodeList;
 

@@ -1,5 +1,5 @@
-//! `record delays`: the time from a control until its record was entered, and until it was on the
-//! ledger.
+//! `record delays`: reports how long after a control its record was entered, and how long the
+//! record then took to reach the ledger.
 
 use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -19,7 +19,8 @@ pub struct Delays {
     filter: Filter,
 }
 
-/// The median, 90th percentile and maximum of the delay of one step, in milliseconds.
+/// Delay statistics for one step, such as entering the record: the median, 90th percentile and
+/// maximum, in milliseconds.
 #[derive(Serialize)]
 struct Step {
     step: &'static str,
@@ -41,10 +42,11 @@ impl Delays {
             let page = query.clone().page(client, cursor, PAGE_SIZE).await?;
             count += page.records.len();
             progress.add(page.records.len());
-            let first = page.records.into_iter().map(|it| first_delay(client, query.kind, it));
-            let first: Vec<_> =
-                stream::iter(first).buffered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
-            delays.extend(first.into_iter().flatten());
+            let page_delays =
+                page.records.into_iter().map(|it| first_version_delay(client, query.kind, it));
+            let page_delays: Vec<_> =
+                stream::iter(page_delays).buffered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
+            delays.extend(page_delays.into_iter().flatten());
             cursor = page.next;
             if cursor.is_none() {
                 break;
@@ -71,7 +73,7 @@ impl Delays {
     }
 }
 
-async fn first_delay(
+async fn first_version_delay(
     client: &Client,
     kind: &str,
     record: KeptRecord,
@@ -88,8 +90,8 @@ fn steps(delays: &[Delay]) -> Vec<Step> {
     let step = |step, delay: fn(&Delay) -> u64| {
         let mut times: Vec<u64> = delays.iter().map(delay).collect();
         times.sort_unstable();
-        let within = |tenths: usize| times[(times.len() * tenths).div_ceil(10) - 1];
-        Step { step, half_ms: within(5), nine_of_ten_ms: within(9), all_ms: within(10) }
+        let decile = |tenths: usize| times[(times.len() * tenths).div_ceil(10) - 1];
+        Step { step, half_ms: decile(5), nine_of_ten_ms: decile(9), all_ms: decile(10) }
     };
     vec![
         step("until it was entered", |it| it.entry_ms),
@@ -101,9 +103,8 @@ fn steps(delays: &[Delay]) -> Vec<Step> {
 fn table(steps: &[Step]) -> Table {
     let mut table = Table::new(["", "MEDIAN", "90TH PERCENTILE", "MAXIMUM"]);
     for Step { step, half_ms, nine_of_ten_ms, all_ms } in steps {
-        let [half, nine_of_ten, all] =
-            [half_ms, nine_of_ten_ms, all_ms].map(|it| output::span(*it));
-        table.row([(*step).to_owned(), half, nine_of_ten, all]);
+        let [median, p90, maximum] = [half_ms, nine_of_ten_ms, all_ms].map(|it| output::span(*it));
+        table.row([(*step).to_owned(), median, p90, maximum]);
     }
     table
 }

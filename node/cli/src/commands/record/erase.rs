@@ -31,10 +31,10 @@ pub struct EraseReplacedArgs {
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("what").args(["record_type", "all"]).required(true))]
 pub struct EraseCopiesArgs {
-    /// Type of one record
+    /// Type of the record to erase
     #[arg(value_parser = EnumParser(&FILED, RecordType::name), requires = "id")]
     record_type: Option<RecordType>,
-    /// Id of that record, which your member never receives again
+    /// Id of the record to erase. Your member will never receive this record again
     id: Option<String>,
     /// Id of the member or former member that owns the records
     #[arg(long)]
@@ -44,12 +44,13 @@ pub struct EraseCopiesArgs {
     all: bool,
 }
 
-/// Prints the result of a change that may need four-eyes approval. `done` describes its success.
+/// Prints the result of a change: `success_message` if the change is final, or instructions if it
+/// still needs four-eyes approval.
 pub(super) fn report(
     kind: &str,
     filing: &Received<Filing>,
     json: bool,
-    done: &str,
+    success_message: &str,
 ) -> anyhow::Result<()> {
     if json {
         output::json(filing);
@@ -61,7 +62,7 @@ pub(super) fn report(
             "This is a proposal. Another supervisor of your member approves it with:\n  precinto record approve {kind} {}",
             output::short(proposal)
         )),
-        _ => output::line(format_args!("{done}")),
+        _ => output::line(format_args!("{success_message}")),
     }
     Ok(())
 }
@@ -72,25 +73,25 @@ impl EraseReplacedArgs {
         let id = self.id;
         let filing =
             client.erase_replaced_versions(kind, &id, self.follows, Some(WAIT)).received().await?;
-        let done = format!(
+        let success_message = format!(
             "The erasure of the replaced versions and drafts is ordered. To see which partners have declared it, run:\n  \
              precinto record holders {kind} {id}"
         );
-        report(kind, &filing, json, &done)
+        report(kind, &filing, json, &success_message)
     }
 }
 
 impl EraseCopiesArgs {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let record = self.record_type.map(RecordType::name).zip(self.id.as_deref());
-        let answer = client.erase_copies(&self.member, record, Some(WAIT)).received().await?;
+        let transaction = client.erase_copies(&self.member, record, Some(WAIT)).received().await?;
         if json {
-            return tx::report(&answer, json);
+            return tx::report(&transaction, json);
         }
-        tx::check_final(&answer)?;
-        let what = record.map_or("any record".into(), |(_, id)| format!("record {id}"));
+        tx::check_final(&transaction)?;
+        let erased_records = record.map_or("any record".into(), |(_, id)| format!("record {id}"));
         output::line(format_args!(
-            "Your member's nodes no longer show {what} of {}. They now erase their copies, and declare that on the ledger",
+            "Your member's nodes no longer show {erased_records} of {}. They now erase their copies, and declare that on the ledger",
             self.member
         ));
         Ok(())

@@ -18,7 +18,7 @@ use crate::{named::EnumParser, output, proof};
 /// Value of the field `format`.
 pub(crate) const FORMAT: &str = "precinto/record/1";
 
-/// Content of the file.
+/// The JSON content of an exported record file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ExportedRecord {
@@ -32,7 +32,8 @@ pub(crate) struct ExportedRecord {
     pub record: Box<RawValue>,
     /// The secret of the commitment, in hexadecimal. It proves that no field is left out.
     pub secret: String,
-    /// A disclosure of all fields, in base64. It shows which fields were altered.
+    /// A disclosure of all fields, in base64. If someone alters `record`, a verifier uses this to
+    /// identify the altered fields.
     pub disclosure: String,
     /// A proof bundle of all versions of the record, in base64.
     pub proof: String,
@@ -61,8 +62,9 @@ impl Export {
         let opening = client.record_opening(record_type, id, self.version).await?;
         let member = opening.member.as_str();
         let version = opening.version;
-        let of = ProofOf::Record { record_type, member, id, version: Some(version), fields: "" };
-        let bundle = proof::fetch(client, of).await?.encode();
+        let subject =
+            ProofOf::Record { record_type, member, id, version: Some(version), fields: "" };
+        let bundle = proof::fetch(client, subject).await?.encode();
         let record = Record::read(self.record_type, opening.schema.parse()?, opening.record.get())?;
         let disclosure = record.show(&Secret::new(*keyfile::parse(&opening.secret)?), |_| true);
         let exported = ExportedRecord {

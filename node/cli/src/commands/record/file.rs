@@ -38,7 +38,8 @@ pub(super) const BATCH: usize = 250;
 /// Maximum total size of the documents in a request. A node accepts requests of up to 4 MiB.
 pub(super) const BATCH_BYTES: usize = 3 * 1024 * 1024;
 
-/// Number of concurrent requests, so that the node validates one batch while it orders another.
+/// Number of concurrent requests. With several, the node can validate one batch while another goes
+/// through consensus.
 pub(super) const IN_FLIGHT: usize = 4;
 
 /// Maximum number of invalid documents in the text output. The first few usually show the cause.
@@ -52,13 +53,15 @@ pub struct File {
     record_type: RecordType,
     /// File with one JSON document, or with one document per line; - for standard input
     file: PathBuf,
-    /// File the valid documents even if others are invalid
+    /// Submit the valid documents even if others are invalid
     #[arg(long)]
     skip_bad: bool,
-    /// File the document only if this version is still the newest; 0: only if the records are new
+    /// Submit the document only if this version is still the newest. With 0, submit only records
+    /// that do not exist yet
     #[arg(long, value_name = "VERSION")]
     follows: Option<u32>,
-    /// Also file documents that repeat an earlier version, which undoes the later corrections
+    /// Also submit documents that are identical to an earlier version. This undoes the later
+    /// corrections
     #[arg(long, conflicts_with = "follows")]
     restore: bool,
 }
@@ -68,7 +71,7 @@ pub struct File {
 struct Report {
     /// New records and new versions.
     filed: usize,
-    /// Records whose transactions were not final in time.
+    /// Records whose transactions were still not final when the wait timed out.
     pending: usize,
     /// Records that were already on the ledger with the same content.
     unchanged: usize,
@@ -113,16 +116,17 @@ pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow:
     if refused.is_empty() { Ok(()) } else { Err(ProblemsFound.into()) }
 }
 
-/// Replaces each line that `record find --export` wrote with the document inside it. Removes and
-/// returns the documents that `member` must not file.
+/// Replaces each line written by `record find --export` with the document that it wraps. Lines that
+/// `member` is not allowed to submit are removed from `documents` and returned.
 fn unwrap_exported(
     documents: &mut Vec<documents::Document>,
     member: Option<&str>,
 ) -> Vec<RefusedDocument> {
     let mut refused = Vec::new();
     documents.retain_mut(|document| {
-        let Some(listed) = ExportLine::read(&document.text) else { return true };
-        let unwrapped = listed.document(document.place, member).map(|it| document.text = it.into());
+        let Some(export_line) = ExportLine::read(&document.text) else { return true };
+        let unwrapped =
+            export_line.document(document.place, member).map(|it| document.text = it.into());
         let refuse = |error: RowError| {
             let fault = Fault {
                 pointer: String::new(),
@@ -145,11 +149,12 @@ fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Ref
     let schema = Schema::newest(record_type);
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     let now_ms = now.map_or(0, |it| it.as_millis() as u64);
-    let entered = output::time(now_ms).replace(' ', "T") + "Z";
-    let bad = |document: &documents::Document| {
-        // The node makes the same changes, with the account's pseudonym.
+    let entry_time = output::time(now_ms).replace(' ', "T") + "Z";
+    let validate = |document: &documents::Document| {
+        // Complete or normalize the document as the node would. Zeros stand in for the pseudonym of
+        // the author's account.
         let text = match record_type {
-            RecordType::ControlResult => complete(&document.text, &entered, &"0".repeat(32)),
+            RecordType::ControlResult => complete(&document.text, &entry_time, &"0".repeat(32)),
             RecordType::Aeo => with_normal_number(&document.text),
             _ => document.text.clone(),
         };
@@ -159,17 +164,18 @@ fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Ref
         let faults = faults.into_iter().map(fault).collect();
         Some(RefusedDocument { place: document.place, faults, error: None })
     };
-    documents.iter().filter_map(bad).collect()
+    documents.iter().filter_map(validate).collect()
 }
 
-/// Adds the valid documents that contradict each other to `refused`, and sorts the list.
+/// Finds valid documents that have the same reference but different content, and adds them to
+/// `refused`. Then sorts `refused` by position.
 fn refuse_conflicts(
     record_type: RecordType,
     documents: &[documents::Document],
     refused: &mut Vec<RefusedDocument>,
 ) {
-    let bad: BTreeSet<Place> = refused.iter().map(|it| it.place).collect();
-    let valid = documents.iter().filter(|it| !bad.contains(&it.place));
+    let refused_places: BTreeSet<Place> = refused.iter().map(|it| it.place).collect();
+    let valid = documents.iter().filter(|it| !refused_places.contains(&it.place));
     for (place, other) in rivals(record_type, valid.map(|it| (it.place, it.text.as_str()))) {
         let hint = format!(
             "has the same reference as the different document on line {other}; keep only one"
@@ -182,15 +188,15 @@ fn refuse_conflicts(
 }
 
 impl File {
-    /// Creates the arguments that file all documents of `file`, with default options.
+    /// Creates the arguments for submitting all documents in `file`, with default options.
     pub fn of(record_type: RecordType, file: PathBuf) -> File {
         File { record_type, file, skip_bad: false, follows: None, restore: false }
     }
 
-    /// Files the documents after the node has validated all of them. The node may know codes and
-    /// schemas that this binary does not.
+    /// Asks the node to validate all documents, then submits them. Validation is left to the node
+    /// because it may know codes and schemas that this binary does not.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let began = Instant::now();
+        let start_time = Instant::now();
         let mut documents = documents::read(&self.file)?;
         let count = documents.len();
         if count > 1 && self.follows > Some(0) {
@@ -208,8 +214,8 @@ impl File {
         // Oversized or malformed documents cannot be sent, so they are validated locally.
         let unsendable: Vec<_> = documents.extract_if(.., |it| !is_sendable(&it.text)).collect();
         refused.extend(faults(self.record_type, &unsendable));
-        let mut follows = BTreeMap::new();
-        let mut warned = BTreeSet::new();
+        let mut expected_versions = BTreeMap::new();
+        let mut printed_warnings = BTreeSet::new();
         self.send(
             client,
             BatchMode::Check,
@@ -219,11 +225,12 @@ impl File {
             |place, result| {
                 let restored =
                     result.comparison.as_ref().filter(|it| self.restore && it.verdict == "earlier");
-                follows.extend(self.follows.or(restored.map(|it| it.newest)).map(|it| (place, it)));
+                expected_versions
+                    .extend(self.follows.or(restored.map(|it| it.newest)).map(|it| (place, it)));
                 for Fault { pointer, hint, .. } in
                     result.comparison.into_iter().flat_map(|it| it.warnings)
                 {
-                    if warned.insert(hint.clone()) {
+                    if printed_warnings.insert(hint.clone()) {
                         output::notice(format_args!("line {place}: warning: {pointer}: {hint}"));
                     }
                 }
@@ -231,17 +238,17 @@ impl File {
             },
         )
         .await?;
-        // Detect conflicting documents locally instead. The node sees only conflicts within one
-        // request, and reports positions in the request rather than lines.
-        refused.retain(|it| {
-            !it.faults.iter().any(|it| it.pointer.is_empty() && it.code == "contradiction")
+        // Discard the conflicts that the node reported, and detect conflicts locally. The node sees
+        // only those within one request, and does not know the line numbers.
+        refused.retain(|document| {
+            !document.faults.iter().any(|it| it.pointer.is_empty() && it.code == "contradiction")
         });
         refuse_conflicts(self.record_type, &documents, &mut refused);
         if !refused.is_empty() && !self.skip_bad {
             print(&refused);
             let example =
                 format!("`precinto record example {}` prints a valid record", self.record_type);
-            let (what, hint) = match count {
+            let (problem, hint) = match count {
                 1 => ("the record is invalid".into(), example),
                 _ => (
                     format!("{} of {count} records are invalid", refused.len()),
@@ -250,17 +257,24 @@ impl File {
                     ),
                 ),
             };
-            let message = format!("nothing was filed: {what}");
+            let message = format!("nothing was filed: {problem}");
             return Err(Failure::failed("bad-records", message, hint).into());
         }
-        let bad: BTreeSet<Place> = refused.iter().map(|it| it.place).collect();
-        documents.retain(|it| !bad.contains(&it.place));
+        let refused_places: BTreeSet<Place> = refused.iter().map(|it| it.place).collect();
+        documents.retain(|it| !refused_places.contains(&it.place));
         let mut report = Report { refused, ..Report::default() };
-        self.send(client, BatchMode::SkipBad, &documents, &follows, !json, |place, result| {
-            report.add(place, result.filing, count == 1);
-        })
+        self.send(
+            client,
+            BatchMode::SkipBad,
+            &documents,
+            &expected_versions,
+            !json,
+            |place, result| {
+                report.add(place, result.filing, count == 1);
+            },
+        )
         .await?;
-        report.seconds = began.elapsed().as_secs_f64();
+        report.seconds = start_time.elapsed().as_secs_f64();
         report.conclude(json)
     }
 
@@ -270,23 +284,30 @@ impl File {
         client: &Client,
         mode: BatchMode,
         documents: &[documents::Document],
-        follows: &BTreeMap<Place, u32>,
+        expected_versions: &BTreeMap<Place, u32>,
         show_progress: bool,
         mut on_result: impl FnMut(Place, ComparedFiling),
     ) -> Result<(), ClientError> {
-        let what = if mode == BatchMode::Check { "Checking" } else { "Filing" };
-        let mut progress = Progress::new(what, Some(documents.len()), show_progress);
+        let label = if mode == BatchMode::Check { "Checking" } else { "Filing" };
+        let mut progress = Progress::new(label, Some(documents.len()), show_progress);
         let send = async |batch: &[documents::Document]| {
             let records = batch.iter().map(|it| RawValue::from_string(it.text.clone()));
             let records: Vec<_> = records.collect::<Result<_, _>>().expect("only JSON is sent");
-            let follows = batch.iter().map(|it| follows.get(&it.place).copied()).collect();
-            send_batch(client, self.record_type, &records, FilingOptions::new(mode, follows)).await
+            let expected_versions =
+                batch.iter().map(|it| expected_versions.get(&it.place).copied()).collect();
+            send_batch(
+                client,
+                self.record_type,
+                &records,
+                FilingOptions::new(mode, expected_versions),
+            )
+            .await
         };
-        let mut answers =
+        let mut responses =
             stream::iter(batches(documents).into_iter().map(send)).buffered(IN_FLIGHT);
         let mut places = documents.iter().map(|it| it.place);
-        while let Some(answer) = answers.next().await {
-            for (filing, place) in answer?.into_iter().zip(&mut places) {
+        while let Some(response) = responses.next().await {
+            for (filing, place) in response?.into_iter().zip(&mut places) {
                 progress.add(1);
                 on_result(place, filing);
             }
@@ -295,14 +316,15 @@ impl File {
     }
 }
 
-/// Checks or files the documents of one request.
+/// Sends one batch of documents to the node, which validates or stores them depending on `options`.
 pub(super) async fn send_batch(
     client: &Client,
     record_type: RecordType,
     documents: &[Box<RawValue>],
     mut options: FilingOptions,
 ) -> Result<Vec<ComparedFiling>, ClientError> {
-    // Older nodes refuse the option, so the request has it only where it is needed.
+    // Older nodes refuse the `complete` option, so set it only if a document omits fields that the
+    // node must fill in.
     let omits_fields = |text: &str| complete(text, "", "") != text;
     options.complete = record_type == RecordType::ControlResult
         && documents.iter().any(|it| omits_fields(it.get()));
@@ -314,8 +336,8 @@ pub(crate) fn is_sendable(text: &str) -> bool {
     text.len() <= MAX_RECORD_BYTES && serde_json::from_str::<&RawValue>(text).is_ok()
 }
 
-/// Whether a change is reported as filed although its transaction is not committed. Nodes before
-/// release 0.5 report this.
+/// Whether the node reported a change as filed although its transaction is not committed. Only
+/// nodes older than release 0.5 do so.
 pub(super) fn is_pending(filing: &Filing) -> bool {
     filing.outcome == "filed" && filing.transaction.as_ref().is_some_and(|it| it.height.is_none())
 }
@@ -328,7 +350,7 @@ impl RefusedDocument {
 }
 
 impl Report {
-    fn add(&mut self, place: Place, filing: Filing, only: bool) {
+    fn add(&mut self, place: Place, filing: Filing, is_only_document: bool) {
         match filing.outcome.as_str() {
             _ if is_pending(&filing) => return self.pending += 1,
             "filed" => self.filed += 1,
@@ -337,7 +359,7 @@ impl Report {
             // The document passed the earlier check, but was refused when it was filed.
             _ => return self.refused.extend(RefusedDocument::of(place, filing)),
         }
-        self.record = only.then_some(filing);
+        self.record = is_only_document.then_some(filing);
     }
 
     fn conclude(&self, json: bool) -> anyhow::Result<()> {
@@ -379,11 +401,11 @@ pub(crate) fn batches(mut documents: &[documents::Document]) -> Vec<&[documents:
     let mut batches = Vec::new();
     while !documents.is_empty() {
         let mut bytes = 0;
-        let fits = documents.iter().take(BATCH).take_while(|it| {
-            bytes += it.text.len() + 1;
+        let fitting_documents = documents.iter().take(BATCH).take_while(|document| {
+            bytes += document.text.len() + 1;
             bytes <= BATCH_BYTES
         });
-        let (batch, others) = documents.split_at(fits.count().max(1));
+        let (batch, others) = documents.split_at(fitting_documents.count().max(1));
         batches.push(batch);
         documents = others;
     }

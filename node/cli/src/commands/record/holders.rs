@@ -1,11 +1,12 @@
-//! Output of the nodes that hold a record, and of their access reports.
+//! Prints the nodes that hold a record, and their access reports.
 
 use precinto_wire::holders::{HolderAnswer, ReadsAnswer, ReplacedErasure, ToldAnswer};
 
 use crate::output::{self, Table};
 
-/// Describes a node's erasure of the replaced versions, if the owner has ordered one.
-fn replaced(holder: &HolderAnswer) -> Option<String> {
+/// Describes whether and when the holder erased the record's replaced versions. Returns `None` if
+/// the owner has not ordered that erasure.
+fn erasure_status(holder: &HolderAnswer) -> Option<String> {
     let ReplacedErasure { before, destroyed_ms, .. } = holder.replaced?;
     Some(match destroyed_ms {
         Some(time_ms) => format!("versions before {before}: {}", output::time(time_ms)),
@@ -26,20 +27,32 @@ pub(super) fn print(holders: &[HolderAnswer]) {
         "PERIOD END (UTC)",
         "NOTARIZED IN",
     ]);
-    for it in holders {
+    for holder in holders {
         table.row([
-            it.member.clone(),
-            it.node.to_string(),
-            it.agreement.clone(),
-            output::time(it.given_ms),
-            if it.verified { "yes" } else { "not yet" }.into(),
-            it.destroyed_ms.map(output::time).or_else(|| replaced(it)).unwrap_or("no".into()),
+            holder.member.clone(),
+            holder.node.to_string(),
+            holder.agreement.clone(),
+            output::time(holder.given_ms),
+            if holder.verified { "yes" } else { "not yet" }.into(),
+            holder
+                .destroyed_ms
+                .map(output::time)
+                .or_else(|| erasure_status(holder))
+                .unwrap_or("no".into()),
         ]);
-        for reader in &it.readers {
-            let [by, what, purposes, times] = cells(&reader.reads);
+        for reader in &holder.readers {
+            let [read_by, content, purposes, read_count] = cells(&reader.reads);
             let until = output::time(reader.until_ms);
             let transaction = reader.transaction.clone();
-            readers.row([it.member.clone(), by, what, purposes, times, until, transaction]);
+            readers.row([
+                holder.member.clone(),
+                read_by,
+                content,
+                purposes,
+                read_count,
+                until,
+                transaction,
+            ]);
         }
     }
     output::table(&table);
@@ -57,9 +70,16 @@ pub(super) fn print_access_report(access_report: &ToldAnswer) {
         "Access report of node {node} of {member} for the period ending {until} UTC; root {root}"
     ));
     let mut table = Table::new(["TYPE", "RECORD", "READ BY", "CONTENT", "PURPOSES", "READS"]);
-    for it in reads {
-        let [by, what, purposes, times] = cells(&it.reads);
-        table.row([it.record_type.clone(), it.id.clone(), by, what, purposes, times]);
+    for record in reads {
+        let [read_by, content, purposes, read_count] = cells(&record.reads);
+        table.row([
+            record.record_type.clone(),
+            record.id.clone(),
+            read_by,
+            content,
+            purposes,
+            read_count,
+        ]);
     }
     output::table(&table);
 }
@@ -69,6 +89,6 @@ pub(super) fn cells(reads: &ReadsAnswer) -> [String; 4] {
         [] => "none agreed".into(),
         purposes => purposes.join(", "),
     };
-    let by = if reads.training { "model training".into() } else { reads.roles.join(", ") };
-    [by, reads.content.clone(), purposes, reads.count.to_string()]
+    let read_by = if reads.training { "model training".into() } else { reads.roles.join(", ") };
+    [read_by, reads.content.clone(), purposes, reads.count.to_string()]
 }

@@ -1,4 +1,4 @@
-//! `record mentions`: the answer to a person's request for access.
+//! `record mentions`: finds the data held about a person, to answer a data subject access request.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -42,20 +42,19 @@ pub struct Mentions {
     /// document matches if it has any of them, with or without the words
     #[arg(long, value_name = "SCHEME NUMBER")]
     identifier: Option<String>,
-    /// Do not add the firm with this identifier, which only has a similar name; separate several
-    /// with commas
+    /// Exclude the firm with this identifier, for example if it merely has a similar name; separate
+    /// several with commas
     #[arg(long, value_name = "SCHEME NUMBER")]
     exclude: Option<String>,
-    /// Write the answer to this .xlsx or .csv file: your own documents, their holders and the
-    /// reads, one fact in each row
+    /// Write the answer to this .xlsx or .csv file, one fact per row. The answer lists your own
+    /// documents, who holds them and who has read them
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Add this partner's records to the answer, after the partner has consented; separate several
     /// with commas
     #[arg(long, value_name = "MEMBER", requires = "output")]
     include_owner: Option<String>,
-    /// Add the reasons for which consignments were selected, and the grounds of withholdings, to
-    /// the answer
+    /// Include in the answer why consignments were selected and why benefits were withheld
     #[arg(long, requires = "output")]
     include_selection: bool,
 }
@@ -70,20 +69,22 @@ impl Mentions {
                 Failure::usage("bad-file", message, "for JSON, pass --json instead")
             );
         }
-        // Check for a recovery before the search. If it ended during the search, the result could
-        // be incomplete without a warning.
+        // Check whether the node is recovering before the search starts. A later check would miss a
+        // recovery that ended during the search, and the result could be incomplete without a
+        // warning.
         if client.exchange_report().await.is_ok_and(|it| it.recovery.is_some()) {
             output::notice(format_args!("{RECOVERING}"));
         }
         let text = Some(self.text.join(" ")).filter(|it| !it.is_empty());
-        let mut found = Vec::<MentionAnswer>::new();
-        // The same documents in the client's type, which determines the output of `--json`.
-        let mut found_for_json = Vec::<Received<Mention>>::new();
-        let mut added = BTreeSet::<Vec<String>>::new();
+        let mut mentions = Vec::<MentionAnswer>::new();
+        // The same documents, decoded into the client library's type, which defines the `--json`
+        // output.
+        let mut json_mentions = Vec::<Received<Mention>>::new();
+        let mut added_identifiers = BTreeSet::<Vec<String>>::new();
         let mut mappings = Vec::<Received<MentioningMapping>>::new();
         let mut columns = Vec::<String>::new();
         let mut ledger = Vec::<Received<LedgerMention>>::new();
-        let mut damaged = 0;
+        let mut damaged_count = 0;
         let mut cursor = None;
         let mut progress = Progress::new("Searching", None, !json);
         loop {
@@ -100,70 +101,80 @@ impl Mentions {
             let response = request.received().await?;
             let page: MentionsAnswer = response.decode()?;
             progress.add(page.mentions.len());
-            added.extend(page.added);
+            added_identifiers.extend(page.added);
             mappings.extend(response.parts("mappings", |_| page.mappings));
             ledger.extend(response.parts("ledger", |_| page.ledger));
             if columns.is_empty() {
                 columns = page.columns;
             }
-            found.extend(page.mentions);
+            mentions.extend(page.mentions);
             if json {
-                found_for_json.extend(response.parts("mentions", |it| it.mentions.clone()));
+                json_mentions.extend(response.parts("mentions", |it| it.mentions.clone()));
             }
             let message = format!("more than {MAX_MENTIONS} documents match");
             ensure!(
-                found.len() <= MAX_MENTIONS,
+                mentions.len() <= MAX_MENTIONS,
                 Failure::failed("too-many-items", message, "add further words of the name")
             );
-            damaged += page.damaged;
+            damaged_count += page.damaged;
             cursor = page.next;
             if cursor.is_none() {
                 break;
             }
         }
         drop(progress);
-        found.sort_by_cached_key(|it| {
-            (it.record_type.clone(), it.member.clone(), it.id.clone(), it.version)
+        mentions.sort_by_cached_key(|mention| {
+            (
+                mention.record_type.clone(),
+                mention.member.clone(),
+                mention.id.clone(),
+                mention.version,
+            )
         });
-        let parts = found.iter().map(|it| &it.answer).chain(ledger.iter().map(|it| &it.answer));
+        let parts = mentions.iter().map(|it| &it.answer).chain(ledger.iter().map(|it| &it.answer));
         let rows = rows(parts);
-        if let Some(file) = self.output.as_ref().filter(|_| damaged == 0) {
+        if let Some(file) = self.output.as_ref().filter(|_| damaged_count == 0) {
             write(file, &columns, &rows)?;
             output::notice(format_args!(
                 "Wrote {}. Remove other people's data before you send it",
                 file.display()
             ));
-            notify_left_out(&found, &ledger);
+            notify_left_out(&mentions, &ledger);
         }
         output::notice(format_args!(
             "The search omits the fields of partners' records that an agreement withholds"
         ));
         if json {
-            found_for_json.sort_by_cached_key(|it| {
-                (it.record_type.clone(), it.member.clone(), it.id.clone(), it.version)
+            json_mentions.sort_by_cached_key(|mention| {
+                (
+                    mention.record_type.clone(),
+                    mention.member.clone(),
+                    mention.id.clone(),
+                    mention.version,
+                )
             });
             output::json(&json!({
-                "mentions": found_for_json, "ledger": ledger, "added": added,
-                "mappings": mappings, "damaged": damaged,
+                "mentions": json_mentions, "ledger": ledger, "added": added_identifiers,
+                "mappings": mappings, "damaged": damaged_count,
             }));
         } else {
-            print(&found, &rows);
+            print(&mentions, &rows);
             print_ledger(ledger.into_iter().map(|it| it.value).collect());
-            for it in &mappings {
-                // As JSON strings, the names are printed quoted and escaped.
-                let name = json!(it.name);
-                let kind = json!(it.kind);
+            for mapping in &mappings {
+                // Convert the names to JSON strings, so that they are printed quoted and escaped.
+                let name = json!(mapping.name);
+                let kind = json!(mapping.kind);
                 output::line(format_args!(
                     "The saved mapping {name} of the import {kind} matches too. Have an officer change or delete it on that import's page."
                 ));
             }
-            print_added(&added);
+            print_added_identifiers(&added_identifiers);
         }
         let message = format!(
-            "the result may be incomplete, because {damaged} documents at this node are damaged"
+            "the result may be incomplete, because {damaged_count} documents at this node are damaged"
         );
         ensure!(
-            damaged == 0,
+            damaged_count == 0,
             Failure::failed(
                 "vault-damaged",
                 message,
@@ -174,15 +185,15 @@ impl Mentions {
     }
 }
 
-fn state(it: &MentionAnswer) -> String {
-    match (&*it.state, &it.withdrawn) {
+fn state(mention: &MentionAnswer) -> String {
+    match (&*mention.state, &mention.withdrawn) {
         ("withdrawn", Some(reason)) => format!("withdrawn ({reason})"),
         (state, Some(reason)) => format!("{state}; record withdrawn ({reason})"),
         (state, None) => state.into(),
     }
 }
 
-/// Returns the rows of the answer, each once.
+/// Returns the rows of the answer, without duplicates.
 fn rows<'a>(parts: impl Iterator<Item = &'a AnswerPart>) -> Vec<Vec<String>> {
     let mut seen = BTreeSet::new();
     parts.flat_map(|part| &part.rows).filter(|row| seen.insert(*row)).cloned().collect()
@@ -195,7 +206,7 @@ fn notify_left_out(documents: &[MentionAnswer], ledger: &[Received<LedgerMention
     for (owner, answer, is_on_ledger) in documents.chain(ledger) {
         let noun = if is_on_ledger { "matches on the ledger" } else { "documents" };
         let rule = Some(answer.onward.join(", ")).filter(|it| !it.is_empty());
-        let what = match answer.left_out.as_deref() {
+        let omission = match answer.left_out.as_deref() {
             Some("record") if is_on_ledger => {
                 format!("the ledger entries of {owner}. --include-owner {owner} adds them")
             }
@@ -209,28 +220,28 @@ fn notify_left_out(documents: &[MentionAnswer], ledger: &[Received<LedgerMention
             Some(_) => "the reasons for selection. --include-selection adds them".into(),
             None => continue,
         };
-        *counts.entry((noun, what)).or_insert(0) += 1;
+        *counts.entry((noun, omission)).or_insert(0) += 1;
     }
-    for ((noun, what), count) in counts {
-        output::notice(format_args!("Left out, in {count} of the {noun}: {what}"));
+    for ((noun, omission), count) in counts {
+        output::notice(format_args!("Left out, in {count} of the {noun}: {omission}"));
     }
 }
 
-fn print(found: &[MentionAnswer], rows: &[Vec<String>]) {
+fn print(mentions: &[MentionAnswer], rows: &[Vec<String>]) {
     let mut documents =
         Table::new(["TYPE", "OWNER", "RECORD", "REFERENCE", "VERSION", "STATE", "FIELDS"]);
-    for it in found {
-        let document: Value = serde_json::from_str(it.record.get()).unwrap_or_default();
+    for mention in mentions {
+        let document: Value = serde_json::from_str(mention.record.get()).unwrap_or_default();
         let reference =
             ["reference", "number", "name"].iter().find_map(|name| document[name].as_str());
         documents.row([
-            it.record_type.clone(),
-            it.member.clone(),
-            it.id.clone(),
+            mention.record_type.clone(),
+            mention.member.clone(),
+            mention.id.clone(),
             reference.unwrap_or_default().into(),
-            it.version.map(|it| it.to_string()).unwrap_or_default(),
-            state(it),
-            it.places.join(" "),
+            mention.version.map(|it| it.to_string()).unwrap_or_default(),
+            state(mention),
+            mention.places.join(" "),
         ]);
     }
     let mut holders = Table::new(["RECORD", "", "HOLDERS AND READS"]);
@@ -248,44 +259,44 @@ fn print(found: &[MentionAnswer], rows: &[Vec<String>]) {
     }
     output::line(format_args!(
         "{} {}",
-        found.len(),
-        if found.len() == 1 { "document" } else { "documents" }
+        mentions.len(),
+        if mentions.len() == 1 { "document" } else { "documents" }
     ));
 }
 
-fn print_ledger(found: Vec<LedgerMention>) {
-    if found.is_empty() {
+fn print_ledger(mentions: Vec<LedgerMention>) {
+    if mentions.is_empty() {
         return;
     }
     output::line(format_args!(
         "\nThe ledger has these entries on the firms, which cannot be erased:"
     ));
     let mut table = Table::new(["KIND", "RECORDED BY", "AUTHORIZATION", "ENTRIES", "LAST (UTC)"]);
-    for it in &found {
-        let authorization = format!("{} of {}", it.number, it.issuer);
-        let last = output::time(it.recorded_ms);
+    for mention in &mentions {
+        let authorization = format!("{} of {}", mention.number, mention.issuer);
+        let last = output::time(mention.recorded_ms);
         table.row([
-            it.kind.clone(),
-            it.member.clone(),
+            mention.kind.clone(),
+            mention.member.clone(),
             authorization,
-            it.entries.to_string(),
+            mention.entries.to_string(),
             last,
         ]);
     }
     output::table(&table);
-    for LedgerMention { member, number, .. } in found.iter().filter(|it| it.permanent_grounds) {
+    for LedgerMention { member, number, .. } in mentions.iter().filter(|it| it.permanent_grounds) {
         output::line(format_args!(
             "The ledger also has grounds of {member}'s decisions on {number}, which release 0.5 recorded there."
         ));
     }
-    for LedgerMention { number, issuer, .. } in found.iter().filter(|it| it.erasable_grounds) {
+    for LedgerMention { number, issuer, .. } in mentions.iter().filter(|it| it.erasable_grounds) {
         output::line(format_args!(
             "This node keeps grounds of your decisions on {number} outside the ledger. To erase them, run: precinto aeo erase-grounds {number} --issuer {issuer}"
         ));
     }
 }
 
-fn print_added(firms: &BTreeSet<Vec<String>>) {
+fn print_added_identifiers(firms: &BTreeSet<Vec<String>>) {
     if !firms.is_empty() {
         output::line(format_args!("\nThe search added these identifiers, one firm in each line:"));
         firms.iter().for_each(|it| output::line(format_args!("  {}", it.join(", "))));

@@ -4,20 +4,28 @@ use precinto_wire::results::{FoundIrregularity, ResultOutline};
 
 use crate::output;
 
-/// Returns what was found, such as `251 KGM cocaine (serious, reefer-unit)`.
+/// Describes the irregularities that a control found, such as
+/// `251 KGM cocaine (serious, reefer-unit)`.
 pub(in crate::commands) fn found(outline: &ResultOutline) -> String {
-    let mut all = Vec::from_iter(outline.found.iter().map(irregularity));
-    let others = outline.irregularities.saturating_sub(all.len());
-    all.extend((others > 0).then(|| format!("{others} more")));
-    output::plain(&all.join("; "))
+    let mut descriptions = Vec::from_iter(outline.found.iter().map(irregularity));
+    let omitted_count = outline.irregularities.saturating_sub(descriptions.len());
+    descriptions.extend((omitted_count > 0).then(|| format!("{omitted_count} more")));
+    output::plain(&descriptions.join("; "))
 }
 
-fn irregularity(it: &FoundIrregularity) -> String {
-    let goods = it.drug.as_deref().or(it.irregularity.as_deref()).unwrap_or("irregularity");
-    let words = [it.amount.as_deref(), it.unit.as_deref(), Some(goods)];
+fn irregularity(irregularity: &FoundIrregularity) -> String {
+    let goods = irregularity
+        .drug
+        .as_deref()
+        .or(irregularity.irregularity.as_deref())
+        .unwrap_or("irregularity");
+    let words = [irregularity.amount.as_deref(), irregularity.unit.as_deref(), Some(goods)];
     let words = Vec::from_iter(words.into_iter().flatten()).join(" ");
-    let details =
-        Vec::from_iter([it.severity.as_deref(), it.concealment.as_deref()].into_iter().flatten());
+    let details = Vec::from_iter(
+        [irregularity.severity.as_deref(), irregularity.concealment.as_deref()]
+            .into_iter()
+            .flatten(),
+    );
     if details.is_empty() { words } else { format!("{words} ({})", details.join(", ")) }
 }
 

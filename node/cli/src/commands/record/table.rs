@@ -1,4 +1,5 @@
-//! `record find --export --output`: whole records as a table that `record import` reads.
+//! `record find --export --output`: writes complete records as a table that `record import` can
+//! read.
 
 use std::{
     fs::File,
@@ -19,7 +20,7 @@ use crate::{
     },
 };
 
-const SPOOLING: &str = "cannot write to the temporary directory";
+const SPOOL_ERROR: &str = "cannot write to the temporary directory";
 
 pub(super) struct RecordTable {
     file: PathBuf,
@@ -41,7 +42,7 @@ impl RecordTable {
             Failure::usage("bad-file", message, "for JSON Lines, omit --output")
         );
         let (destination, out) = Destination::open(Some(&file), !is_csv)?;
-        let spool = BufWriter::new(tempfile::tempfile().context(SPOOLING)?);
+        let spool = BufWriter::new(tempfile::tempfile().context(SPOOL_ERROR)?);
         let export = Export::new(record_type);
         Ok(RecordTable { file, destination, out, export, spool, records: 0, omitted: 0 })
     }
@@ -52,7 +53,7 @@ impl RecordTable {
             return Ok(());
         };
         for row in self.export.rows(serde_json::from_str(document.get())?) {
-            writeln!(self.spool, "{}", serde_json::to_string(&row)?).context(SPOOLING)?;
+            writeln!(self.spool, "{}", serde_json::to_string(&row)?).context(SPOOL_ERROR)?;
         }
         self.records += 1;
         Ok(())
@@ -60,7 +61,7 @@ impl RecordTable {
 
     /// Writes the table, and returns the number of its records.
     pub(super) fn finish(mut self, json: bool) -> anyhow::Result<usize> {
-        self.spool.rewind().context(SPOOLING)?;
+        self.spool.rewind().context(SPOOL_ERROR)?;
         let columns = self.export.columns();
         let mut table = TableWriter::new(self.out, is_xlsx(&self.file), columns.iter().copied())?;
         for line in BufReader::new(self.spool.get_ref()).lines() {

@@ -8,9 +8,9 @@ use crate::output::{
     received::{Receive, Received},
 };
 
-/// Erases the uploads `remove`, and lists the remaining ones.
-pub(super) async fn run(client: &Client, remove: &[Hash], json: bool) -> anyhow::Result<()> {
-    for file in remove {
+/// Erases the uploads whose digests are in `to_erase`, then lists the remaining uploads.
+pub(super) async fn run(client: &Client, to_erase: &[Hash], json: bool) -> anyhow::Result<()> {
+    for file in to_erase {
         client.remove_upload(file).await?;
         output::notice(format_args!("Erased {file}"));
     }
@@ -30,14 +30,14 @@ pub(super) async fn run(client: &Client, remove: &[Hash], json: bool) -> anyhow:
     } else {
         let mut table =
             Table::new(["SHA-256", "BYTES", "COMPLETE", "UPLOADED (UTC)", "EXPIRES (UTC)"]);
-        for it in uploads.value {
-            let complete = if it.complete { "yes" } else { "no" };
+        for upload in uploads.value {
+            let complete = if upload.complete { "yes" } else { "no" };
             table.row([
-                it.sha256,
-                it.bytes.to_string(),
+                upload.sha256,
+                upload.bytes.to_string(),
                 complete.into(),
-                output::time(it.uploaded_ms),
-                output::time(it.expires_ms),
+                output::time(upload.uploaded_ms),
+                output::time(upload.expires_ms),
             ]);
         }
         output::table(&table);

@@ -29,8 +29,8 @@ use crate::{
 /// A step of a procedure that needs root keys.
 #[derive(Debug, Subcommand)]
 pub enum RootCommand {
-    /// Draft the statement that enables governance on a network whose governance contract has no
-    /// proposals, and upload the module to the target node; needs the role admin
+    /// Draft the statement that enables governance, and upload the module to the target node. Use
+    /// this if the network's governance contract does not support proposals; needs the role admin
     Enable {
         /// The new governance module; its manifest (.toml) must be beside it
         #[arg(long, value_name = "MODULE.wasm")]
@@ -67,11 +67,11 @@ pub enum RootCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
-    /// Draft a recovery from the loss of a majority of the voters; all nodes that are not named are
-    /// retired
+    /// Draft the statement that recovers a channel after a majority of its voters is lost. Every
+    /// node that you do not specify is retired
     Recover {
-        /// Directory of the stopped survivor with the longest ledger; if all nodes are lost, that
-        /// of an archive
+        /// Directory of the surviving node with the longest ledger, which must be stopped. If all
+        /// nodes are lost, the directory of an archive
         node_dir: PathBuf,
         /// Surviving node that becomes a voter, or successor that starts from the archive; may be
         /// repeated
@@ -80,8 +80,8 @@ pub enum RootCommand {
         /// Surviving node that becomes a learner; may be repeated
         #[arg(long, value_name = "NODE")]
         learner: Vec<NodeId>,
-        /// The replace-node.cbor of a node that replaces a lost one (see `precinto node restore`);
-        /// may be repeated
+        /// The file replace-node.cbor of a successor, which is a node that replaces a lost one (see
+        /// `precinto node restore`); may be repeated
         #[arg(long, value_name = "FILE")]
         successor: Vec<PathBuf>,
         /// Statement file to create
@@ -100,20 +100,20 @@ pub enum RootCommand {
         /// Your member's root key: a file or a PKCS#11 URI
         #[arg(long, value_name = "KEY")]
         root_key: PathBuf,
-        /// Verify a recovery or a seal first, with the working directory of an audit (its --output)
-        /// or that of a stopped node
+        /// Verify a recovery or a seal against this directory before signing: either an audit's
+        /// working directory (its --output) or a stopped node's directory
         #[arg(long, value_name = "DIR")]
         against: Option<PathBuf>,
-        /// Sign a recovery or a seal without verifying it, which trusts the drafting member with
-        /// the history and the state
+        /// Sign a recovery or a seal without verifying it. You then trust that the drafting
+        /// member's history and state are correct
         #[arg(long, conflicts_with = "against")]
         unverified: bool,
     },
     /// Submit a signed statement, a seal or a root call through the target node; needs the role
     /// admin
     Submit {
-        /// The statement or root call; the calls for additional channels beside it (FILE.NAME) are
-        /// submitted too
+        /// The statement or root call. Calls for additional channels (FILE.NAME, in the same
+        /// directory) are submitted too
         file: PathBuf,
     },
     /// Apply a signed recovery to a stopped survivor or to a successor
@@ -127,8 +127,8 @@ pub enum RootCommand {
         #[arg(long, value_name = "DIR")]
         archive: Option<PathBuf>,
     },
-    /// Create a new root key and the root call that makes it your member's, offline; submit the
-    /// call within 7 days
+    /// Create a new root key for your member and the root call that activates it, offline; submit
+    /// the call within 7 days
     Rotate(CallArgs),
     /// Create a new admin key and the root call that enrols it, offline; submit the call within 7
     /// days
@@ -145,8 +145,8 @@ pub enum RootCommand {
 /// The arguments of a root call.
 #[derive(Debug, Args)]
 pub struct CallArgs {
-    /// The network's genesis.cbor; repeat with that of each additional channel. The channels of the
-    /// member's nodes in the directory of the first file are included automatically
+    /// The network's genesis.cbor; repeat the option for each additional channel. If the first
+    /// file's directory contains nodes of your member, their channels are included automatically
     #[arg(long, value_name = "FILE", required = true)]
     genesis: Vec<PathBuf>,
     /// Your member's id
@@ -252,15 +252,15 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             if let Document::Statement(statement) = Document::read(&file)? {
                 warn_of_newer_backup(&dir, &statement);
             }
-            let applied = root::apply(&file, &dir, archive.as_deref())?;
-            print::applied(&applied, json);
-            if applied.outcome != Outcome::BeyondCut {
+            let report = root::apply(&file, &dir, archive.as_deref())?;
+            print::applied(&report, json);
+            if report.outcome != Outcome::BeyondCut {
                 return Ok(());
             }
             let message = format!(
                 "the ledger of node {} continues beyond the cut, with {} more transactions; the ledger was not changed",
-                applied.node,
-                applied.lost.len()
+                report.node,
+                report.lost.len()
             );
             let hint = "if no node has applied the statement, draft it again at this node. Otherwise, replace this node \
                         and submit the lost changes again";
@@ -273,13 +273,13 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
     }
 }
 
-/// Returns the directory of the channel that `--channel` selects in a node's directory.
+/// Returns the directory in which the node stores the channel selected by `--channel`.
 fn channel_dir(node_dir: PathBuf, target: &TargetArgs) -> PathBuf {
-    let below = Path::new(CHANNELS_DIRECTORY).join(&target.channel);
-    if target.channel == MAIN_CHANNEL || node_dir.ends_with(&below) {
+    let relative_path = Path::new(CHANNELS_DIRECTORY).join(&target.channel);
+    if target.channel == MAIN_CHANNEL || node_dir.ends_with(&relative_path) {
         node_dir
     } else {
-        node_dir.join(below)
+        node_dir.join(relative_path)
     }
 }
 
@@ -289,17 +289,17 @@ fn warn_of_newer_backup(node_dir: &Path, file: &StatementFile) {
     }
 }
 
-fn write_statement(statement: &StatementFile, to: &Path, json: bool) -> anyhow::Result<()> {
-    write_draft(&Decision::of(statement)?, &cbor::encode(statement), to, json)
+fn write_statement(statement: &StatementFile, path: &Path, json: bool) -> anyhow::Result<()> {
+    write_draft(&Decision::of(statement)?, &cbor::encode(statement), path, json)
 }
 
-fn write_draft(decision: &Decision, bytes: &[u8], to: &Path, json: bool) -> anyhow::Result<()> {
-    root::write_new(to, bytes)?;
+fn write_draft(decision: &Decision, bytes: &[u8], path: &Path, json: bool) -> anyhow::Result<()> {
+    root::write_new(path, bytes)?;
     print::decision(decision, json);
     if !json {
         output::line(format_args!(
             "\nWrote {}. Members sign it with `precinto root sign`",
-            to.display()
+            path.display()
         ));
     }
     Ok(())
@@ -323,7 +323,8 @@ fn write_call(args: &CallArgs, change: RootChange, json: bool) -> anyhow::Result
     Ok(())
 }
 
-/// Adds an error code to a refused statement, and to the error about a running node.
+/// Adds an error code if a statement was refused or the node is still running. Returns other errors
+/// unchanged.
 fn explain_error(error: anyhow::Error) -> anyhow::Error {
     let message = format!("{error:#}");
     if let Some(objection) = error.downcast_ref::<Objection>() {

@@ -163,8 +163,8 @@ async fn submit_unless_in_effect(
     let in_effect = match change {
         RootChange::EnrolAdmin { revoke_others } => {
             let mut admins = identities(client, member).await?;
-            admins.retain(|it| {
-                it.roles.contains(&Role::Admin) && it.status == IdentityStatus::Active
+            admins.retain(|identity| {
+                identity.roles.contains(&Role::Admin) && identity.status == IdentityStatus::Active
             });
             let new_admin = admins.iter().find(|it| it.public_key == *key);
             // With `revoke_others`, the call is in effect only if no older admin key is still

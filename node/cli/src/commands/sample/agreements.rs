@@ -30,8 +30,8 @@ struct Agreement {
     state: State,
 }
 
-/// The tour expects that uy-dna and br-rfb exchange control results under `pool` only, and no
-/// images.
+/// The demo's agreements. The guided tour relies on two facts: uy-dna and br-rfb share control
+/// results only under `pool`, and they share no images.
 const AGREEMENTS: [Agreement; 7] = [
     Agreement {
         id: "pool",
@@ -119,8 +119,8 @@ const ARRANGEMENTS: [Arrangement; 3] = [
     },
 ];
 
-/// Returns the members with these ids, or all members for no ids. Returns `None` if the network
-/// lacks one of them, or has only one member.
+/// Returns the members with these ids, or `None` if one is not in the network. If `ids` is empty,
+/// returns all members, or `None` if there are fewer than two.
 fn parties<'a>(members: &'a [Member], ids: &[&str]) -> Option<Vec<&'a Member>> {
     if ids.is_empty() {
         return (members.len() > 1).then(|| members.iter().collect());
@@ -128,22 +128,22 @@ fn parties<'a>(members: &'a [Member], ids: &[&str]) -> Option<Vec<&'a Member>> {
     ids.iter().map(|id| members.iter().find(|it| it.id == *id)).collect()
 }
 
-fn texts<T: ToString>(items: &[T]) -> Vec<String> {
+fn to_strings<T: ToString>(items: &[T]) -> Vec<String> {
     items.iter().map(T::to_string).collect()
 }
 
-/// Concludes the sharing agreements.
+/// Proposes the sharing agreements, and brings each to its intended state.
 pub(super) async fn share_records(members: &[Member]) -> anyhow::Result<()> {
     let conclude = async |&Agreement { id, parties: ids, shares, purposes, state }| {
         let Some(parties) = parties(members, ids) else { return Ok(()) };
         let share = |(record_type, withheld): &(RecordType, &[&str])| Share {
             record_type: record_type.to_string(),
-            withheld: texts(withheld),
+            withheld: to_strings(withheld),
             ..Share::default()
         };
         let terms = SharingTerms {
             shares: shares.iter().map(share).collect(),
-            purposes: texts(purposes),
+            purposes: to_strings(purposes),
             valid_from: parties[0].day(-1),
             valid_until: None,
             text: None,
@@ -170,15 +170,15 @@ pub(super) async fn share_records(members: &[Member]) -> anyhow::Result<()> {
     try_join_all(AGREEMENTS.iter().map(conclude)).await.map(drop)
 }
 
-/// Concludes the mutual recognition arrangements.
+/// Proposes the mutual recognition arrangements, and accepts those that should be in force.
 pub(super) async fn recognize(members: &[Member]) -> anyhow::Result<()> {
     for Arrangement { id, parties: ids, types, from, state } in ARRANGEMENTS {
         let Some(parties) = parties(members, ids) else { continue };
         let arrangement = NewMra {
             id: id.into(),
-            parties: texts(ids),
-            types: texts(types),
-            roles: texts(SupplyChainRole::ALL),
+            parties: to_strings(ids),
+            types: to_strings(types),
+            roles: to_strings(SupplyChainRole::ALL),
             needs_consent: true,
             valid_from: parties[0].day(from),
             ..NewMra::default()

@@ -20,18 +20,22 @@ use crate::{
     commands::{record::attach, tx},
 };
 
-/// Writes a member's documents to `samples/documents`, issues them, and revokes the first one. With
-/// `details`, also files their records and uploads their files.
-pub(super) async fn issue(member: &Member, network: &Path, details: bool) -> anyhow::Result<()> {
+/// Writes a member's documents to `samples/documents`, issues them, and revokes the first one. If
+/// `with_details` is set, also submits each document's record and uploads its file.
+pub(super) async fn issue(
+    member: &Member,
+    network: &Path,
+    with_details: bool,
+) -> anyhow::Result<()> {
     let officer = &member.staff.officer;
     let folder = network.join("samples/documents");
     fs::create_dir_all(&folder)?;
     let documents = member.sample.documents();
     let path = |it: &TradeDocument| folder.join(format!("{}-{}.txt", member.id, it.number));
-    let issued = documents.iter().map(async |it| issue_one(member, it, &path(it)).await);
-    let digests = try_join_all(issued).await?;
+    let requests = documents.iter().map(async |it| issue_one(member, it, &path(it)).await);
+    let digests = try_join_all(requests).await?;
     tx::committed(&officer.revoke_document(digests[0], "error", Some(WAIT)).await?)?;
-    if details {
+    if with_details {
         records::file(officer, RecordType::Document, documents.iter().map(|it| &*it.record))
             .await?;
         for document in &documents {
@@ -41,8 +45,8 @@ pub(super) async fn issue(member: &Member, network: &Path, details: bool) -> any
     Ok(())
 }
 
-/// Issues a document and returns its digest. A bill of lading gets a holder, whose key is written
-/// beside the file. The goods of an ATA carnet are exported.
+/// Issues a document and returns its digest. For a bill of lading, also creates a holder and writes
+/// the holder's key beside the file. For an ATA carnet, also records the export of its goods.
 async fn issue_one(member: &Member, document: &TradeDocument, path: &Path) -> anyhow::Result<Hash> {
     let officer = &member.staff.officer;
     fs::write(path, &document.file)
@@ -53,10 +57,13 @@ async fn issue_one(member: &Member, document: &TradeDocument, path: &Path) -> an
         let key = SigningKey::from_seed(&keyfile::random());
         keyfile::create(&path.with_extension("key"), &key.seed())?;
         let channel = officer.status().await?.channel;
-        let to = key.public().to_bytes();
-        let first = HandOver { channel, document: digest, from: ISSUER, to, number: 0 };
-        holder =
-            Some(NewHolder { key: hex::encode(to), acceptance: hex::encode(first.sign(&key)) });
+        let holder_key = key.public().to_bytes();
+        let hand_over =
+            HandOver { channel, document: digest, from: ISSUER, to: holder_key, number: 0 };
+        holder = Some(NewHolder {
+            key: hex::encode(holder_key),
+            acceptance: hex::encode(hand_over.sign(&key)),
+        });
     }
     let request = IssueRequest {
         document: digest,

@@ -1,4 +1,5 @@
-//! Loads the demo data of `network run --samples` through the API, all members concurrently.
+//! Loads the demo data for `network run --samples` through the API. The members are loaded
+//! concurrently.
 
 use std::{
     path::{Path, PathBuf},
@@ -18,11 +19,11 @@ use super::{
 };
 use crate::{output, target::Target};
 
-/// Maximum time for which one step is repeated or awaited.
+/// [`poll`] gives up after this time.
 const STEP_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Pause between two attempts.
-const POLL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A member whose data is being loaded.
 pub(super) struct Member {
@@ -33,63 +34,63 @@ pub(super) struct Member {
     pub(super) sample: Sample,
     /// Directory with the files of `sample`.
     pub(super) folder: PathBuf,
-    /// The day of loading, to which all dates are relative.
+    /// The day on which the data is loaded. All dates in the demo data are relative to it.
     today: Date,
 }
 
 impl Member {
-    /// Returns the date `days` after the day of loading; negative for the past.
+    /// Returns the date that is `days` days from today. A negative value gives a past date.
     pub(super) fn day(&self, days: i32) -> String {
         Date(self.today.0.saturating_add_signed(days)).to_string()
     }
 }
 
 /// Loads the demo data into a new network whose nodes are ready, and waits until all nodes have the
-/// data. Data is left out if the network lacks its contract or one of its members.
+/// data. Skips any data that needs a contract or a member that the network does not have.
 ///
 /// # Errors
 /// If a file cannot be written, a node refuses a request, or replication does not finish in time.
 pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Result<()> {
-    let began = Instant::now();
+    let start_time = Instant::now();
     output::line(format_args!("Loading the sample data"));
-    let has = |name: &str| genesis.contracts.iter().any(|it| it.name == name);
-    let is_first = |node: &&Node| {
+    let has_contract = |name: &str| genesis.contracts.iter().any(|it| it.name == name);
+    let is_members_first_node = |node: &&Node| {
         nodes.iter().find(|it| it.member == node.member).is_some_and(|it| it.id == node.id)
     };
-    let members = nodes.iter().filter(is_first).map(|node| prepare(dir, node));
+    let members = nodes.iter().filter(is_members_first_node).map(|node| prepare(dir, node));
     let members = &try_join_all(members).await?;
     logins::write(dir, members.iter().flat_map(|it| &it.staff.logins))?;
     let clients = nodes.iter().map(|node| Target::of_node(dir, node.id)?.client());
     let clients = &clients.collect::<anyhow::Result<Vec<_>>>()?;
 
     // Agreements come before records, so that each record is delivered once, under its final terms.
-    if has("agreements") {
+    if has_contract("agreements") {
         agreements::share_records(members).await.context("failed to load the sample agreements")?;
     }
-    if has("aeo") {
+    if has_contract("aeo") {
         agreements::recognize(members).await.context("failed to load the sample arrangements")?;
     }
-    if has("reference-tables") {
+    if has_contract("reference-tables") {
         tables::publish(members).await.context("failed to load the sample tables")?;
     }
     let load_member = async |member: &Member| {
-        if has("aeo") {
-            operators::load(member, has("aeo-details")).await?;
+        if has_contract("aeo") {
+            operators::load(member, has_contract("aeo-details")).await?;
         }
-        if has("documents") {
-            documents::issue(member, dir, has("document-details")).await?;
+        if has_contract("documents") {
+            documents::issue(member, dir, has_contract("document-details")).await?;
         }
-        if has("reference-data") {
+        if has_contract("reference-data") {
             records::file_images(member).await?;
         }
-        match has("control-results") {
+        match has_contract("control-results") {
             true => records::file_controls(member).await.map(Some),
             false => Ok(None),
         }
     };
     let duplicates = try_join_all(members.iter().map(async |member| {
-        let failed = || format!("failed to load the sample data of {}", member.id);
-        load_member(member).await.with_context(failed)
+        let error_context = || format!("failed to load the sample data of {}", member.id);
+        load_member(member).await.with_context(error_context)
     }))
     .await?;
 
@@ -101,13 +102,14 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
         })
         .await?;
     }
-    // Withdrawn only now, so that the record's page lists the partners that received it.
+    // Withdraw the duplicate control results only after delivery, so that each one's page in the
+    // explorer lists the partners that received it.
     let duplicates = members.iter().zip(&duplicates);
     try_join_all(
         duplicates.filter_map(|(member, id)| Some(records::withdraw(member, id.as_ref()?))),
     )
     .await?;
-    if has("models") && has("control-results") {
+    if has_contract("models") && has_contract("control-results") {
         wait_for_replication(clients).await?;
         let training = members.iter().take(model::MEMBERS).map(model::train);
         try_join_all(training).await.context("failed to train the sample models")?;
@@ -115,7 +117,7 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
     try_join_all(members.iter().map(|it| it.staff.log_out())).await?;
     wait_for_replication(clients).await?;
     let samples = dir.join("samples");
-    let seconds = began.elapsed().as_secs_f64();
+    let seconds = start_time.elapsed().as_secs_f64();
     output::line(format_args!("Loaded the sample data of {} in {seconds:.1} s", samples.display()));
     Ok(())
 }
@@ -134,14 +136,14 @@ async fn prepare(dir: &Path, node: &Node) -> anyhow::Result<Member> {
         images: 24,
     };
     let folder = folder(dir, &id);
-    let to = folder.clone();
-    let written = tokio::task::spawn_blocking(move || {
+    let output_dir = folder.clone();
+    let write_task = tokio::task::spawn_blocking(move || {
         let sample = Sample::new(options)?;
-        write_demo(&sample, &to).map(|_| sample)
+        write_demo(&sample, &output_dir).map(|_| sample)
     });
     let staff = Staff::create(dir, node).await;
     let staff = staff.with_context(|| format!("failed to create the sample accounts of {id}"))?;
-    let sample = written.await?.map_err(refused)?;
+    let sample = write_task.await?.map_err(refused)?;
     Ok(Member { id, target: Target::of_node(dir, node.id)?, staff, sample, folder, today })
 }
 
@@ -156,10 +158,10 @@ async fn wait_for_replication(nodes: &[Client]) -> anyhow::Result<()> {
     poll("the replication of the ledger", is_replicated).await
 }
 
-/// Repeats an idempotent `attempt` until it returns a value or a permanent error. `what` names the
-/// work in the error after a timeout.
+/// Repeats an idempotent `attempt` until it returns a value or a permanent error. `description`
+/// appears in the timeout error.
 pub(super) async fn poll<T>(
-    what: &str,
+    description: &str,
     attempt: impl AsyncFn() -> anyhow::Result<Option<T>>,
 ) -> anyhow::Result<T> {
     let deadline = Instant::now() + STEP_TIMEOUT;
@@ -171,9 +173,9 @@ pub(super) async fn poll<T>(
             }
             _ => ensure!(
                 Instant::now() < deadline,
-                "{what} did not finish within {STEP_TIMEOUT:?}: see the node.log of each node"
+                "{description} did not finish within {STEP_TIMEOUT:?}: see the node.log of each node"
             ),
         }
-        sleep(POLL).await;
+        sleep(POLL_INTERVAL).await;
     }
 }

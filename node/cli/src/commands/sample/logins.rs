@@ -45,7 +45,7 @@ pub struct Login {
     pub roles: Vec<String>,
 }
 
-/// The named accounts of a member, with sessions of those that enter the demo data.
+/// A member's demo accounts, and a logged-in client for each role that enters demo data.
 pub(super) struct Staff {
     pub(super) logins: Vec<Login>,
     pub(super) officer: Client,
@@ -126,9 +126,11 @@ pub(super) fn write<'a>(
 /// If the file exists and is unreadable or invalid.
 pub fn read(network: &Path) -> anyhow::Result<Vec<Login>> {
     let path = file(network);
-    let failed = || format!("failed to read {}", path.display());
+    let error_context = || format!("failed to read {}", path.display());
     match fs::read(&path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
-        text => serde_json::from_slice(&text.with_context(failed)?).with_context(failed),
+        text => {
+            serde_json::from_slice(&text.with_context(error_context)?).with_context(error_context)
+        }
     }
 }

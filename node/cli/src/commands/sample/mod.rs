@@ -29,9 +29,9 @@ const OPERATORS: &str = "operators.jsonl";
 /// The value of `--shape` that selects every shape.
 const ALL_SHAPES: &str = "all";
 
-/// Generate synthetic operators, declarations, control results and X-ray images of an
-/// administration. The same options give the same files, which describe no real operator, container
-/// or person
+/// Generate synthetic operators, declarations, control results and X-ray images for an
+/// administration. The same options always produce the same files. The data describes no real
+/// operator, container or person
 #[derive(Debug, Args)]
 pub struct SampleArgs {
     /// Output directory for the JSON Lines files and the images; must be new or empty
@@ -57,8 +57,9 @@ pub struct SampleArgs {
     /// Day after the last day; default: today
     #[arg(long, value_parser = day)]
     until: Option<Date>,
-    /// Add a shape of real data; repeatable. Specify the same shapes for all members:
-    /// unequal-hit-rates differs by member, and details-with-findings affects only Uruguay
+    /// Imitate a pattern that occurs in real data; may be repeated. Specify the same shapes for all
+    /// members: unequal-hit-rates affects each member differently, and details-with-findings
+    /// affects only Uruguay
     #[arg(long = "shape", value_name = "NAME", value_parser = shape_names())]
     shapes: Vec<String>,
 }
@@ -111,8 +112,8 @@ pub fn folder(network: &Path, member: &str) -> PathBuf {
     network.join("samples").join(member)
 }
 
-/// Returns the first operator in a member's sample: its scheme and identifier as one text, and its
-/// authorization's number.
+/// Returns two strings for the first operator in a member's sample: its scheme with its identifier,
+/// and its authorization number.
 pub fn first_operator(network: &Path, member: &str) -> Option<(String, String)> {
     import::first(&folder(network, member).join(OPERATORS))
 }

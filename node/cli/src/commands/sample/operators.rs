@@ -1,8 +1,8 @@
 //! Authorizations of the demo data, with their histories.
 //!
-//! The operators of `operators.jsonl` are only suspended and reinstated, so that importing that
-//! file again changes nothing. Additional operators demonstrate expiry, amendment, withdrawal,
-//! revocation and annulment.
+//! The demo does nothing to the operators in `operators.jsonl` except suspend and reinstate them,
+//! so that importing that file again changes nothing. Additional operators demonstrate expiry,
+//! amendment, withdrawal, revocation and annulment.
 
 use anyhow::{Context, bail, ensure};
 use precinto_client::types::{
@@ -19,7 +19,7 @@ use crate::{
     commands::{aeo::import, tx},
 };
 
-/// A change of an authorization. Status changes have a reason class.
+/// One change to an authorization. The string in `Suspend` and `Revoke` is the class of the reason.
 #[derive(Clone, Copy)]
 enum Step {
     Suspend(&'static str),
@@ -32,7 +32,7 @@ enum Step {
 }
 
 /// Number of rows of `operators.jsonl`.
-const LISTED: usize = 50;
+const IMPORTED_COUNT: usize = 50;
 
 /// The terms of an additional authorization.
 struct Grant {
@@ -59,8 +59,9 @@ const ADDITIONAL: [Grant; 11] = [
     Grant { from: -540, until: None, publish: true },
 ];
 
-/// Histories by authorization number, with each step's effective day relative to today. The
-/// contract accepts at most 366 days into the past. The tour needs the numbers 1 to 5 unchanged.
+/// Pairs an authorization's number with its changes. Each change has an effective day, relative to
+/// today; the contract allows backdating by at most 366 days. Authorizations 1 to 5 must stay
+/// unchanged, because the tour uses them.
 const HISTORIES: [(usize, &[(i32, Step)]); 10] = [
     (7, &[(-21, Suspend("examination"))]),
     (12, &[(-330, Suspend("solvency")), (-270, Reinstate)]),
@@ -80,33 +81,38 @@ const HISTORIES: [(usize, &[(i32, Step)]); 10] = [
             (-90, Reinstate),
         ],
     ),
-    (PENDING, &[(-40, Suspend("infringement"))]),
+    (PENDING_NUMBER, &[(-40, Suspend("infringement"))]),
 ];
 
-/// Number of the suspended authorization whose revocation awaits approval at the members of
-/// [`PENDING_AT`].
-const PENDING: usize = 61;
-const PENDING_AT: [&str; 2] = ["uy-dna", "br-rfb"];
+/// The number of an authorization that is left suspended. At the members in [`PENDING_MEMBERS`],
+/// its revocation also awaits approval.
+const PENDING_NUMBER: usize = 61;
+const PENDING_MEMBERS: [&str; 2] = ["uy-dna", "br-rfb"];
 
 /// Numbers of the authorizations whose holder's D-U-N-S number is declared as an alias.
 const ALIASED: [usize; 2] = [53, 60];
 
-/// Loads a member's authorizations, and with `details` their `aeo` records.
-pub(super) async fn load(member: &Member, details: bool) -> anyhow::Result<()> {
-    let list = member.folder.join(OPERATORS);
+/// Loads a member's authorizations. If `with_details` is set, also loads their `aeo` records.
+pub(super) async fn load(member: &Member, with_details: bool) -> anyhow::Result<()> {
+    let import_file = member.folder.join(OPERATORS);
     let options = import::Options::default();
-    let imported = import::import(&member.target, &list, &options, false).await?.done;
-    ensure!(imported == LISTED, "imported {imported} of {LISTED} rows of {}", list.display());
+    let imported = import::import(&member.target, &import_file, &options, false).await?.done;
+    ensure!(
+        imported == IMPORTED_COUNT,
+        "imported {imported} of {IMPORTED_COUNT} rows of {}",
+        import_file.display()
+    );
     let companies = member.sample.companies(ADDITIONAL.len());
     let company = |number: usize| &companies[number - 1];
-    let grants = companies[LISTED..].iter().zip(ADDITIONAL);
+    let grants = companies[IMPORTED_COUNT..].iter().zip(ADDITIONAL);
     submit(member, grants.map(|(company, terms)| certify(member, company, terms)).collect())
         .await?;
-    if details {
+    if with_details {
         let details = companies.iter().map(|it| it.record.as_str());
         records::file(&member.staff.officer, RecordType::Aeo, details).await?;
     }
-    // The rows of a batch are independent, so each batch has one step of each history.
+    // The rows of a batch must not depend on each other, so each batch takes at most one step from
+    // each history.
     let rounds = HISTORIES.iter().map(|(_, steps)| steps.len()).max().unwrap_or(0);
     for round in 0..rounds {
         let rows = HISTORIES.iter().filter_map(|(number, steps)| {
@@ -119,30 +125,33 @@ pub(super) async fn load(member: &Member, details: bool) -> anyhow::Result<()> {
         declare_alias(member, company(number)).await?;
     }
     let officer = &member.staff.officer;
-    let request = change(member, company(PENDING), 0, "infringement");
+    let request = change(member, company(PENDING_NUMBER), 0, "infringement");
     let request = ChangeRequest { effective: None, ..request };
-    if PENDING_AT.contains(&member.id.as_str()) {
+    if PENDING_MEMBERS.contains(&member.id.as_str()) {
         tx::committed(&officer.aeo_revoke(&request, Some(WAIT)).await?)?;
     }
-    // A second suspension leaves a rejected transaction on the ledger.
+    // Suspend the authorization again on purpose, so that the demo's ledger contains a rejected
+    // transaction.
     match officer.aeo_suspend(&request, Some(WAIT)).await {
         Err(error) if error.code() == Some("already-suspended") => Ok(()),
         Err(error) => Err(error.into()),
-        Ok(answer) => bail!("transaction {} is {}; expected a rejection", answer.id, answer.status),
+        Ok(response) => {
+            bail!("transaction {} is {}; expected a rejection", response.id, response.status)
+        }
     }
 }
 
 /// Submits rows as the officer, and approves revocations and annulments as the supervisor.
 async fn submit(member: &Member, rows: Vec<BatchRow>) -> anyhow::Result<()> {
-    let answer = member.staff.officer.aeo_batch(&rows, BatchMode::SkipBad, Some(WAIT)).await?;
-    for (row, result) in rows.into_iter().zip(answer.results) {
-        let done = match result.context("the node did not submit a row")? {
-            ItemAnswer::Transaction(done) => done,
+    let response = member.staff.officer.aeo_batch(&rows, BatchMode::SkipBad, Some(WAIT)).await?;
+    for (row, result) in rows.into_iter().zip(response.results) {
+        let transaction = match result.context("the node did not submit a row")? {
+            ItemAnswer::Transaction(transaction) => transaction,
             ItemAnswer::Refused { error } => bail!("the node refused {row:?}: {error}"),
         };
-        tx::committed(&done)?;
+        tx::committed(&transaction)?;
         if let BatchRow::Revoke(change) | BatchRow::Annul(change) = row {
-            let decision = DecideRequest { number: change.number, proposal: done.id };
+            let decision = DecideRequest { number: change.number, proposal: transaction.id };
             tx::committed(&member.staff.supervisor.aeo_approve(&decision, Some(WAIT)).await?)?;
         }
     }
@@ -200,13 +209,13 @@ fn change(member: &Member, company: &Company, day: i32, class: &str) -> ChangeRe
 }
 
 async fn declare_alias(member: &Member, company: &Company) -> anyhow::Result<()> {
-    let written = |scheme: &str, identifier: &str| WrittenIdentifier {
+    let written_identifier = |scheme: &str, identifier: &str| WrittenIdentifier {
         scheme: scheme.into(),
         identifier: identifier.into(),
     };
     let request = AliasRequest {
-        alias: written("duns", company.duns.as_ref().expect("an additional company")),
-        operator: written(company.scheme, &company.identifier),
+        alias: written_identifier("duns", company.duns.as_ref().expect("an additional company")),
+        operator: written_identifier(company.scheme, &company.identifier),
         mode: "common".into(),
         publish: true,
     };

@@ -19,23 +19,23 @@ use crate::{
 /// Number of records per request. It is small, so that a busy machine responds in time.
 const BATCH: usize = 100;
 
-/// Files JSON documents, and returns the ids of their records. Filing is idempotent, so a batch is
-/// sent again after a timeout or an election.
+/// Submits JSON documents as records, and returns the records' ids. After a timeout or a leader
+/// election, sends the batch again, which is safe because submission is idempotent.
 pub(super) async fn file(
     client: &Client,
     record_type: RecordType,
     documents: impl Iterator<Item = &str>,
 ) -> anyhow::Result<Vec<String>> {
     let documents = documents.map(|it| RawValue::from_string(it.into()));
-    let what = format!("filing {record_type} records");
+    let description = format!("filing {record_type} records");
     let mut ids = Vec::new();
     for batch in documents.collect::<Result<Vec<_>, _>>()?.chunks(BATCH) {
-        let filed = poll(&what, async || {
+        let batch_ids = poll(&description, async || {
             let mode = BatchMode::SkipBad;
-            let answer = client.file_records(record_type.name(), batch, mode, Some(WAIT)).await?;
-            answer.results.into_iter().map(final_id).collect::<anyhow::Result<Option<Vec<_>>>>()
+            let response = client.file_records(record_type.name(), batch, mode, Some(WAIT)).await?;
+            response.results.into_iter().map(final_id).collect::<anyhow::Result<Option<Vec<_>>>>()
         });
-        ids.extend(filed.await?);
+        ids.extend(batch_ids.await?);
     }
     Ok(ids)
 }
@@ -56,7 +56,7 @@ fn read(member: &Member, name: &str) -> anyhow::Result<String> {
     fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))
 }
 
-/// Files a member's X-ray records and uploads their images.
+/// Submits a member's X-ray records and uploads their images.
 pub(super) async fn file_images(member: &Member) -> anyhow::Result<()> {
     let annotator = &member.staff.annotator;
     file(annotator, ReferenceData, read(member, "reference-data.jsonl")?.lines()).await?;
@@ -66,9 +66,9 @@ pub(super) async fn file_images(member: &Member) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Files a member's control results, their corrections, and a duplicate of one result under another
-/// reference. Returns the id of the duplicate. The demo withdraws that record later, so the
-/// training data still equals the sample.
+/// Submits a member's control results and their corrections. Also submits a duplicate of one result
+/// under another reference, and returns its id. The demo later withdraws the duplicate, so it does
+/// not affect the training data.
 pub(super) async fn file_controls(member: &Member) -> anyhow::Result<String> {
     let inspector = &member.staff.inspector;
     let results = read(member, "control-results.jsonl")?;

@@ -31,7 +31,7 @@ struct DutyVersion {
     file: &'static str,
 }
 
-/// The second version adds, removes and changes rows.
+/// Two versions of the table of duties. The second adds, removes and changes rows.
 const DUTIES: [DutyVersion; 2] = [
     DutyVersion {
         label: "1",
@@ -51,8 +51,8 @@ const DUTIES: [DutyVersion; 2] = [
 pub(super) async fn publish(members: &[Member]) -> anyhow::Result<()> {
     try_join_all(members.iter().map(async |member| {
         let officer = &member.staff.officer;
-        // Upload the labels to every node: the sample scans follow immediately, and a busy node may
-        // not have fetched the table by then.
+        // Upload the label table to each member's node. The X-ray records that use the labels are
+        // submitted right afterwards, and a busy node may not have fetched the table by then.
         upload(&mut Cursor::new(LABELS), officer, true).await?;
         for DutyVersion { label, from, file } in DUTIES {
             upload(&mut Cursor::new(file), officer, true).await?;

@@ -1,4 +1,5 @@
-//! Scores and features that the client computes itself, from the results that the node serves.
+//! Computes scores and features in the CLI itself, from control results that it downloads from the
+//! node.
 
 use std::path::Path;
 
@@ -43,7 +44,7 @@ struct RegistryInfo {
     health: Option<ModelHealth>,
 }
 
-/// Returns the valid declarations, and the outcomes of the others.
+/// Returns the valid declarations, and an [`Outcome`] with the errors of each invalid one.
 fn validate<'a>(
     documents: &'a [Document],
     member: &str,
@@ -72,34 +73,37 @@ impl ScoreArgs {
     ) -> anyhow::Result<ScoreResults> {
         let (model, RegistryInfo { card, health }) = self.load(client, json).await?;
         let name = card.as_ref().map(|it| it.reference.clone());
-        let until = card.as_ref().and_then(|it| Date::parse(&it.data.until));
+        let training_end = card.as_ref().and_then(|it| Date::parse(&it.data.until));
         let member = client.status().await?.member;
-        let (declared, mut outcomes) = validate(documents, &member);
-        let cases: Vec<_> = declared.iter().map(|it| &it.consignment).collect();
-        let (inputs, references) = data::usable(client, &cases, json).await?;
-        let mut progress = Progress::new("Scoring", Some(declared.len()), !json);
+        let (declarations, mut outcomes) = validate(documents, &member);
+        let consignments: Vec<_> = declarations.iter().map(|it| &it.consignment).collect();
+        let (inputs, references) = data::usable(client, &consignments, json).await?;
+        let mut progress = Progress::new("Scoring", Some(declarations.len()), !json);
         let mut score = |history: &History, indices: &[usize]| {
             let scorer = history.scorer(&model, &member);
             let indices = indices.iter().inspect(|_| progress.add(1));
-            indices.map(|at| scorer.score(&model, cases[*at], self.reasons)).collect::<Vec<_>>()
+            indices
+                .map(|index| scorer.score(&model, consignments[*index], self.reasons))
+                .collect::<Vec<_>>()
         };
         let scores = match self.backtest {
             true => History::new(references.clone()).replay(
                 inputs.iter().map(Input::entry),
-                &cases,
+                &consignments,
                 score,
             ),
-            false => {
-                score(&data::history(&inputs, references.clone()), &Vec::from_iter(0..cases.len()))
-            }
+            false => score(
+                &data::history(&inputs, references.clone()),
+                &Vec::from_iter(0..consignments.len()),
+            ),
         };
         drop(progress);
-        let mut observed = DriftMonitor::default();
-        scores.iter().for_each(|it| observed.add(&model, it));
-        let mut warnings = observed.warnings(&model);
+        let mut drift_monitor = DriftMonitor::default();
+        scores.iter().for_each(|it| drift_monitor.add(&model, it));
+        let mut warnings = drift_monitor.warnings(&model);
         let mut notices = Vec::new();
-        if self.backtest && !cases.is_empty() {
-            let days = cases.iter().map(|it| it.day());
+        if self.backtest && !consignments.is_empty() {
+            let days = consignments.iter().map(|it| it.day());
             let period = Period { from: days.clone().min(), until: days.max() };
             let results: Vec<_> = inputs.iter().map(|it| it.result.clone()).collect();
             let model = Candidate::BuiltIn(Box::new(model), card.map(Box::new));
@@ -109,11 +113,12 @@ impl ScoreArgs {
             warnings.extend(review.warnings);
         }
         for (ValidDeclaration { document, reference, consignment }, score) in
-            declared.iter().zip(scores)
+            declarations.iter().zip(scores)
         {
             let mut score: DetailedScore = serde_json::from_value(serde_json::to_value(score)?)?;
             score.reference = Some(reference.clone());
-            score.later_results |= self.backtest && until.is_some_and(|it| it >= consignment.day());
+            score.later_results |=
+                self.backtest && training_end.is_some_and(|it| it >= consignment.day());
             outcomes.push(Outcome::new(document, name.clone(), score));
         }
         let convert = |it: Warning| serde_json::from_value(serde_json::to_value(it)?);
@@ -158,7 +163,8 @@ impl ScoreArgs {
     }
 }
 
-/// Returns the feature version of the active model, or else the newest.
+/// Returns the feature version that the active model uses. Without an active risk model, returns
+/// the newest feature version.
 pub(super) async fn active_version(client: &Client) -> anyhow::Result<u64> {
     match registry::find(client, None).await.map(|it| it.card) {
         Ok(AnyCard::Risk(card)) => Ok(card.feature_version),
@@ -168,7 +174,8 @@ pub(super) async fn active_version(client: &Client) -> anyhow::Result<u64> {
     }
 }
 
-/// Prints the features of a version. Returns the number of invalid declarations.
+/// Prints the features of each declaration line, as defined by feature version `version`. Returns
+/// the number of invalid declarations.
 pub(super) async fn print_features(
     client: &Client,
     documents: &[Document],
@@ -176,10 +183,10 @@ pub(super) async fn print_features(
     file: Option<&Path>,
 ) -> anyhow::Result<usize> {
     let member = client.status().await?.member;
-    let (declared, invalid) = validate(documents, &member);
+    let (declarations, invalid) = validate(documents, &member);
     invalid.iter().for_each(Outcome::print);
-    let cases: Vec<_> = declared.iter().map(|it| &it.consignment).collect();
-    let (inputs, references) = data::usable(client, &cases, false).await?;
+    let consignments: Vec<_> = declarations.iter().map(|it| &it.consignment).collect();
+    let (inputs, references) = data::usable(client, &consignments, false).await?;
     let history = data::history(&inputs, references);
     let scorer = history.features(version, None, &member);
     let features = Feature::of_version(version).unwrap_or_default();
@@ -188,7 +195,7 @@ pub(super) async fn print_features(
     let columns = [("reference", false), ("line", true)].into_iter();
     let mut rows =
         TableWriter::new(out, xlsx, columns.chain(features.iter().map(|it| (it.name, true))))?;
-    for ValidDeclaration { reference, consignment, .. } in &declared {
+    for ValidDeclaration { reference, consignment, .. } in &declarations {
         for (line, values) in scorer.by_line(consignment) {
             let keys = [reference.clone(), line.to_string()];
             rows.row(keys.into_iter().chain(table::cells(&values).take(features.len())))?;

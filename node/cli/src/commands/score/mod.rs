@@ -150,8 +150,8 @@ impl ScoreArgs {
         if let Some(file) = &self.output {
             outcome::write_table(&outcomes, &warnings, file)?;
         }
-        for it in outcomes.iter().filter(|it| self.output.is_none() || it.is_refused()) {
-            if json { output::json_line(it) } else { it.print() }
+        for outcome in outcomes.iter().filter(|it| self.output.is_none() || it.is_refused()) {
+            if json { output::json_line(outcome) } else { outcome.print() }
         }
         notices.iter().for_each(|it| output::notice(format_args!("{it}")));
         health::warn(&warnings);

@@ -1,4 +1,4 @@
-//! The outcome for each declaration: its rank, its text, and its row in a table.
+//! Ranks the scoring outcomes of declarations, and writes them as text or as a table.
 
 use std::{collections::BTreeMap, path::Path};
 
@@ -26,7 +26,7 @@ pub(super) const AT_STAKE: &str = "at-stake";
 pub(super) struct Outcome {
     /// The line of the file on which the declaration begins.
     input_line: u64,
-    /// Its position among the declarations, if they share a line.
+    /// The declaration's ordinal number in the file. Set only if several declarations share a line.
     #[serde(skip_serializing_if = "Option::is_none")]
     input_position: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -40,11 +40,12 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    pub(super) fn new(of: &Document, model: Option<String>, score: DetailedScore) -> Outcome {
-        let stated =
-            || Some(serde_json::from_str::<Value>(&of.text).ok()?["reference"].as_str()?.into());
-        let reference = score.reference.clone().or_else(stated);
-        Outcome { model, score, ..Outcome::refused(reference, of.place, Vec::new()) }
+    pub(super) fn new(document: &Document, model: Option<String>, score: DetailedScore) -> Outcome {
+        let reference_in_document = || {
+            Some(serde_json::from_str::<Value>(&document.text).ok()?["reference"].as_str()?.into())
+        };
+        let reference = score.reference.clone().or_else(reference_in_document);
+        Outcome { model, score, ..Outcome::refused(reference, document.place, Vec::new()) }
     }
 
     pub(super) fn refused(reference: Option<String>, place: Place, faults: Vec<Fault>) -> Outcome {
@@ -59,12 +60,12 @@ impl Outcome {
         }
     }
 
-    pub(super) fn invalid(of: &Document, problems: Vec<Problem>) -> Outcome {
+    pub(super) fn invalid(document: &Document, problems: Vec<Problem>) -> Outcome {
         let fault =
             |it: Problem| Fault { pointer: it.pointer, code: it.code.code().into(), hint: it.hint };
         let mut score = DetailedScore::default();
         score.faults = problems.into_iter().map(fault).collect();
-        Outcome::new(of, None, score)
+        Outcome::new(document, None, score)
     }
 
     pub(super) fn place(&self) -> Place {
@@ -79,7 +80,7 @@ impl Outcome {
         self.score.threats.iter().find(|it| it.threat == name)
     }
 
-    /// Returns the number by which the declaration is ranked.
+    /// Returns the score or amount by which the declaration is ranked.
     fn rank(&self, by: Option<&str>) -> Option<f64> {
         match by {
             None => self.score.score,
@@ -107,9 +108,9 @@ impl Outcome {
                 output::line(format_args!("{indent}{:+.2}  {}", reason.contribution, reason.text));
             }
         };
-        let print_list = |what: &str, items: &[String]| {
+        let print_list = |label: &str, items: &[String]| {
             if !items.is_empty() {
-                output::line(format_args!("  {what}: {}", items.join(", ")));
+                output::line(format_args!("  {label}: {}", items.join(", ")));
             }
         };
         print_reasons("  ", &score.reasons);
@@ -129,14 +130,15 @@ impl Outcome {
     }
 }
 
-/// Keeps the refused declarations, and then the `top` highest in descending order.
+/// Keeps only the refused declarations and the `top` highest-ranked ones. The refused ones come
+/// first, then the others in descending order.
 pub(super) fn keep_top(
     outcomes: &mut Vec<Outcome>,
     top: usize,
     by: Option<&str>,
 ) -> anyhow::Result<()> {
-    let scored = outcomes.iter().filter(|it| !it.is_refused()).count();
-    if let Some(by) = by.filter(|_| scored > 0) {
+    let scored_count = outcomes.iter().filter(|it| !it.is_refused()).count();
+    if let Some(by) = by.filter(|_| scored_count > 0) {
         let message = format!("cannot rank by {by}: no declaration has this score");
         let hint = "`precinto model show` lists the model's threats; at-stake needs revenue and declared values";
         ensure!(
@@ -146,12 +148,13 @@ pub(super) fn keep_top(
     }
     if by == Some(AT_STAKE) {
         let mut units: BTreeMap<String, Vec<Place>> = BTreeMap::new();
-        for (it, money) in outcomes.iter().filter_map(|it| Some((it, it.score.at_stake.as_ref()?)))
+        for (outcome, money) in
+            outcomes.iter().filter_map(|it| Some((it, it.score.at_stake.as_ref()?)))
         {
             units
                 .entry(format!("{} in {}", money.basis, money.currency))
                 .or_default()
-                .push(it.place());
+                .push(outcome.place());
         }
         let describe = |(unit, places): (&String, &Vec<Place>)| {
             format!("{unit} ({} declarations, the first on line {})", places.len(), places[0])
@@ -160,7 +163,7 @@ pub(super) fn keep_top(
         let message = format!("cannot rank amounts of different kinds: {kinds}");
         let hint = "publish an exchange rate for each currency, or write all scores with --output, and sort them there";
         ensure!(units.len() <= 1, Failure::failed("cannot-rank", message, hint));
-        let unranked = scored - units.values().map(Vec::len).sum::<usize>();
+        let unranked = scored_count - units.values().map(Vec::len).sum::<usize>();
         if unranked > 0 {
             output::notice(format_args!(
                 "Declarations that rank last because they state no value: {unranked}"
@@ -170,7 +173,7 @@ pub(super) fn keep_top(
     let rank =
         |it: &Outcome| if it.is_refused() { f64::INFINITY } else { it.rank(by).unwrap_or(-1.0) };
     outcomes.sort_by(|a, b| rank(b).total_cmp(&rank(a)));
-    outcomes.truncate(top.saturating_add(outcomes.len() - scored));
+    outcomes.truncate(top.saturating_add(outcomes.len() - scored_count));
     Ok(())
 }
 
@@ -184,10 +187,10 @@ pub(super) fn write_table(
     let first = outcomes.iter().find(|it| !it.is_refused());
     let threats: Vec<&str> =
         first.iter().flat_map(|it| &it.score.threats).map(|it| &*it.threat).collect();
-    let explained: Vec<String> = threats.iter().map(|it| format!("{it}_reasons")).collect();
-    let numbers =
+    let reason_columns: Vec<String> = threats.iter().map(|it| format!("{it}_reasons")).collect();
+    let numeric_columns =
         ["input_line", "score", "line"].into_iter().chain(threats.clone()).chain(["at_stake"]);
-    let texts = [
+    let text_columns = [
         "currency",
         "basis",
         "model",
@@ -198,30 +201,35 @@ pub(super) fn write_table(
         "faults",
         "reasons",
     ];
-    let texts = texts.into_iter().chain(explained.iter().map(String::as_str)).chain(["warnings"]);
+    let text_columns = text_columns
+        .into_iter()
+        .chain(reason_columns.iter().map(String::as_str))
+        .chain(["warnings"]);
     let warnings = Vec::from_iter(warnings.iter().map(|it| &*it.code)).join(" ");
-    let columns = [("reference", false)].into_iter().chain(numbers.map(|it| (it, true)));
+    let columns = [("reference", false)].into_iter().chain(numeric_columns.map(|it| (it, true)));
     let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
     let mut rows =
-        TableWriter::new(out, is_xlsx(file), columns.chain(texts.map(|it| (it, false))))?;
-    let sentences = |reasons: &[DetailedReason]| {
+        TableWriter::new(out, is_xlsx(file), columns.chain(text_columns.map(|it| (it, false))))?;
+    let format_reasons = |reasons: &[DetailedReason]| {
         let sentence =
             |it: &DetailedReason| format!("{} ({:+.2})", it.reason.text, it.reason.contribution);
         reasons.iter().map(sentence).collect::<Vec<_>>().join(" ")
     };
     for outcome @ Outcome { input_line, model, score, reference, .. } in outcomes {
-        let number = |score: Option<f64>| score.map(|it| format!("{it:.6}"));
+        let format_score = |score: Option<f64>| score.map(|it| format!("{it:.6}"));
         let faults = score.faults.iter().map(|it| format!("{} {}", it.pointer, it.hint));
         let money = score.at_stake.as_ref();
-        let of_threats = threats.iter().map(|it| outcome.threat(it));
+        let threat_scores = threats.iter().map(|it| outcome.threat(it));
         let cells = [
             reference.clone(),
             Some(input_line.to_string()),
-            number(score.score),
+            format_score(score.score),
             score.line.map(|it| it.to_string()),
         ];
-        let cells =
-            cells.into_iter().chain(of_threats.clone().map(|it| number(Some(it?.score)))).chain([
+        let cells = cells
+            .into_iter()
+            .chain(threat_scores.clone().map(|it| format_score(Some(it?.score))))
+            .chain([
                 money.map(|it| it.amount.clone()),
                 money.map(|it| it.currency.clone()),
                 money.map(|it| it.basis.clone()),
@@ -231,11 +239,11 @@ pub(super) fn write_table(
                 Some(score.unchecked.join(" ")),
                 score.score.map(|_| score.later_results.to_string()),
                 Some(faults.collect::<Vec<_>>().join("; ")),
-                Some(sentences(&score.reasons)),
+                Some(format_reasons(&score.reasons)),
             ]);
         rows.row(
             cells
-                .chain(of_threats.map(|it| Some(sentences(&it?.reasons))))
+                .chain(threat_scores.map(|it| Some(format_reasons(&it?.reasons))))
                 .chain([Some(warnings.clone())])
                 .map(Option::unwrap_or_default),
         )?;

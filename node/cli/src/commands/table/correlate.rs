@@ -29,8 +29,8 @@ pub struct Correlate {
     /// HS edition to convert to, such as 2022; may be the older edition
     #[arg(long, value_name = "YEAR")]
     to: u16,
-    /// Correlation table, which lists every code that changed; default for these two editions:
-    /// common/hs-2017-2022
+    /// Correlation table, which lists every code that changed; default: common/hs-OLDER-NEWER, such
+    /// as common/hs-2017-2022
     #[arg(long, value_name = "OWNER/NAME", value_parser = parse_table_name)]
     table: Option<(String, String)>,
 }
@@ -52,10 +52,11 @@ impl Correlate {
                 let lines = text.trim_start_matches('\u{feff}').lines();
                 lines.flat_map(tables::codes_of_line).collect()
             }
-            // Without quotes, the shell passes `ex 8525.80` as two arguments.
-            [first @ .., last] => {
-                let first = first.iter().filter(|code| !code.eq_ignore_ascii_case("ex"));
-                first.chain([last]).map(String::as_str).collect()
+            // Skip a separate `ex` argument: without quotes, the shell passes `ex 8525.80` as two
+            // arguments.
+            [leading @ .., last] => {
+                let leading = leading.iter().filter(|code| !code.eq_ignore_ascii_case("ex"));
+                leading.chain([last]).map(String::as_str).collect()
             }
             [] => Vec::new(),
         };
@@ -68,20 +69,21 @@ impl Correlate {
             ));
         }
         if json {
-            let row = |(code, became)| serde_json::json!({ "code": code, "became": became });
+            let row =
+                |(code, target_codes)| serde_json::json!({ "code": code, "became": target_codes });
             let codes: Vec<_> = found.into_iter().map(row).collect();
             output::json(&serde_json::json!({ "codes": codes }));
             return Ok(());
         }
         let mut table = Table::new([&*format!("HS {}", self.from), &*format!("HS {}", self.to)]);
-        for (code, became) in found {
-            let codes = became.map(|it| it.iter().map(String::as_str).collect::<Vec<_>>());
-            let became = match codes.as_deref() {
+        for (code, target_codes) in found {
+            let codes = target_codes.map(|it| it.iter().map(String::as_str).collect::<Vec<_>>());
+            let target_codes = match codes.as_deref() {
                 None => format!("{code} (not listed: unchanged)"),
                 Some([]) => "(none)".into(),
                 Some(codes) => codes.join(" "),
             };
-            table.row([code, became]);
+            table.row([code, target_codes]);
         }
         output::table(&table);
         Ok(())

@@ -38,11 +38,12 @@ pub struct Diff {
 struct Rows {
     /// The headings.
     columns: Vec<String>,
-    /// One cell for each heading in each row.
+    /// The rows, each with one cell per heading.
     rows: Vec<Vec<String>>,
-    /// Position of the only code column.
+    /// Index of the column that holds the codes, if there is exactly one.
     code: Option<usize>,
-    /// Positions of the subtitles, notes and accepted bad rows, in ascending order.
+    /// Indexes of the rows that hold no data, in ascending order: subtitles, notes, and invalid
+    /// rows that the publisher accepted.
     remarks: Vec<usize>,
 }
 
@@ -51,12 +52,12 @@ impl From<Contents> for Rows {
         let rows =
             contents.rows(0).map(|row| row.into_iter().map(str::to_owned).collect()).collect();
         let code = if let [only] = contents.code_columns[..] { Some(only) } else { None };
-        // Rows are compared by heading, so each column needs one.
-        let named = |(at, heading): (usize, String)| {
-            if heading.is_empty() { format!("#{}", at + 1) } else { heading }
+        // Cells are compared by heading, so give each column without a heading a name such as `#3`.
+        let heading_or_number = |(index, heading): (usize, String)| {
+            if heading.is_empty() { format!("#{}", index + 1) } else { heading }
         };
         Rows {
-            columns: contents.headings.into_iter().enumerate().map(named).collect(),
+            columns: contents.headings.into_iter().enumerate().map(heading_or_number).collect(),
             rows,
             code,
             remarks: contents.remarks,
@@ -93,22 +94,25 @@ impl Diff {
         let (owner, name) = &self.table;
         let known = self.known.as_deref();
         let started_ms = self.proof.start(client).await?;
-        let (was, mut old) = read(client, (owner, name), Some(&self.old), known).await?;
-        let (is, mut new) = read(client, (owner, name), self.new.as_deref(), known).await?;
-        let [before, after] = drop_subtitles([&mut old, &mut new], &self.key);
-        if before + after > 0 {
+        let (old_version, mut old) = read(client, (owner, name), Some(&self.old), known).await?;
+        let (new_version, mut new) =
+            read(client, (owner, name), self.new.as_deref(), known).await?;
+        let [dropped_old, dropped_new] = drop_subtitles([&mut old, &mut new], &self.key);
+        if dropped_old + dropped_new > 0 {
             output::notice(format_args!(
-                "note: rows without a code are not compared: {before} old, {after} new"
+                "note: rows without a code are not compared: {dropped_old} old, {dropped_new} new"
             ));
         }
         let difference = compare(old, &new, self.key)?;
         if json {
-            output::json(&serde_json::json!({ "old": was, "new": is, "difference": difference }));
+            output::json(
+                &serde_json::json!({ "old": old_version, "new": new_version, "difference": difference }),
+            );
         } else {
             output::line(format_args!(
                 "{owner}/{name}: from {} to {}",
-                describe_version(&was),
-                describe_version(&is)
+                describe_version(&old_version),
+                describe_version(&new_version)
             ));
             print(&difference);
         }
@@ -134,14 +138,14 @@ fn describe_version(version: &TableVersion) -> String {
     format!("{} (in force from {})", version.label, version.effective)
 }
 
-/// Removes the rows without a code, such as a tariff's subtitles, if the rows have no unique key
-/// otherwise. Returns the number of rows removed from each version.
+/// If either version has no unique key, removes the rows without a code (such as a tariff's
+/// subtitles) from both. Returns the number of rows removed from each version.
 fn drop_subtitles(mut versions: [&mut Rows; 2], key: &[String]) -> [usize; 2] {
-    let mut collide = false;
+    let mut has_duplicate_keys = false;
     for rows in &mut versions {
         let mut key = key.to_vec();
         match_headings(&mut key, &rows.columns);
-        collide |= match key.first() {
+        has_duplicate_keys |= match key.first() {
             Some(first) => {
                 rows.code = rows.columns.iter().position(|it| it == first);
                 rows.index_by(&key).is_err()
@@ -149,7 +153,7 @@ fn drop_subtitles(mut versions: [&mut Rows; 2], key: &[String]) -> [usize; 2] {
             None => default_key(rows, rows).is_err(),
         };
     }
-    if collide { versions.map(Rows::drop_uncoded) } else { [0; 2] }
+    if has_duplicate_keys { versions.map(Rows::drop_uncoded) } else { [0; 2] }
 }
 
 /// Compares the rows of two versions.
@@ -163,12 +167,12 @@ fn compare(mut old: Rows, new: &Rows, mut key: Vec<String>) -> anyhow::Result<Di
     let key = if key.is_empty() { default_key(old, new)? } else { key };
     let before = old.index_by(&key)?;
     let after = new.index_by(&key)?;
-    let only = |one: &Rows, other: &Rows| {
+    let columns_only_in = |one: &Rows, other: &Rows| {
         one.columns.iter().filter(|it| !other.columns.contains(it)).cloned().collect()
     };
     let mut difference = Difference {
-        added_columns: only(new, old),
-        removed_columns: only(old, new),
+        added_columns: columns_only_in(new, old),
+        removed_columns: columns_only_in(old, new),
         key,
         ..Difference::default()
     };
@@ -176,12 +180,12 @@ fn compare(mut old: Rows, new: &Rows, mut key: Vec<String>) -> anyhow::Result<Di
         match (before.get(key), after.get(key)) {
             (Some(row), None) => difference.removed.push(old.fields(row)),
             (None, Some(row)) => difference.added.push(new.fields(row)),
-            (Some(was), Some(is)) => {
-                let was = old.fields(was);
-                let mut is = new.fields(is);
-                let fields = was.into_iter().filter_map(|(column, was)| {
-                    let is = is.remove(&column)?;
-                    (was != is).then_some((column, [was, is]))
+            (Some(previous), Some(current)) => {
+                let previous = old.fields(previous);
+                let mut current = new.fields(current);
+                let fields = previous.into_iter().filter_map(|(column, previous)| {
+                    let current = current.remove(&column)?;
+                    (previous != current).then_some((column, [previous, current]))
                 });
                 let fields: BTreeMap<_, _> = fields.collect();
                 if !fields.is_empty() {
@@ -195,15 +199,17 @@ fn compare(mut old: Rows, new: &Rows, mut key: Vec<String>) -> anyhow::Result<Di
     Ok(difference)
 }
 
-/// Replaces each name with the heading from which it differs only in case, accents or spaces.
+/// If a name differs from one of `headings` only in case, accents or spaces, replaces it with that
+/// heading.
 fn match_headings(names: &mut [String], headings: &[String]) {
     let folded: Vec<String> = headings.iter().map(|heading| fold(heading)).collect();
-    for at in 0..names.len() {
-        let name = fold(&names[at]);
-        let same = folded.iter().position(|it| !name.is_empty() && *it == name);
-        let heading = same.map(|same| &headings[same]).filter(|it| !names.contains(it));
-        if let Some(heading) = heading.filter(|_| !headings.contains(&names[at])) {
-            names[at].clone_from(heading);
+    for index in 0..names.len() {
+        let name = fold(&names[index]);
+        let match_index = folded.iter().position(|it| !name.is_empty() && *it == name);
+        let heading =
+            match_index.map(|match_index| &headings[match_index]).filter(|it| !names.contains(it));
+        if let Some(heading) = heading.filter(|_| !headings.contains(&names[index])) {
+            names[index].clone_from(heading);
         }
     }
 }
@@ -215,34 +221,38 @@ fn default_key(old: &Rows, new: &Rows) -> anyhow::Result<Vec<String>> {
         let key = std::slice::from_ref(*column);
         old.index_by(key).is_ok() && new.index_by(key).is_ok()
     };
-    let found = new.code.iter().map(|at| &new.columns[*at]).chain(&new.columns).find(is_unique);
+    let found =
+        new.code.iter().map(|index| &new.columns[*index]).chain(&new.columns).find(is_unique);
     found
         .map(|column| vec![column.clone()])
         .context("no column has unique values: specify the key columns with --key")
 }
 
 impl Rows {
-    /// Removes the remarks and the rows whose code is empty, and returns their number.
+    /// Removes the rows listed in `remarks` and the rows with an empty code. Returns how many were
+    /// removed.
     fn drop_uncoded(&mut self) -> usize {
         let remarks = std::mem::take(&mut self.remarks);
         let mut positions = 0..;
         let is_uncoded = |row: &mut Vec<String>| {
-            positions.next().is_some_and(|at| remarks.binary_search(&at).is_ok())
-                || self.code.is_some_and(|at| row[at].is_empty())
+            positions.next().is_some_and(|index| remarks.binary_search(&index).is_ok())
+                || self.code.is_some_and(|index| row[index].is_empty())
         };
         self.rows.extract_if(.., is_uncoded).count()
     }
 
     /// Indexes the rows by their values in the `key` columns. Identical rows count once.
     fn index_by(&self, key: &[String]) -> anyhow::Result<BTreeMap<Vec<&str>, &[String]>> {
-        let place = |column: &String| {
-            let place = self.columns.iter().position(|it| it == column);
-            place.with_context(|| format!("column {column:?} is missing from one or both versions"))
+        let column_index = |column: &String| {
+            let column_index = self.columns.iter().position(|it| it == column);
+            column_index
+                .with_context(|| format!("column {column:?} is missing from one or both versions"))
         };
-        let places: Vec<usize> = key.iter().map(place).collect::<anyhow::Result<_>>()?;
+        let key_columns: Vec<usize> =
+            key.iter().map(column_index).collect::<anyhow::Result<_>>()?;
         let mut rows = BTreeMap::new();
         for row in &self.rows {
-            let fields: Vec<&str> = places.iter().map(|at| row[*at].as_str()).collect();
+            let fields: Vec<&str> = key_columns.iter().map(|index| row[*index].as_str()).collect();
             if rows.insert(fields.clone(), row.as_slice()).is_some_and(|other| other != row) {
                 let key = key.join(",");
                 let fields = fields.join(",");
@@ -259,9 +269,9 @@ impl Rows {
 
 fn print(difference: &Difference) {
     let Difference { key, added_columns, removed_columns, added, removed, changed } = difference;
-    for (what, columns) in [("added", added_columns), ("removed", removed_columns)] {
+    for (label, columns) in [("added", added_columns), ("removed", removed_columns)] {
         if !columns.is_empty() {
-            output::line(format_args!("{what} columns: {}", columns.join(", ")));
+            output::line(format_args!("{label} columns: {}", columns.join(", ")));
         }
     }
     for (sign, rows) in [("-", removed), ("+", added)] {
@@ -273,7 +283,8 @@ fn print(difference: &Difference) {
         }
     }
     for ChangedRow { key, fields } in changed {
-        let fields = fields.iter().map(|(column, [was, is])| format!("{column} {was:?} -> {is:?}"));
+        let fields =
+            fields.iter().map(|(column, [old, new])| format!("{column} {old:?} -> {new:?}"));
         let fields: Vec<String> = fields.collect();
         output::line(format_args!("~ {} | {}", key.join(" | "), fields.join(", ")));
     }

@@ -1,4 +1,4 @@
-//! `precinto table`: which version of a reference table is in force on a day.
+//! `precinto table`: publishes, lists and compares the versions of reference tables.
 
 mod correlate;
 mod diff;
@@ -93,7 +93,7 @@ fn parse_table_name(text: &str) -> Result<(String, String), String> {
 
 /// Runs a `table` subcommand.
 pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::Result<()> {
-    // A dry run of `publish` needs no node.
+    // Create the client only on demand, because a dry run of `publish` needs no node.
     let client = || target.client();
     match command {
         TableCommand::Publish(publish) => publish.run(target, json).await,
@@ -122,11 +122,11 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
             versions(&client()?, &owner, &name, json).await
         }
         TableCommand::Withdraw { name, number, reason, common } => {
-            let done = client()?
+            let transaction = client()?
                 .withdraw_table(&name, number, &reason, common, Some(WAIT))
                 .received()
                 .await?;
-            report(&done, json)
+            report(&transaction, json)
         }
         TableCommand::Diff(diff) => diff.run(&client()?, json).await,
         TableCommand::Fetch { table: (owner, name), day, to } => {
@@ -145,44 +145,48 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let mut all = Received::list();
+    let mut tables = Received::list();
     let mut cursor = None::<String>;
     loop {
         let page = client.tables(cursor.as_deref()).received().await?;
-        cursor = all.gather(page, "tables", |it| &mut it.tables).next;
+        cursor = tables.gather(page, "tables", |it| &mut it.tables).next;
         if cursor.is_none() {
             break;
         }
     }
     if json {
-        output::json(&serde_json::json!({ "tables": all }));
+        output::json(&serde_json::json!({ "tables": tables }));
         return Ok(());
     }
     let mut table = Table::new(["TABLE", "KIND", "CHANGED (UTC)"]);
-    for it in all.value {
-        table.row([format!("{}/{}", it.owner, it.name), it.kind, output::time(it.changed_ms)]);
+    for entry in tables.value {
+        table.row([
+            format!("{}/{}", entry.owner, entry.name),
+            entry.kind,
+            output::time(entry.changed_ms),
+        ]);
     }
     output::table(&table);
     Ok(())
 }
 
 async fn versions(client: &Client, owner: &str, name: &str, json: bool) -> anyhow::Result<()> {
-    let mut all = Received::list();
+    let mut all_versions = Received::list();
     let mut cursor = None::<String>;
     loop {
         let page = client.table_versions(owner, name, cursor.as_deref()).received().await?;
-        cursor = all.gather(page, "versions", |it| &mut it.versions).next;
+        cursor = all_versions.gather(page, "versions", |it| &mut it.versions).next;
         if cursor.is_none() {
             break;
         }
     }
     if json {
-        output::json(&serde_json::json!({ "versions": all }));
+        output::json(&serde_json::json!({ "versions": all_versions }));
         return Ok(());
     }
     let headings = ["NUMBER", "VERSION", "IN FORCE FROM", "ROWS", "PUBLISHED (UTC)", "WITHDRAWN"];
     let mut table = Table::new(headings);
-    for version in all.value {
+    for version in all_versions.value {
         table.row([
             version.number.to_string(),
             version.label,

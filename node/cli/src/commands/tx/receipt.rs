@@ -1,4 +1,5 @@
-//! `precinto tx receipt`: one statement with the receipts of every node that returns one.
+//! `precinto tx receipt`: collects the nodes' receipts for a transaction, and writes them to one
+//! file together with its statement.
 
 use std::path::{Path, PathBuf};
 
@@ -61,19 +62,20 @@ pub async fn collect(
 ) -> anyhow::Result<()> {
     let client = target.client()?;
     let nodes = client.nodes().await?.nodes;
-    let bad = |what: String| {
+    let bad_receipt = |message: String| {
         Failure::failed(
             "bad-receipt",
-            what,
+            message,
             "the node that collected the receipts is faulty: try another node",
         )
     };
-    // A node of an earlier release has no current trust file.
+    // Continue without a verifier if necessary: nodes of earlier releases do not serve the current
+    // trust file.
     let verifier = current::verifier(&client).await.ok();
     let deadline = Instant::now() + SIGNING_TIMEOUT;
     let (sealed, refusal) = loop {
         let sealed = SealedStatement::decode(&fetch_receipts(&client, id).await?)
-            .map_err(|it| bad(it.to_string()))?;
+            .map_err(|it| bad_receipt(it.to_string()))?;
         let refusal = verifier.as_ref().and_then(|it| it.receipts(&sealed).err());
         if refusal.is_none() || Instant::now() >= deadline {
             break (sealed, refusal);
@@ -81,16 +83,16 @@ pub async fn collect(
         sleep(RETRY_INTERVAL).await;
     };
     let signers: Vec<Signer> = nodes.iter().filter_map(signer).collect();
-    let (signed, unknown) =
-        check(&sealed.transparent, &signers).map_err(|it| bad(it.to_string()))?;
-    if sealed.transparent.statement.id() != id || unknown > 0 {
-        return Err(bad(
-            "a receipt is for another transaction, or is signed by an unknown key".into()
+    let (receipt_signers, unknown_count) =
+        check(&sealed.transparent, &signers).map_err(|it| bad_receipt(it.to_string()))?;
+    if sealed.transparent.statement.id() != id || unknown_count > 0 {
+        return Err(bad_receipt(
+            "a receipt is for another transaction, or is signed by an unknown key".into(),
         )
         .into());
     }
     let active = nodes.iter().filter(|node| node.retired_ms.is_none());
-    for node in active.filter(|node| signed.iter().all(|it| it.node != node.id)) {
+    for node in active.filter(|node| receipt_signers.iter().all(|it| it.node != node.id)) {
         output::notice(format_args!(
             "no receipt from node {} of {}: the node is offline or behind",
             node.id, node.member
@@ -107,9 +109,9 @@ pub async fn collect(
         .into());
     }
     let file = out.unwrap_or_else(|| format!("{id}.cose").into());
-    let cannot = || format!("cannot write {}", file.display());
-    std::fs::write(&file, sealed.encode()).with_context(cannot)?;
-    print(&ReceiptReport { file: &file, receipts: signed }, json);
+    let write_error = || format!("cannot write {}", file.display());
+    std::fs::write(&file, sealed.encode()).with_context(write_error)?;
+    print(&ReceiptReport { file: &file, receipts: receipt_signers }, json);
     Ok(())
 }
 
@@ -141,28 +143,29 @@ fn check(
     signers: &[Signer],
 ) -> Result<(Vec<ReceiptSigner>, usize), ReceiptError> {
     let leaf = file.statement.encode();
-    let mut signed = Vec::new();
+    let mut receipt_signers = Vec::new();
     for receipt in &file.receipts {
         let mut keys =
             signers.iter().filter_map(|it| Some((it, PublicKey::from_bytes(&it.key).ok()?)));
         if let Some((signer, key)) = keys.find(|(_, key)| key.key_id() == receipt.key_id) {
-            signed.push(ReceiptSigner::new(signer, &receipt.verify_inclusion(&leaf, &key)?));
+            receipt_signers
+                .push(ReceiptSigner::new(signer, &receipt.verify_inclusion(&leaf, &key)?));
         }
     }
-    let unknown = file.receipts.len() - signed.len();
-    Ok((signed, unknown))
+    let unknown_count = file.receipts.len() - receipt_signers.len();
+    Ok((receipt_signers, unknown_count))
 }
 
-fn print(collected: &ReceiptReport<'_>, json: bool) {
+fn print(report: &ReceiptReport<'_>, json: bool) {
     if json {
-        return output::json(collected);
+        return output::json(report);
     }
     let mut table = Table::new(["MEMBER", "NODE", "LEAVES", "ROOT"]);
-    for ReceiptSigner { node, member, size, root } in &collected.receipts {
+    for ReceiptSigner { node, member, size, root } in &report.receipts {
         table.row([member.clone(), node.to_string(), size.to_string(), root.clone()]);
     }
     output::table(&table);
-    let file = collected.file.display();
-    let count = collected.receipts.len();
+    let file = report.file.display();
+    let count = report.receipts.len();
     output::line(format_args!("Wrote {file}: the statement with {count} receipts"));
 }

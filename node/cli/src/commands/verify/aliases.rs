@@ -1,5 +1,5 @@
-//! The aliases in a proof: declarations that an identifier means an operator with another
-//! identifier.
+//! The aliases in a proof. An alias declares that an identifier refers to an operator who is
+//! certified under another identifier.
 
 use precinto_protocol::{
     aeo::{Alias, AsOf, Period},
@@ -39,13 +39,16 @@ pub(super) fn interpret(tag: String, records: &[Record], as_of: AsOf) -> Option<
     for record in records {
         let RecordValue::Plain(value) = &record.value else { return None };
         let Alias { operator, member, periods, .. } = cbor::decode(value).ok()?;
-        let known = periods.into_iter().filter(|period| period.from_ms <= as_of.recorded_ms);
-        declarations.extend(known.map(|Period { from_ms, until_ms, mode }| ShownDeclaration {
-            member: member.clone(),
-            operator: operator.to_hex(),
-            mode: mode.to_string(),
-            from_ms,
-            until_ms: until_ms.filter(|until| *until <= as_of.recorded_ms),
+        let recorded_periods =
+            periods.into_iter().filter(|period| period.from_ms <= as_of.recorded_ms);
+        declarations.extend(recorded_periods.map(|Period { from_ms, until_ms, mode }| {
+            ShownDeclaration {
+                member: member.clone(),
+                operator: operator.to_hex(),
+                mode: mode.to_string(),
+                from_ms,
+                until_ms: until_ms.filter(|until| *until <= as_of.recorded_ms),
+            }
         }));
     }
     Some(ShownAliases { tag, declarations })

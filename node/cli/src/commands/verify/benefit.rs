@@ -1,4 +1,5 @@
-//! A proven arrangement, and the eligibility of the proof's operator under it.
+//! Describes the arrangement in a proof, and decides whether the operator is eligible for its
+//! benefits.
 
 use clap::Args;
 use precinto_client::types::{self, Acceptance, Activation, Departure, NewMra};
@@ -105,7 +106,7 @@ impl BenefitArgs {
         })
     }
 
-    /// Replaces the parts of a stored question that the options specify.
+    /// Overwrites each field of `subject` for which an option was specified.
     pub(super) fn change(&self, subject: &mut Subject) {
         let Subject::Benefit { party, issuer, mra, aeo_type, role, .. } = subject else { return };
         for (part, option) in [(party, &self.party), (issuer, &self.issuer), (mra, &self.mra)] {
@@ -115,19 +116,25 @@ impl BenefitArgs {
         *role = self.role.unwrap_or(*role);
     }
 
-    /// Fails if an option is specified. Call this for a file without a matching arrangement.
+    /// Fails if any benefit option was specified. Call this when the file contains no matching
+    /// arrangement.
     pub(super) fn refuse(&self) -> Result<(), Failure> {
         if *self == BenefitArgs::default() {
             return Ok(());
         }
-        let what =
+        let expected =
             self.mra.as_ref().map_or("an arrangement".into(), |id| format!("arrangement {id}"));
         let hint = "request a proof with `precinto aeo benefit --proof`";
-        Err(Failure::failed("another-arrangement", format!("the file is not about {what}"), hint))
+        Err(Failure::failed(
+            "another-arrangement",
+            format!("the file is not about {expected}"),
+            hint,
+        ))
     }
 
-    /// Adds the eligibility of `tags` to each matching arrangement. Returns whether any is
-    /// eligible, or `None` if no arrangement matches.
+    /// Decides whether each operator in `tags` is eligible under each matching arrangement, and
+    /// stores the decisions in `shown`. Returns whether any operator is eligible, or `None` if no
+    /// arrangement matches.
     pub(super) fn decide(
         &self,
         shown: &mut [ShownClaim],
@@ -135,7 +142,7 @@ impl BenefitArgs {
         tags: &[Hash],
         as_of: AsOf,
     ) -> Option<bool> {
-        let mut any_due = None;
+        let mut any_eligible = None;
         for shown in shown {
             let (ShownClaim::Arrangement(it) | ShownClaim::NoArrangement(it)) = shown else {
                 continue;
@@ -162,29 +169,29 @@ impl BenefitArgs {
                         .collect(),
                 });
             }
-            any_due = any_due.max(Some(it.eligibility.iter().any(|it| it.due)));
+            any_eligible = any_eligible.max(Some(it.eligibility.iter().any(|it| it.due)));
         }
-        any_due
+        any_eligible
     }
 }
 
-fn names(all: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
-    all.into_iter().map(|it| it.to_string()).collect()
+fn names(items: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
+    items.into_iter().map(|it| it.to_string()).collect()
 }
 
-fn result(it: Eligibility, removals: &Removals) -> ShownResult {
-    let authorization = it.authorization.map(|it| it.authorization);
+fn result(eligibility: Eligibility, removals: &Removals) -> ShownResult {
+    let authorization = eligibility.authorization.map(|eligibility| eligibility.authorization);
     ShownResult {
-        explanation: explain_with(&it.query, &it.answer, removals),
-        party: it.query.member,
-        issuer: it.query.partner,
-        consent: authorization.as_ref().map(|it| it.terms.consent),
-        number: authorization.map(|it| it.number),
-        due: it.answer.is_due(),
-        reason: it.answer.reason_name(),
-        since_ms: it.answer.since_ms,
-        types: names(it.types),
-        roles: names(it.roles),
+        explanation: explain_with(&eligibility.query, &eligibility.answer, removals),
+        party: eligibility.query.member,
+        issuer: eligibility.query.partner,
+        consent: authorization.as_ref().map(|eligibility| eligibility.terms.consent),
+        number: authorization.map(|eligibility| eligibility.number),
+        due: eligibility.answer.is_due(),
+        reason: eligibility.answer.reason_name(),
+        since_ms: eligibility.answer.since_ms,
+        types: names(eligibility.types),
+        roles: names(eligibility.roles),
     }
 }
 
@@ -222,14 +229,14 @@ pub(super) fn interpret(id: String, mra: Option<Mra>, as_of: AsOf) -> ShownClaim
         .collect();
     let departures = departures
         .into_iter()
-        .map(|it| Departure {
-            member: it.member,
-            effective_ms: it.effective_ms,
-            recorded_ms: it.recorded_ms,
+        .map(|departure| Departure {
+            member: departure.member,
+            effective_ms: departure.effective_ms,
+            recorded_ms: departure.recorded_ms,
         })
         .collect();
-    let known = Box::new(types::Mra { proposal, proposed_by, acceptances, departures });
-    let terms = ShownTerms::Present { mra: known, accepted };
+    let recorded_mra = Box::new(types::Mra { proposal, proposed_by, acceptances, departures });
+    let terms = ShownTerms::Present { mra: recorded_mra, accepted };
     ShownClaim::Arrangement(Box::new(ShownArrangement { mra, terms, eligibility: vec![] }))
 }
 
@@ -243,13 +250,14 @@ impl ShownArrangement {
 
     /// Summarizes the decisions in one line.
     pub(super) fn answer(&self) -> String {
-        let words = |it: &ShownDecision| match (it.due, it.complete) {
+        let summarize = |decision: &ShownDecision| match (decision.due, decision.complete) {
             (true, _) => {
-                let due = it.results.iter().filter(|it| it.due);
-                let scopes = due.map(|it| format!("at {} as {}", it.party, it.roles.join("+")));
+                let eligible = decision.results.iter().filter(|it| it.due);
+                let scopes =
+                    eligible.map(|it| format!("at {} as {}", it.party, it.roles.join("+")));
                 format!("ELIGIBLE {}", Vec::from_iter(scopes).join(", "))
             }
-            (false, true) => format!("NOT ELIGIBLE: {}", it.reason),
+            (false, true) => format!("NOT ELIGIBLE: {}", decision.reason),
             (false, false) => "NOT PROVEN".into(),
         };
         match (&self.terms, self.eligibility.as_slice()) {
@@ -257,7 +265,7 @@ impl ShownArrangement {
             (ShownTerms::Present { accepted, .. }, []) => {
                 format!("accepted by {}", accepted.join(", "))
             }
-            (_, all) => all.iter().map(words).collect::<Vec<_>>().join("; "),
+            (_, decisions) => decisions.iter().map(summarize).collect::<Vec<_>>().join("; "),
         }
     }
 

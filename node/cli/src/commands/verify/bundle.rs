@@ -1,5 +1,5 @@
-//! Verifies a file with one proof bundle. Answers the question that the file stores, then the
-//! question as the options modify it, and lists all claims.
+//! Verifies a file with one proof bundle, and lists its claims. Answers the question stored in the
+//! file. If command-line options change that question, also answers the changed one.
 
 use precinto_protocol::{
     aeo::{self, AsOf, Date, PublicIdentifier, Standing, proven::ProvenOperators},
@@ -75,28 +75,30 @@ impl<'a> VerifiedFile<'a> {
         shown
     }
 
-    /// Returns the tag of the operator whose issuer published or disclosed an identifier in this
-    /// file.
+    /// Returns the lookup tag for `identifier`, if the file shows that an issuer published or
+    /// disclosed that identifier.
     fn tag_of(&self, identifier: &PublicIdentifier) -> Option<Hash> {
-        let asked = self.file.question.as_ref().and_then(|it| operator(&it.subject));
-        if self.proven.tie.is_some() && asked.is_some_and(|it| it.identifier == *identifier) {
+        let queried_operator = self.file.question.as_ref().and_then(|it| operator(&it.subject));
+        if self.proven.tie.is_some()
+            && queried_operator.is_some_and(|it| it.identifier == *identifier)
+        {
             return self.proven.authorization.as_ref().map(|it| it.authorization.operator);
         }
         let time_ms = self.file.bundle.head.block.time_ms;
         let text = format!("{} {}", identifier.scheme, identifier.value);
-        self.claims_at(AsOf { effective_ms: time_ms, recorded_ms: time_ms }).iter().find_map(|it| {
-            match it {
-                ShownClaim::Authorizations(all)
-                    if all
+        self.claims_at(AsOf { effective_ms: time_ms, recorded_ms: time_ms }).iter().find_map(
+            |shown| match shown {
+                ShownClaim::Authorizations(claim)
+                    if claim
                         .authorizations
                         .iter()
                         .any(|it| it.identifier.as_ref() == Some(&text)) =>
                 {
-                    all.operator.parse().ok()
+                    claim.operator.parse().ok()
                 }
                 _ => None,
-            }
-        })
+            },
+        )
     }
 
     fn answer(&self, question: &Question) -> anyhow::Result<AnsweredQuestion> {
@@ -113,35 +115,36 @@ impl<'a> VerifiedFile<'a> {
         ))
     }
 
-    /// Adds the eligibility under each arrangement to `shown`. Returns whether the query's subject
-    /// is eligible or, if there is no arrangement, whether it is in force.
+    /// Adds the eligibility under each arrangement to `shown`. Returns whether the operator is
+    /// eligible. If the proof has no arrangement, returns whether the authorization or document is
+    /// in force.
     fn decide(
         &self,
         shown: &mut [ShownClaim],
-        asked: &UserQuery<'_>,
+        query: &UserQuery<'_>,
         as_of: AsOf,
     ) -> anyhow::Result<bool> {
-        let subject = asked.subject;
+        let subject = query.subject;
         let operators = &self.operators;
         let is_relevant = |shown: &ShownClaim| subject.is_none_or(|subject| subject.has(shown));
         let in_force = shown.iter().any(|shown| is_relevant(shown) && shown.in_force());
-        let tags = match (subject, asked.tag) {
+        let tags = match (subject, query.tag) {
             (Some(Subject::Document { .. }), _) => return Ok(in_force),
             (Some(Subject::Operator { tag, .. }), _) => vec![tag.parse()?],
             (None, Some(tag)) => vec![tag],
             (None, None) => operators.identifiers(),
         };
-        if let Some(due) = asked.benefit.decide(shown, operators, &tags, as_of) {
-            return Ok(due);
+        if let Some(is_eligible) = query.benefit.decide(shown, operators, &tags, as_of) {
+            return Ok(is_eligible);
         }
-        asked.options.refuse()?;
+        query.options.refuse()?;
         if subject.is_none() && shown.iter().any(|it| matches!(it, ShownClaim::Aliases(_))) {
             // The proof lists all authorizations of an alias's operator. Count only those to which
             // the alias applies.
-            let mut reached =
+            let mut authorizations =
                 tags.iter().flat_map(|tag| operators.authorizations(*tag, None, as_of));
             let status = |it| operators.removals().authorization(&it, as_of).0;
-            return Ok(reached.any(|it| status(it) == Standing::Valid.name()));
+            return Ok(authorizations.any(|it| status(it) == Standing::Valid.name()));
         }
         Ok(in_force)
     }
@@ -156,7 +159,7 @@ struct UserQuery<'a> {
 }
 
 impl Verify {
-    /// Verifies a proof, and the exported record that it belongs to.
+    /// Verifies a proof. If the proof came from an exported record, also verifies that record.
     pub(super) fn bundle(
         &self,
         file: &ProofFile,
@@ -174,7 +177,7 @@ impl Verify {
         let subject = subject.as_ref();
         let as_of = self.as_of(proven_ms, file.question.as_ref().map(|it| it.as_of))?;
         let question = file.question.as_ref().map(|it| self.apply_options(it, subject, as_of));
-        let asked = UserQuery {
+        let query = UserQuery {
             subject,
             tag: question.as_ref().and_then(|it| operator(&it.subject)).map(|it| it.tag),
             options: &self.benefit,
@@ -188,7 +191,7 @@ impl Verify {
         let record = exported
             .map(|it| exported::compare(it, (bundle, &shown), &trusted.contracts))
             .transpose()?;
-        let (unaltered, is_current) =
+        let (integrity_check, is_current) =
             record.as_ref().map_or((Ok(()), true), |it| (it.check(), it.current));
         shown.extend(record.map(ShownClaim::Record));
         let files = listed::files(&shown);
@@ -198,18 +201,18 @@ impl Verify {
         );
         let listing = listed.as_ref().map(listed::ShownFile::answer);
         shown.extend(listed.map(ShownClaim::File));
-        let stored = file.question.as_ref().map(|it| verified.answer(it)).transpose()?;
+        let stored_answer = file.question.as_ref().map(|it| verified.answer(it)).transpose()?;
         let about = subject.map_or(Ok(()), |subject| subject.check(&shown, has_files));
         let mut warnings = Vec::new();
         if let Some(id) = trust::unnamed_contract(trusted, bundle) {
-            // The answer may be in the records that cannot be interpreted, so "no" would be a
-            // guess.
-            let is_open = stored
+            // Fail instead of answering "no": the real answer may be in the records that cannot be
+            // interpreted.
+            let is_undecided = stored_answer
                 .as_ref()
-                .map_or(self.check && !shown.iter().any(ShownClaim::has_status), |it| {
-                    it.yes.is_none()
+                .map_or(self.check && !shown.iter().any(ShownClaim::has_status), |answer| {
+                    answer.yes.is_none()
                 });
-            if about.is_err() || is_open {
+            if about.is_err() || is_undecided {
                 return Err(trust::unknown_contract(&format!("with id {id}")).into());
             }
             warnings.push(format!(
@@ -219,71 +222,77 @@ impl Verify {
         }
         about?;
 
-        let in_force = verified.decide(&mut shown, &asked, as_of)? && is_current;
+        let in_force = verified.decide(&mut shown, &query, as_of)? && is_current;
         let now = AsOf { effective_ms: proven_ms, recorded_ms: proven_ms };
-        let other = question
+        let user_answer = question
             .filter(|it| Some(it) != file.question.as_ref())
             .map(|it| verified.answer(&it))
             .transpose()?;
-        let last = other.as_ref().or(stored.as_ref());
-        let present = last.map(|it| verified.answer(&with_times(&it.asked, now))).transpose()?;
-        let since = last.zip(present).filter(|(then, now)| then.reason != now.reason);
-        let since = since
+        let final_answer = user_answer.as_ref().or(stored_answer.as_ref());
+        let current_answer =
+            final_answer.map(|it| verified.answer(&with_times(&it.asked, now))).transpose()?;
+        let change_note =
+            final_answer.zip(current_answer).filter(|(then, now)| then.reason != now.reason);
+        let change_note = change_note
             .map(|(_, now)| format!("At the time of the proof, the answer is: {}", now.verdict()));
         let is_forecast =
-            last.is_some() && Date::of_ms(as_of.effective_ms) > Date::of_ms(proven_ms);
-        let forecast = is_forecast.then(|| {
+            final_answer.is_some() && Date::of_ms(as_of.effective_ms) > Date::of_ms(proven_ms);
+        let forecast_note = is_forecast.then(|| {
             "The question is about a day after the proof, so the answer can still change."
                 .to_owned()
         });
         let is_user_query = subject.is_some() || self.benefit != BenefitArgs::default();
-        let mut passes =
-            last.map_or(in_force, |it| it.yes == Some(true) && (in_force || !is_user_query));
-        // Anyone who holds the file can edit the times of its question. If the user asks their own
-        // question, the answer must therefore also be yes without those times.
-        if let Some(answer) = last.filter(|_| {
+        let mut passes = final_answer
+            .map_or(in_force, |it| it.yes == Some(true) && (in_force || !is_user_query));
+        // Anyone who holds the file can edit the times in its question. So if the user asks their
+        // own question, check that the answer is still yes when the file's times are ignored.
+        if let Some(answer) = final_answer.filter(|_| {
             passes && self.known.is_none() && (is_user_query || self.effective.is_some())
         }) {
-            let own = if self.effective.is_some() {
+            let user_as_of = if self.effective.is_some() {
                 AsOf { recorded_ms: proven_ms, ..as_of }
             } else {
                 now
             };
-            passes = verified.answer(&with_times(&answer.asked, own))?.yes == Some(true)
+            passes = verified.answer(&with_times(&answer.asked, user_as_of))?.yes == Some(true)
                 && (!is_user_query
-                    || verified.decide(&mut verified.claims_at(own), &asked, own)?);
+                    || verified.decide(&mut verified.claims_at(user_as_of), &query, user_as_of)?);
             let cause = "the answer is yes only for the date or the cut-off that the file states";
             warnings
                 .extend((self.check && !passes).then(|| format!("--check fails, because {cause}")));
         }
-        if self.check && last.is_none() && !passes && !shown.iter().any(ShownClaim::has_status) {
+        if self.check
+            && final_answer.is_none()
+            && !passes
+            && !shown.iter().any(ShownClaim::has_status)
+        {
             let cause = "the file has no authorization, document or exported record";
             warnings.push(format!("--check fails, because {cause}"));
         }
 
-        let has_key = asked.tag.is_some() && ctx.key()?.is_some();
+        let has_key = query.tag.is_some() && ctx.key()?.is_some();
         let has_key =
-            has_key || (subject.is_some() && self.lookup_key.is_some() && other.is_none());
-        let rows = claims::all(&shown, |it| {
-            subject.is_none_or(|subject| subject.has(it))
-                || (listing.is_some() && matches!(it, ShownClaim::Versions { .. }))
+            has_key || (subject.is_some() && self.lookup_key.is_some() && user_answer.is_none());
+        let rows = claims::all(&shown, |claim| {
+            subject.is_none_or(|subject| subject.has(claim))
+                || (listing.is_some() && matches!(claim, ShownClaim::Versions { .. }))
         });
-        let mut finding = stored
+        let mut finding = stored_answer
             .as_ref()
             .map_or_else(|| claims::finding(&rows), |answer| answer.finding(proven_ms, has_key));
-        if stored.is_none() && shown.iter().any(ShownClaim::depends_on_time) {
-            let on = output::time(as_of.effective_ms);
+        if stored_answer.is_none() && shown.iter().any(ShownClaim::depends_on_time) {
+            let effective_time = output::time(as_of.effective_ms);
             let cut_off = cut_off(as_of, proven_ms);
-            finding.question = format!("none; the result is for {on} UTC{cut_off}");
+            finding.question = format!("none; the result is for {effective_time} UTC{cut_off}");
         }
-        if let Some(listing) = listing.filter(|_| stored.is_none()) {
+        if let Some(listing) = listing.filter(|_| stored_answer.is_none()) {
             finding.answer = format!("{listing}; {}", finding.answer);
         }
-        if let Err(altered) = &unaltered {
+        if let Err(altered) = &integrity_check {
             finding.answer = altered.to_string();
         }
         let mut description = signers::proven(finding, &ctx.verifier, bundle, proven);
-        description.other = other
+        description.other = user_answer
             .as_ref()
             .map(|answer| answer.finding(proven_ms, has_key || self.lookup_key.is_some()));
         description
@@ -291,26 +300,26 @@ impl Verify {
             .as_mut()
             .unwrap_or(&mut description.finding)
             .notes
-            .extend(forecast.into_iter().chain(since));
+            .extend(forecast_note.into_iter().chain(change_note));
         description.warnings.extend(warnings);
         let mut report = super::report(&ctx.verifier, (bundle, proven), as_of, &shown);
         report.about = subject.map(Subject::key);
-        report.stored = stored.as_ref();
-        report.asked = other.as_ref();
+        report.stored = stored_answer.as_ref();
+        report.asked = user_answer.as_ref();
         description.json = serde_json::to_value(report)?;
         description.limits = "later changes; that the data recorded by members is true";
         description.passes = passes;
-        description.altered = unaltered.err().map(Into::into);
+        description.altered = integrity_check.err().map(Into::into);
 
         let versions = rows.into_iter().filter_map(|it| it.version).map(QueryKind::Version);
         let kinds = match &file.question {
             Some(question) => vec![QueryKind::Stored(question.clone())],
             None => versions.chain([QueryKind::Claims]).collect(),
         };
-        // A status proof omits the listing of aliases if the identifier has none. Add its prefix,
-        // so that an alias in a newer file is considered.
+        // If an identifier has no aliases, a status proof does not list them. Add the aliases' key
+        // prefix anyway, so that an alias in a newer file is taken into account.
         let contract = trusted.contracts.get(aeo::CONTRACT);
-        let aliases = contract.zip(asked.tag).and_then(|(id, tag)| key_of(*id, aeo::ALIAS, tag));
+        let aliases = contract.zip(query.tag).and_then(|(id, tag)| key_of(*id, aeo::ALIAS, tag));
         let prefixes =
             || bundle.listings().map(|it| it.prefix.clone()).chain(aliases.clone()).collect();
         let queries =
@@ -346,7 +355,7 @@ fn with_times(question: &Question, as_of: AsOf) -> Question {
 
 /// Answers a question from listings that are already verified.
 pub(super) fn reevaluate(
-    about: &QueryKind,
+    query_kind: &QueryKind,
     as_of: AsOf,
     (bundle, proven): (ProofBundle, Proven),
     ctx: &VerifyContext<'_>,
@@ -354,16 +363,16 @@ pub(super) fn reevaluate(
     let file = ProofFile::from(bundle);
     let verified = VerifiedFile::new(&file, proven, ctx)?;
     let mut shown = verified.claims_at(as_of);
-    let answers = match about {
+    let answers = match query_kind {
         QueryKind::Stored(question) => {
             vec![verified.answer(&with_times(question, as_of))?.verdict()]
         }
-        QueryKind::Version(own) => {
-            let versions = shown.iter().flat_map(|it| match it {
+        QueryKind::Version(version) => {
+            let versions = shown.iter().flat_map(|claim| match claim {
                 ShownClaim::Versions { versions } => &versions[..],
                 _ => &[],
             });
-            vec![own.status(versions)]
+            vec![version.status(versions)]
         }
         _ => {
             let operators = &verified.operators;
@@ -379,10 +388,10 @@ fn print_claims(shown: &[ShownClaim], names: &Names, has_fields: bool) {
     let is_details = |it: &ShownClaim| matches!(it, ShownClaim::Versions { versions } if versions.iter().all(|it| it.contract == precinto_protocol::records::details::CONTRACT));
     // In a proof of authorizations, the issuer's record serves only to prove the holder's name, so
     // it is not printed separately.
-    let names_holder =
+    let hide_details =
         !has_fields && shown.iter().any(|it| matches!(it, ShownClaim::Authorizations(_)));
     shown
         .iter()
-        .filter(|it| !(names_holder && is_details(it)))
+        .filter(|it| !(hide_details && is_details(it)))
         .for_each(|it| shown::print(it, names));
 }

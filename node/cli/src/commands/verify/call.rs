@@ -33,21 +33,24 @@ pub(super) enum CallSubject {
     },
 }
 
-/// The first element of an array.
+/// Decodes only the first element of a CBOR array.
 #[derive(Decode)]
 struct First<T>(#[n(0)] T);
 
-/// The arguments of every change of an authorization start with the operator and the number.
+/// Decodes the authorization number from a call's arguments. Every call that changes an
+/// authorization has the number as its second argument.
 #[derive(Decode)]
 struct AuthorizationNumber(#[n(1)] String);
 
-/// Reads arguments, which a newer method may have wrapped in an array with its conditions.
+/// Decodes a call's arguments. Also accepts the format of newer methods: an array with the
+/// arguments first, then the call's conditions.
 fn arguments<T: for<'b> Decode<'b, ()>>(call: &Call) -> Option<T> {
     decode(&call.args).or_else(|_| decode(&call.args).map(|First(it)| it)).ok()
 }
 
 impl CallSubject {
-    /// Returns `None` for a call of any other kind.
+    /// Returns the subject of `call`, or `None` if the call is not about a record, an authorization
+    /// or a document.
     pub(super) fn of(call: &Call) -> Option<CallSubject> {
         let number = |number| CallSubject::Authorization { number };
         match (call.contract.as_str(), call.method.as_str()) {
@@ -74,8 +77,9 @@ impl CallSubject {
                 notarized(supersedes.checked_add(1)?, version)
             }
             "withdraw" => {
-                let newest = |_| decode(args).map(|it: WithdrawNewest| it.withdrawal);
-                (decode::<Withdraw>(args).or_else(newest).ok()?.id, None, None)
+                let decode_withdraw_newest =
+                    |_| decode(args).map(|it: WithdrawNewest| it.withdrawal);
+                (decode::<Withdraw>(args).or_else(decode_withdraw_newest).ok()?.id, None, None)
             }
             _ => return None,
         };
@@ -89,8 +93,8 @@ impl std::fmt::Display for CallSubject {
             CallSubject::Record { record_type, id, version: None, .. } => {
                 write!(f, "{record_type} {id}")
             }
-            CallSubject::Record { record_type, id, version: Some(it), .. } => {
-                write!(f, "{record_type} {id}, version {it}")
+            CallSubject::Record { record_type, id, version: Some(number), .. } => {
+                write!(f, "{record_type} {id}, version {number}")
             }
             CallSubject::Authorization { number } => {
                 write!(f, "authorization {}", output::plain(number))

@@ -10,7 +10,7 @@ use super::{
 use crate::output::plain;
 
 /// Maximum number of subjects that one finding lists.
-const MAX_NAMED: usize = 10;
+const MAX_SUBJECTS: usize = 10;
 
 /// A proof's result for one subject, such as an authorization or a record.
 pub(super) struct ClaimSummary {
@@ -21,13 +21,13 @@ pub(super) struct ClaimSummary {
     pub(super) version: Option<ShownVersion>,
 }
 
-fn joined(mut all: Vec<String>) -> String {
-    all.dedup();
-    if all.len() > MAX_NAMED {
-        let more = all.split_off(MAX_NAMED).len();
-        all.push(format!("and {more} more"));
+fn join_truncated(mut items: Vec<String>) -> String {
+    items.dedup();
+    if items.len() > MAX_SUBJECTS {
+        let omitted_count = items.split_off(MAX_SUBJECTS).len();
+        items.push(format!("and {omitted_count} more"));
     }
-    plain(&all.join("; "))
+    plain(&items.join("; "))
 }
 
 /// Summarizes the claims that `is_relevant` accepts. Arrangements are always included, and come
@@ -39,48 +39,57 @@ pub(super) fn all(
     let row = |kind, subject, answer| ClaimSummary { kind, subject, answer, version: None };
     let mut rows = Vec::new();
     let has_authorizations = shown.iter().any(|it| matches!(it, ShownClaim::Authorizations(_)));
-    for it in shown {
-        match it {
-            ShownClaim::Arrangement(it) | ShownClaim::NoArrangement(it) => {
+    for claim in shown {
+        match claim {
+            ShownClaim::Arrangement(arrangement) | ShownClaim::NoArrangement(arrangement) => {
                 let kind = if has_authorizations { "benefit" } else { "arrangement" };
-                rows.insert(0, row(kind, format!("arrangement {}", it.id()), it.answer()));
+                rows.insert(
+                    0,
+                    row(kind, format!("arrangement {}", arrangement.id()), arrangement.answer()),
+                );
             }
-            _ if !is_relevant(it) => {}
-            ShownClaim::Transaction(it) => {
-                let about = it.about.as_ref().map(ToString::to_string);
-                let subject = about.unwrap_or_else(|| format!("transaction {}", it.id));
-                let rejected = it.code.as_ref().map(|code| format!("REJECTED [{code}]"));
+            _ if !is_relevant(claim) => {}
+            ShownClaim::Transaction(transaction) => {
+                let about = transaction.about.as_ref().map(ToString::to_string);
+                let subject = about.unwrap_or_else(|| format!("transaction {}", transaction.id));
+                let rejected = transaction.code.as_ref().map(|code| format!("REJECTED [{code}]"));
                 let status = rejected.unwrap_or("COMMITTED".into());
-                let answer = format!("{status}: {}.{} by {}", it.contract, it.method, it.member);
+                let answer = format!(
+                    "{status}: {}.{} by {}",
+                    transaction.contract, transaction.method, transaction.member
+                );
                 rows.push(row("transaction", subject, answer));
             }
-            ShownClaim::Authorizations(all) => {
-                for it in &all.authorizations {
-                    let answer = match it.standing == aeo::Standing::Valid.name() {
-                        true => format!("{} VALID", it.number),
-                        false => format!("{} NOT VALID: {}", it.number, it.standing),
+            ShownClaim::Authorizations(operator) => {
+                for authorization in &operator.authorizations {
+                    let answer = match authorization.standing == aeo::Standing::Valid.name() {
+                        true => format!("{} VALID", authorization.number),
+                        false => format!(
+                            "{} NOT VALID: {}",
+                            authorization.number, authorization.standing
+                        ),
                     };
-                    rows.push(row("status", it.title(), answer));
+                    rows.push(row("status", authorization.title(), answer));
                 }
             }
             ShownClaim::Versions { versions } if !has_authorizations => {
                 let records = versions.chunk_by(|a, b| (&a.member, &a.id) == (&b.member, &b.id));
                 rows.extend(records.map(|it| record(it, shown)));
             }
-            ShownClaim::Document(it) => {
-                let answer = match it.answer() {
+            ShownClaim::Document(document) => {
+                let answer = match document.answer() {
                     (Some(true), _) => "VALID".into(),
                     (_, reason) => format!("NOT VALID: {reason}"),
                 };
                 rows.push(row(
                     "document",
-                    format!("document with SHA-256 {}", it.document),
+                    format!("document with SHA-256 {}", document.document),
                     answer,
                 ));
             }
-            ShownClaim::Table(it) => {
-                let subject = format!("table {}/{}", it.owner, it.name);
-                rows.push(row("table", subject, format!("in force: {}", it.answer().1)));
+            ShownClaim::Table(table) => {
+                let subject = format!("table {}/{}", table.owner, table.name);
+                rows.push(row("table", subject, format!("in force: {}", table.answer().1)));
             }
             _ => {}
         }
@@ -99,32 +108,40 @@ pub(super) fn all(
 pub(super) fn finding(rows: &[ClaimSummary]) -> Finding {
     Finding {
         kind: rows[0].kind,
-        subject: joined(rows.iter().map(|it| it.subject.clone()).collect()),
-        answer: joined(rows.iter().map(|it| it.answer.clone()).collect()),
+        subject: join_truncated(rows.iter().map(|it| it.subject.clone()).collect()),
+        answer: join_truncated(rows.iter().map(|it| it.answer.clone()).collect()),
         ..Finding::default()
     }
 }
 
-/// Describes a record by the version that the file exports or discloses, or else by its newest
-/// version.
-fn record(all: &[ShownVersion], shown: &[ShownClaim]) -> ClaimSummary {
-    let newest = &all[all.len() - 1];
-    let is_same = |member: &String, id: &String| (member, id) == (&newest.member, &newest.id);
-    let chosen = shown.iter().rev().find_map(|it| match it {
-        ShownClaim::Record(it) if is_same(&it.member, &it.id) => {
-            Some(("exported record", it.number, it.reference.as_deref()))
+/// Summarizes one version of a record: the version that the file exports or discloses, or else the
+/// newest.
+fn record(versions: &[ShownVersion], shown: &[ShownClaim]) -> ClaimSummary {
+    let newest = &versions[versions.len() - 1];
+    let is_same_record =
+        |member: &String, id: &String| (member, id) == (&newest.member, &newest.id);
+    let chosen = shown.iter().rev().find_map(|claim| match claim {
+        ShownClaim::Record(exported) if is_same_record(&exported.member, &exported.id) => {
+            Some(("exported record", exported.number, exported.reference.as_deref()))
         }
-        ShownClaim::Fields(it) if is_same(&it.member, &it.id) => Some((
-            "record fields",
-            it.number,
-            it.fields.get("/reference").and_then(|it| it.as_str()),
-        )),
+        ShownClaim::Fields(disclosed) if is_same_record(&disclosed.member, &disclosed.id) => {
+            Some((
+                "record fields",
+                disclosed.number,
+                disclosed.fields.get("/reference").and_then(|it| it.as_str()),
+            ))
+        }
         _ => None,
     });
     let (kind, number, reference) = chosen.unwrap_or(("record", newest.number, None));
-    let own = all.iter().find(|it| it.number == number).unwrap_or(newest);
-    let name = reference.map_or_else(|| own.id.clone(), |it| format!("{it} ({})", own.id));
-    let record_type = record_type(&own.contract).unwrap_or("record");
-    let subject = format!("{record_type} {name} of {}, version {number}", own.member);
-    ClaimSummary { kind, subject, answer: own.status(all.iter()), version: Some(own.clone()) }
+    let version = versions.iter().find(|it| it.number == number).unwrap_or(newest);
+    let name = reference.map_or_else(|| version.id.clone(), |it| format!("{it} ({})", version.id));
+    let record_type = record_type(&version.contract).unwrap_or("record");
+    let subject = format!("{record_type} {name} of {}, version {number}", version.member);
+    ClaimSummary {
+        kind,
+        subject,
+        answer: version.status(versions.iter()),
+        version: Some(version.clone()),
+    }
 }

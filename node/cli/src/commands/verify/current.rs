@@ -1,4 +1,5 @@
-//! `precinto trust`: the current trust file.
+//! `precinto trust`: downloads a channel's current trust file from a node, or checks an existing
+//! one.
 
 use std::{
     mem,
@@ -35,12 +36,12 @@ use crate::{
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("trust_file").required(true)))]
 pub struct TrustArgs {
-    /// File to write. An existing trust file keeps its pin and its required number of members, and
-    /// must agree with the node's
+    /// File to write. If it is already a trust file, it must agree with the node's trust file. Its
+    /// pin and its required number of members are kept
     #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE", group = "trust_file")]
     to: Option<PathBuf>,
-    /// Let the pinned trust file accept this older proof or receipt, after checking that the pinned
-    /// log extends the older one; can be repeated
+    /// Make a pinned trust file accept this proof or receipt, although it is older than the pin.
+    /// First checks that the pinned log extends the older log; can be repeated
     #[arg(long, value_name = "FILE", conflicts_with = "show")]
     link: Vec<PathBuf>,
     /// Check this trust file or genesis offline, and print its trust fingerprint
@@ -71,8 +72,8 @@ impl TrustArgs {
         let since = since_ms.map_or("the genesis".into(), |it| output::time(it) + " UTC");
         let required =
             trusted.members.map(|it| format!(" (includes the requirement of {it} members)"));
-        let pin = verifier.trust.pin.map_or("none".into(), |it| {
-            format!("{} leaves; older checkpoints linked to it: {}", it.size, trusted.linked.len())
+        let pin = verifier.trust.pin.map_or("none".into(), |pin| {
+            format!("{} leaves; older checkpoints linked to it: {}", pin.size, trusted.linked.len())
         });
         output::result(
             json,
@@ -105,8 +106,8 @@ impl TrustArgs {
     }
 }
 
-/// Returns the node's current trust file. Pins and requirements are the verifier's choice, never
-/// the node's.
+/// Fetches the node's current trust file. Discards any pin or required number of members in it,
+/// because only the verifier may choose those.
 pub(crate) async fn fetch(client: &Client) -> anyhow::Result<TrustFile> {
     let served: TrustFile = serde_json::from_slice(&client.trust_file().await?)
         .context("cannot read the node's trust file")?;
@@ -122,19 +123,23 @@ pub(crate) async fn verifier(client: &Client) -> anyhow::Result<Verifier> {
     trust::parse(&fetch(client).await?)
 }
 
-/// Adds the node's seals and contracts to an existing trust file, none of whose content may change.
+/// Updates the trust file `old` with the seals and contracts in `new`, which comes from a node.
+/// Fails if `new` contradicts `old`.
 pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile> {
-    let known = trust::parse(&old)?;
-    let served = trust::parse(&new)?;
-    let mut sets = served.seals.iter().map(|it| &it.seal.next).chain([&served.trust.signers]);
+    let old_verifier = trust::parse(&old)?;
+    let new_verifier = trust::parse(&new)?;
+    let mut sets =
+        new_verifier.seals.iter().map(|it| &it.seal.next).chain([&new_verifier.trust.signers]);
     let has_set = |pin: Pin| sets.any(|it| (it.version, it.digest()) == (pin.version, pin.signers));
-    let problem = if known.trust.channel != served.trust.channel
-        || known.trust.signers != served.trust.signers
+    let problem = if old_verifier.trust.channel != new_verifier.trust.channel
+        || old_verifier.trust.signers != new_verifier.trust.signers
     {
         "is for another channel, or has other first signers"
-    } else if !served.seals.starts_with(&known.seals) || !known.trust.pin.is_none_or(has_set) {
+    } else if !new_verifier.seals.starts_with(&old_verifier.seals)
+        || !old_verifier.trust.pin.is_none_or(has_set)
+    {
         "has a signer set that the node does not know"
-    } else if known.trust.pin.is_some_and(|pin| is_cut_off(&pin, &served)) {
+    } else if old_verifier.trust.pin.is_some_and(|pin| was_lost_in_recovery(&pin, &new_verifier)) {
         "pins a part of the log that the members abandoned in a recovery"
     } else if old.contracts.iter().any(|(name, id)| new.contracts.get(name) != Some(id)) {
         "has a contract that the node does not list with the same id"
@@ -146,9 +151,9 @@ pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile
         .into())
 }
 
-/// Whether a recovery truncated the log before the pinned size. The head of a recovery's seal is
-/// the first block after the cut.
-fn is_cut_off(pin: &Pin, served: &Verifier) -> bool {
+/// Whether a recovery removed the pinned checkpoint from the log. A recovery's seal shows where the
+/// log was truncated: its head is the first block after that point.
+fn was_lost_in_recovery(pin: &Pin, served: &Verifier) -> bool {
     let mut epoch = 0;
     served.seals.iter().any(|DatedSeal { seal, .. }| {
         let is_recovery = mem::replace(&mut epoch, seal.head.block.epoch) < epoch;
@@ -156,8 +161,8 @@ fn is_cut_off(pin: &Pin, served: &Verifier) -> bool {
     })
 }
 
-/// Adds the checkpoints of an older file to `linked`, each after verifying a consistency proof to
-/// the pin.
+/// Adds the checkpoints of an older file to `trusted.linked`. For each checkpoint, first verifies
+/// that the pinned log extends it.
 async fn link(client: &Client, trusted: &mut TrustFile, file: &[u8]) -> anyhow::Result<()> {
     let mut unpinned = trust::parse(trusted)?;
     let Some(Pin { size, root: Some(root), .. }) = unpinned.trust.pin.take() else {

@@ -24,29 +24,30 @@ pub(super) struct Finding {
     pub(super) entries: Vec<Entry>,
 }
 
-/// A row of a checked list.
+/// One entry of a list of operators that an officer checked with `precinto aeo check`.
 #[derive(Debug, Serialize)]
 pub(super) struct Entry {
-    /// The officer's text, which no member signed.
+    /// The entry as the officer wrote it. No member signed this text.
     pub(super) entry: String,
     pub(super) subject: String,
     pub(super) answer: String,
     /// The kind of evidence that links the entry to the subject.
     pub(super) link: &'static str,
-    /// In a report: the answer with the newest data, if that differs.
+    /// A note that gives the new answer, if newer data changes it. Set only in reports.
     pub(super) overtaken: Option<String>,
 }
 
 #[derive(Default)]
 pub(super) struct Description {
     pub(super) finding: Finding,
-    /// The answer to the file's question after the options changed it.
+    /// The answer to the user's question, if command-line options changed the question stored in
+    /// the file.
     pub(super) other: Option<Finding>,
     /// The line that names the signing members and the time of the proof.
     pub(super) signed: Option<String>,
     /// Warnings about the limits of this verification. They are printed in both text and JSON mode.
     pub(super) warnings: Vec<String>,
-    /// Prints the records from which the answer follows.
+    /// Prints the records on which the answer is based.
     pub(super) details: Option<Box<dyn FnOnce()>>,
     /// The text after "Not proven:".
     pub(super) limits: &'static str,
@@ -56,7 +57,8 @@ pub(super) struct Description {
     /// The error for an altered record. It is returned after the description has been printed.
     pub(super) altered: Option<anyhow::Error>,
     pub(super) pin: Option<Pin>,
-    /// The signed data with its questions, which a report answers again using newer files.
+    /// The file's signed data and its questions. A report uses them to check whether newer files
+    /// change the answers.
     pub(super) parts: Vec<Part>,
 }
 
@@ -67,8 +69,8 @@ impl Description {
             return output::json(&self.json);
         }
         self.other.iter().for_each(|it| it.print("Your question: ", "Question of your options"));
-        let lead = if self.other.is_some() { "The file's question: " } else { "" };
-        self.finding.print(lead, "Question in the file (not signed)");
+        let prefix = if self.other.is_some() { "The file's question: " } else { "" };
+        self.finding.print(prefix, "Question in the file (not signed)");
         self.signed.iter().for_each(|it| output::line(format_args!("{it}")));
         self.details.take().into_iter().for_each(|print| print());
         if !self.limits.is_empty() {
@@ -78,8 +80,8 @@ impl Description {
 }
 
 impl Finding {
-    fn print(&self, lead: &str, title: &str) {
-        output::line(format_args!("{lead}{}", self.answer));
+    fn print(&self, prefix: &str, title: &str) {
+        output::line(format_args!("{prefix}{}", self.answer));
         if !self.question.is_empty() {
             output::line(format_args!("  {title}: {}", self.question));
         }
@@ -89,9 +91,10 @@ impl Finding {
         // columns.
         let mut table =
             Table::new(["ROW", "ANSWER", "LINK TO ENTRY", "AUTHORIZATION", "ENTRY (NOT SIGNED)"]);
-        for (at, it) in (1_usize..).zip(&self.entries) {
+        for (row_number, entry) in (1_usize..).zip(&self.entries) {
             table.row(
-                [&*at.to_string(), &it.answer, it.link, &it.subject, &it.entry].map(Into::into),
+                [&*row_number.to_string(), &entry.answer, entry.link, &entry.subject, &entry.entry]
+                    .map(Into::into),
             );
         }
         if !table.is_empty() {

@@ -1,4 +1,5 @@
-//! The history of a document that is shown at a border, and the movements of a carnet.
+//! Describes the trade documents in a proof: each document's history, and the movements of goods
+//! under an ATA carnet.
 
 use precinto_client::types::CarnetMovement;
 use precinto_protocol::{
@@ -19,7 +20,7 @@ use crate::{commands::document::goods::describe, output};
 /// A document with its recorded history.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownDocument {
-    /// SHA-256 of its file.
+    /// SHA-256 of the document's file.
     pub(super) document: String,
     /// The document's state at the requested time; absent if it was not recorded by the time of
     /// `--known`.
@@ -51,7 +52,8 @@ struct ShownChange {
     transaction: String,
     /// The reason for a revocation.
     reason: Option<&'static str>,
-    /// Public key of the title's holder after the change.
+    /// Public key of the document's holder after the change. Set only for a transferable document,
+    /// such as a bill of lading.
     holder: Option<String>,
 }
 
@@ -66,9 +68,9 @@ pub(super) struct ShownMovements {
 impl ShownMovements {
     /// Prints the movements as text.
     pub(super) fn print(&self) {
-        let none = if self.movements.is_empty() { " none" } else { "" };
+        let suffix = if self.movements.is_empty() { " none" } else { "" };
         output::line(format_args!(
-            "Movements under the carnet with SHA-256 {}:{none}",
+            "Movements under the carnet with SHA-256 {}:{suffix}",
             self.document
         ));
         for movement in &self.movements {
@@ -112,8 +114,8 @@ fn movements(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownMovem
             _ => return None,
         }
     }
-    let all = documents::movements(log, notes, as_of.recorded_ms).ok()?;
-    let movements = all.into_iter().map(Into::into).collect();
+    let recorded_movements = documents::movements(log, notes, as_of.recorded_ms).ok()?;
+    let movements = recorded_movements.into_iter().map(Into::into).collect();
     Some(ShownMovements { document: hex::encode(digest), movements })
 }
 
@@ -130,15 +132,16 @@ fn history(
     };
     let change = |entry: &RecordLogEntry| cbor::decode::<DocumentChange>(&entry.payload).ok();
     let changes: Vec<DocumentChange> = entries.iter().map(change).collect::<Option<_>>()?;
-    let then = documents::standing(entries, as_of).ok()?;
-    let statuses = then
+    let requested = documents::standing(entries, as_of).ok()?;
+    let statuses = requested
         .as_ref()
         .zip(changes.last())
-        .map(|(then, last)| (then.document.status, last.document.status));
+        .map(|(requested, last)| (requested.document.status, last.document.status));
     Some(ShownDocument {
         document: hex::encode(digest),
-        state: then.map(|it| document_state(&it, removals, as_of)),
-        later_status: statuses.and_then(|(then, last)| (then != last).then(|| last.name())),
+        state: requested.map(|it| document_state(&it, removals, as_of)),
+        later_status: statuses
+            .and_then(|(requested, last)| (requested != last).then(|| last.name())),
         changes: entries
             .iter()
             .zip(changes)

@@ -1,5 +1,5 @@
-//! Verification of a file of `record export`: the document must be, field by field, what its owner
-//! notarized.
+//! Verifies a file written by `record export`. Every field of the document must equal the field
+//! that its owner notarized.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,8 @@ use crate::{
     output,
 };
 
-/// Maximum size of a file. It allows the largest record with its disclosure and its proof.
+/// Maximum size of an exported file. This is enough for the largest record with its disclosure and
+/// its proof.
 pub(super) const MAX_BYTES: usize = 64 * 1024 * 1024;
 
 /// Maximum number of altered fields in the text output.
@@ -34,18 +35,19 @@ pub(super) struct ShownRecord {
     pub(super) member: String,
     pub(super) id: String,
     pub(super) number: u32,
-    /// The owner's reference of the record.
+    /// The reference that the owner assigned to the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) reference: Option<String>,
     /// Number of notarized fields.
     fields: usize,
     /// Whether this is the newest document of the record, and the record is not withdrawn.
     pub(super) current: bool,
-    /// Empty if the document is the notarized one.
+    /// The fields that differ from the notarized version.
     altered: Vec<AlteredField>,
 }
 
-/// A field that differs. An absent value means that the field is missing on that side.
+/// A field whose value in the file differs from the notarized value. `None` means that the field is
+/// missing from that document.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize)]
 struct AlteredField {
@@ -122,7 +124,7 @@ pub(super) fn compare(
             "the disclosure and the secret do not match the commitment of this version",
         ));
     }
-    let found = Record::read(record_type, disclosure.schema, exported.record.get())
+    let in_file = Record::read(record_type, disclosure.schema, exported.record.get())
         .map_err(|error| Failure::failed("record-altered", format!("ALTERED: {error}"), HINT))?;
     let values = notarized.fields().iter().map(|it| (it.pointer.clone(), record::json(&it.value)));
     Ok(ShownRecord {
@@ -134,7 +136,7 @@ pub(super) fn compare(
         reference: reference(notarized.fields()),
         fields: notarized.fields().len(),
         current: newest.commitment == commitment && newest.withdrawn.is_none(),
-        altered: differences(notarized.fields(), found.fields()),
+        altered: differences(notarized.fields(), in_file.fields()),
     })
 }
 
@@ -146,15 +148,15 @@ fn reference(fields: &[Field]) -> Option<String> {
 
 const HINT: &str = "do not rely on this document; ask the record's owner for a new export";
 
-fn differences(notarized: &[Field], found: &[Field]) -> Vec<AlteredField> {
-    let [notarized, found]: [BTreeMap<_, _>; 2] =
-        [notarized, found].map(|all| all.iter().map(|it| (&it.pointer, &it.value)).collect());
-    let pointers: BTreeSet<_> = notarized.keys().chain(found.keys()).collect();
-    let altered = pointers.into_iter().filter(|it| notarized.get(**it) != found.get(**it));
+fn differences(notarized: &[Field], in_file: &[Field]) -> Vec<AlteredField> {
+    let [notarized, in_file]: [BTreeMap<_, _>; 2] = [notarized, in_file]
+        .map(|fields| fields.iter().map(|it| (&it.pointer, &it.value)).collect());
+    let pointers: BTreeSet<_> = notarized.keys().chain(in_file.keys()).collect();
+    let altered = pointers.into_iter().filter(|it| notarized.get(**it) != in_file.get(**it));
     let describe = |pointer: &&String| AlteredField {
         pointer: (*pointer).clone(),
         notarized: notarized.get(*pointer).map(|it| record::json(it)),
-        found: found.get(*pointer).map(|it| record::json(it)),
+        found: in_file.get(*pointer).map(|it| record::json(it)),
     };
     altered.map(describe).collect()
 }
@@ -185,11 +187,13 @@ impl ShownRecord {
                  all {fields} fields"
             ));
         }
-        for AlteredField { pointer, notarized, found } in self.altered.iter().take(MAX_SHOWN) {
-            let [notarized, found] = [notarized, found]
+        for AlteredField { pointer, notarized, found: in_file } in
+            self.altered.iter().take(MAX_SHOWN)
+        {
+            let [notarized, in_file] = [notarized, in_file]
                 .map(|it| it.as_ref().map_or("nothing".into(), ToString::to_string));
             output::line(format_args!(
-                "ALTERED {pointer:?}: the file has {found}, {member} notarized {notarized}"
+                "ALTERED {pointer:?}: the file has {in_file}, {member} notarized {notarized}"
             ));
         }
         if self.altered.len() > MAX_SHOWN {

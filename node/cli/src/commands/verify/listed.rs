@@ -1,4 +1,4 @@
-//! The files whose digests a verified record lists, such as the images of a scan.
+//! Finds the files that a verified record refers to by digest, such as the images of a scan.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::shown::ShownClaim;
 use crate::output::plain;
 
-/// The notarized fields that a file reveals of one version of a record.
+/// The fields of one record version that a proof or an export reveals.
 pub(super) struct RevealedFields<'a> {
     pub(super) record_type: RecordType,
     pub(super) member: &'a str,
@@ -34,14 +34,15 @@ pub(super) struct ShownFile {
     /// Whether the proof shows that this is the record's newest document, and that the record is
     /// not withdrawn.
     current: bool,
-    /// Whether the file has a status of its own on the ledger, which its record does not prove.
+    /// Whether the ledger tracks this file's status separately, as it does for a trade document. A
+    /// proof of the record does not prove that status.
     #[serde(skip)]
     has_own_status: bool,
 }
 
-/// Returns the files that an exported record or the disclosed fields of a record list.
+/// Returns the files that are listed in an exported record, or in a record's disclosed fields.
 pub(super) fn files(shown: &[ShownClaim]) -> Vec<ShownFile> {
-    let records = shown.iter().filter_map(|it| match it {
+    let records = shown.iter().filter_map(|claim| match claim {
         ShownClaim::Record(record) => Some(record.revealed()),
         ShownClaim::Fields(fields) => Some(fields.revealed()),
         _ => None,
@@ -74,19 +75,23 @@ impl RevealedFields<'_> {
     }
 
     fn is_current(&self, shown: &[ShownClaim]) -> bool {
-        let all = shown.iter().flat_map(|it| match it {
+        let all_versions = shown.iter().flat_map(|claim| match claim {
             ShownClaim::Versions { versions } => &versions[..],
             _ => &[],
         });
         // Accept only versions from the record type's own contract. An owner could otherwise hide a
         // withdrawal by notarizing the same commitment in another contract.
         let contract = precinto_records::contract(self.record_type);
-        let versions = all.filter(|it| {
-            it.member == self.member && it.id == self.id && Some(it.contract.as_str()) == contract
+        let versions = all_versions.filter(|version| {
+            version.member == self.member
+                && version.id == self.id
+                && Some(version.contract.as_str()) == contract
         });
-        let own = versions.clone().find(|it| it.number == self.number);
+        let this_version = versions.clone().find(|it| it.number == self.number);
         let newest = versions.max_by_key(|it| it.number).filter(|it| it.withdrawn.is_none());
-        own.zip(newest).is_some_and(|(own, newest)| own.commitment == newest.commitment)
+        this_version
+            .zip(newest)
+            .is_some_and(|(this_version, newest)| this_version.commitment == newest.commitment)
     }
 }
 
@@ -111,7 +116,7 @@ impl ShownFile {
             _ => format!("the entry {}", self.pointer),
         };
         let view = self.view.as_ref().map(|it| format!(" ({it})")).unwrap_or_default();
-        let limit = if self.has_own_status { "; the file's own status is not proven" } else { "" };
-        plain(&format!("GENUINE FILE: {place}{view} of the record{limit}"))
+        let caveat = if self.has_own_status { "; the file's own status is not proven" } else { "" };
+        plain(&format!("GENUINE FILE: {place}{view} of the record{caveat}"))
     }
 }

@@ -1,4 +1,4 @@
-//! Selection of the lookup key: each channel has its own.
+//! Finds the right lookup key on disk. Each channel has its own key.
 
 use std::path::{Path, PathBuf};
 
@@ -9,17 +9,18 @@ use precinto_server::{
     node_config::CHANNELS_DIRECTORY,
 };
 
-/// Finds the lookup key of `channel` in a directory of a network, a node or a channel.
+/// Finds the file with the lookup key of `channel`. `dir` can be the directory of a network, a node
+/// or a channel.
 pub(super) fn key_of(channel: Hash, dir: &Path) -> Option<PathBuf> {
-    let mut places = vec![(dir.join(GENESIS_FILE), dir.to_owned())];
+    let mut candidates = vec![(dir.join(GENESIS_FILE), dir.to_owned())];
     for node in local_nodes(dir).unwrap_or_default() {
         let node = node_dir(dir, node.id);
         let channels = node.join(CHANNELS_DIRECTORY).read_dir().into_iter().flatten().flatten();
-        places.push((genesis_file(dir), node));
-        places.extend(channels.map(|it| (it.path().join(GENESIS_FILE), it.path())));
+        candidates.push((genesis_file(dir), node));
+        candidates.extend(channels.map(|it| (it.path().join(GENESIS_FILE), it.path())));
     }
-    places.into_iter().find_map(|(genesis, place)| {
-        let key = place.join("keys/lookup.key");
+    candidates.into_iter().find_map(|(genesis, candidate_dir)| {
+        let key = candidate_dir.join("keys/lookup.key");
         (key.exists() && read_genesis(&genesis).ok()?.hash() == channel).then_some(key)
     })
 }

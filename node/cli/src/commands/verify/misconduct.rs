@@ -38,7 +38,7 @@ enum Owner {
     RootKey(String),
 }
 
-/// Verifies evidence and names the accused.
+/// Verifies evidence, and describes the accused node or key and its misconduct.
 pub(super) fn show(
     evidence: Result<Evidence, ProofError>,
     VerifyContext { trusted, verifier, genesis, .. }: &VerifyContext<'_>,
@@ -69,7 +69,7 @@ pub(super) fn show(
     };
     let json = serde_json::json!(report);
     let Report { node, key, shows, does_not_show, .. } = report;
-    let who = match owner {
+    let accused = match owner {
         Some(Owner::RootKey(member)) => format!("the root key of {member}"),
         Some(Owner::Node(member)) => format!("node {node} of {member}"),
         None if node >= FIRST_ROOT_SIGNER => format!(
@@ -84,17 +84,18 @@ pub(super) fn show(
     let is_outvoted = matches!(evidence.misconduct, Misconduct::Outvoted { .. });
     let answer = format!("{}: {shows}", if is_outvoted { "CONTRADICTION" } else { "MISCONDUCT" });
     let notes = vec![format!("The evidence does not show {does_not_show}.")];
-    let finding = Finding { kind: "evidence", subject: who, answer, notes, ..Finding::default() };
+    let finding =
+        Finding { kind: "evidence", subject: accused, answer, notes, ..Finding::default() };
     Ok(Description { finding, json, ..Description::default() })
 }
 
-/// Verifies evidence against the signer sets that have the accused key. Keys that sign blocks are
-/// in no set.
+/// Verifies evidence against the signer sets that contain the accused key. If no set contains it,
+/// uses the newest set. That is always the case for a key that signs blocks.
 fn verify_with_chain(evidence: &Evidence, verifier: &Verifier) -> Result<Option<Owner>, Failure> {
     let sets = verifier.signer_sets().map_err(refused_by_chain)?;
     let verify = |set: &SignerSet| evidence.verify_key(&verifier.trust.channel, set);
-    // Only signers from the node's own signer set can outvote it. Otherwise, retired keys could
-    // accuse a later node.
+    // Accept only cosigners from the same signer set as the accused node. Otherwise, retired keys
+    // could be used to accuse a node that joined later.
     let results = sets.iter().rev().filter_map(|set| {
         let member = set.signer(evidence.node).filter(|it| it.key == evidence.key)?.member.clone();
         let owner = if evidence.node < FIRST_ROOT_SIGNER { Owner::Node } else { Owner::RootKey };
@@ -110,13 +111,13 @@ fn verify_with_genesis(
     evidence: &mut Evidence,
     genesis: &Genesis,
 ) -> Result<Option<Owner>, Failure> {
-    let later = remove_later_cosigners(&mut evidence.misconduct, genesis);
+    let removed_count = remove_later_cosigners(&mut evidence.misconduct, genesis);
     let accused = evidence.verify(&genesis.hash(), &genesis.nodes).map_err(|error| match error {
-        ProofError::TooFewMembers { found, needed } if later > 0 => Failure::failed(
+        ProofError::TooFewMembers { found, needed } if removed_count > 0 => Failure::failed(
             "proof-refused",
             format!(
                 "PROVES NOTHING with this genesis: the accused key signed a history that contradicts another one, but \
-                 nodes of the genesis signed the other history for only {found} of {needed} required members; {later} \
+                 nodes of the genesis signed the other history for only {found} of {needed} required members; {removed_count} \
                  further signatures are by signers that the genesis does not list"
             ),
             "use --trust with a current trust file from `precinto trust`",
@@ -129,14 +130,14 @@ fn verify_with_genesis(
         .or(root.map(|it| Owner::RootKey(it.id.clone()))))
 }
 
-/// Removes the cosignatures that the genesis has no key for, and returns their number. The others
-/// may still be a majority.
+/// Removes the cosignatures of nodes that the genesis does not list, and returns how many were
+/// removed. The remaining ones may still form a majority.
 fn remove_later_cosigners(misconduct: &mut Misconduct, genesis: &Genesis) -> usize {
     let Misconduct::Outvoted { cosignatures, .. } = misconduct else { return 0 };
     let is_known = |id: NodeId| genesis.nodes.iter().any(|node| node.id == id);
-    let all = cosignatures.len();
+    let total = cosignatures.len();
     cosignatures.retain(|it| is_known(it.node));
-    all - cosignatures.len()
+    total - cosignatures.len()
 }
 
 fn describe_misconduct(misconduct: &Misconduct) -> String {
@@ -162,13 +163,13 @@ fn describe_misconduct(misconduct: &Misconduct) -> String {
             first.header.term, first.header.raft_index
         ),
         Misconduct::BadItem { block, item, author } => {
-            let what = match author {
+            let defect = match author {
                 Some(_) => "that its author did not sign",
                 None => "that is not a valid transaction of this channel",
             };
             let index = Block::decode(block).map_or(0, |block| block.header.raft_index);
             format!(
-                "signed, as leader, a block with an item {what} (raft index {index}, item {item})"
+                "signed, as leader, a block with an item {defect} (raft index {index}, item {item})"
             )
         }
         Misconduct::Outvoted { checkpoint, other, cosignatures, .. } => {

@@ -74,8 +74,8 @@ pub struct Verify {
     /// from `record export`, the receipts from `tx receipt`, an audit summary, a signed note or a
     /// tlog-proof; - for standard input. Or a directory of such files
     file: PathBuf,
-    /// Write a working paper with the result of each file: FILE.html, FILE.xlsx or FILE.json. The
-    /// exit code is 1 if a proof is refused, is of another network or cannot be checked
+    /// Write a report with the result for each file: FILE.html, FILE.xlsx or FILE.json. The exit
+    /// code is 1 if a proof is refused, belongs to another network or cannot be checked
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     /// Name of the person who checks the files, for the report
@@ -118,8 +118,8 @@ pub struct Verify {
     known: Option<String>,
     #[command(flatten)]
     benefit: BenefitArgs,
-    /// Write a trust file; later verifications with that file refuse anything that contradicts this
-    /// proof or is older
+    /// Write a trust file that pins this proof. Later verifications with that file refuse anything
+    /// that contradicts this proof or is older than it
     #[arg(long, value_name = "FILE")]
     remember: Option<PathBuf>,
     /// Exit with code 5 unless the answer is yes; docs/using/PROOFS.md defines that for each kind
@@ -149,7 +149,7 @@ struct Report<'a, T> {
     /// The answer to the question that the file stores.
     #[serde(rename = "answer")]
     stored: Option<&'a AnsweredQuestion>,
-    /// The answer to that question after the options changed it.
+    /// The answer to the user's question, if command-line options changed the stored question.
     #[serde(rename = "answer_to_options")]
     asked: Option<&'a AnsweredQuestion>,
     proves: &'a [T],
@@ -173,7 +173,8 @@ struct VerifyContext<'a> {
 }
 
 impl VerifyContext<'_> {
-    /// Returns the channel's lookup key, if the user has it. Most kinds of file never read it.
+    /// Returns the channel's lookup key, if the user has it. The key is read on first use, because
+    /// most kinds of file do not need it.
     fn key(&self) -> anyhow::Result<Option<&[u8; 32]>> {
         if let (Some(file), None) = (&self.key_file, self.key.get()) {
             let key = keyfile::read(file).context("cannot read the channel's lookup key")?;
@@ -209,14 +210,14 @@ impl Verify {
             )
             .into());
         }
-        let mut described = self.verify_file(&file, &ctx)?;
-        if !described.finding.entries.is_empty() {
-            described
+        let mut description = self.verify_file(&file, &ctx)?;
+        if !description.finding.entries.is_empty() {
+            description
                 .warnings
-                .extend(newest::cut_off_warning(std::mem::take(&mut described.parts), &ctx));
+                .extend(newest::cut_off_warning(std::mem::take(&mut description.parts), &ctx));
         }
-        described.print(json);
-        self.conclude(&mut described, &trusted)
+        description.print(json);
+        self.conclude(&mut description, &trusted)
     }
 
     /// Fails for an altered record, then applies `--remember` and `--check`.
@@ -236,11 +237,12 @@ impl Verify {
     ) -> anyhow::Result<VerifyContext<'a>> {
         let verifier = trust::parse(trusted)?;
         // Ignore an unreadable key file, unless the user specified it.
-        let own =
+        let default_key =
             || self.own_key(target, verifier.trust.channel).filter(|it| keyfile::read(it).is_ok());
-        // With --operator, `subject` reads the specified key instead. That key may belong to
-        // another channel, which the resulting error explains.
-        let key_file = self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(own);
+        // With --operator, ignore --lookup-key here. `Verify::subject` reads that key itself, so
+        // that a later error can point out that it may belong to another channel.
+        let key_file =
+            self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(default_key);
         Ok(VerifyContext { trusted, verifier, genesis, target, key_file, key: OnceCell::new() })
     }
 
@@ -291,11 +293,11 @@ impl Verify {
         }
         match ProofFile::decode(file) {
             Err(ProofError::UnknownFormat) => Err(unknown(file).into()),
-            read => self.bundle(&read.map_err(|error| refused(&error))?, None, ctx),
+            decoded => self.bundle(&decoded.map_err(|error| refused(&error))?, None, ctx),
         }
     }
 
-    /// Fails with `message` if an option needs a proof bundle.
+    /// Fails with `message` if the user specified an option that applies only to proof bundles.
     fn refuse_questions(&self, message: &str) -> Result<(), Failure> {
         let has_query_options = self.operator.is_some() || self.document.is_some() || self.check;
         if has_query_options
@@ -336,12 +338,12 @@ impl Verify {
     }
 
     /// Returns the subject that `--operator` or `--document` specifies, if any. Without a lookup
-    /// key, `in_file` searches the proof for the identifier's tag.
+    /// key, `find_tag_in_file` searches the proof for the identifier's tag.
     fn subject(
         &self,
         target: &TargetArgs,
         channel: Hash,
-        in_file: impl Fn(&PublicIdentifier) -> Option<Hash>,
+        find_tag_in_file: impl Fn(&PublicIdentifier) -> Option<Hash>,
     ) -> anyhow::Result<Option<Subject>> {
         if let Some(file) = &self.document {
             let digest = digest(file)?.to_hex();
@@ -349,27 +351,29 @@ impl Verify {
             return Ok(Some(Subject::Document { digest, file }));
         }
         let Some([scheme, identifier]) = self.operator.as_deref() else { return Ok(None) };
-        let bad = |message: String| {
+        let invalid_operator = |message: String| {
             Failure::usage(
                 "invalid-operator",
                 message,
                 "specify a scheme and an identifier, as for `aeo show`",
             )
         };
-        let scheme: Scheme = scheme.parse().map_err(|error| bad(format!("{error}")))?;
-        let identifier =
-            scheme.normalize_lenient(identifier).map_err(|error| bad(error.to_string()))?;
-        let own = self.own_key(target, channel);
-        let file = self.lookup_key.clone().or_else(|| own.clone());
+        let scheme: Scheme =
+            scheme.parse().map_err(|error| invalid_operator(format!("{error}")))?;
+        let identifier = scheme
+            .normalize_lenient(identifier)
+            .map_err(|error| invalid_operator(error.to_string()))?;
+        let default_key = self.own_key(target, channel);
+        let file = self.lookup_key.clone().or_else(|| default_key.clone());
         let file = file.unwrap_or_else(|| target.genesis_and_keys().1.join("lookup.key"));
         let public = PublicIdentifier { scheme: scheme.name().into(), value: identifier.clone() };
         let tag = match keyfile::read(&file) {
             Ok(key) => aeo::lookup_tag(&key, scheme, &identifier),
-            Err(error) => in_file(&public).filter(|_| self.lookup_key.is_none()).ok_or(error).context(
+            Err(error) => find_tag_in_file(&public).filter(|_| self.lookup_key.is_none()).ok_or(error).context(
                 "the proof does not show this identifier, and the channel's lookup key cannot be read; specify its file with --lookup-key",
             )?,
         };
-        let unconfirmed_key = Some(file).filter(|file| Some(file) != own.as_ref());
+        let unconfirmed_key = Some(file).filter(|file| Some(file) != default_key.as_ref());
         let head_office = aeo::establishment::head_office(scheme, &identifier);
         Ok(Some(Subject::Operator {
             tag: tag.to_hex(),
@@ -382,16 +386,16 @@ impl Verify {
 
     /// Finds the lookup key of `channel` beside the genesis, or in the network directory.
     fn own_key(&self, target: &TargetArgs, channel: Hash) -> Option<PathBuf> {
-        let beside = self.genesis.as_deref().and_then(Path::parent);
-        beside.into_iter().chain([&*target.dir]).find_map(|dir| lookup::key_of(channel, dir))
+        let genesis_dir = self.genesis.as_deref().and_then(Path::parent);
+        genesis_dir.into_iter().chain([&*target.dir]).find_map(|dir| lookup::key_of(channel, dir))
     }
 
-    /// Returns the effective time and the cut-off of the query. Each defaults to that of the
-    /// `stored` question, or else to the time of the proof.
+    /// Returns the query's effective time and its cut-off, after which recorded data is ignored.
+    /// Each defaults to the value in the `stored` question, or else to the time of the proof.
     fn as_of(&self, proven_ms: u64, stored: Option<AsOf>) -> anyhow::Result<AsOf> {
-        let time = |text: &Option<String>| {
-            let read = text.as_deref().map(precinto_api::read_time).transpose();
-            read.map_err(|error| {
+        let parse_time = |text: &Option<String>| {
+            let parsed = text.as_deref().map(precinto_api::read_time).transpose();
+            parsed.map_err(|error| {
                 Failure::usage(
                     "invalid-time",
                     error,
@@ -399,8 +403,8 @@ impl Verify {
                 )
             })
         };
-        let effective = time(&self.effective)?;
-        let known = time(&self.known)?;
+        let effective = parse_time(&self.effective)?;
+        let known = parse_time(&self.known)?;
         if let Some(known) = known.filter(|known| *known > proven_ms) {
             let known = output::time(known);
             let proven = output::time(proven_ms);
@@ -416,9 +420,9 @@ impl Verify {
         }
         let stored = stored.unwrap_or(AsOf { effective_ms: proven_ms, recorded_ms: proven_ms });
         // If the question has no separate effective time, `--known` sets the effective time too.
-        let known_only = known.filter(|_| stored.effective_ms == stored.recorded_ms);
+        let implied_effective = known.filter(|_| stored.effective_ms == stored.recorded_ms);
         Ok(AsOf {
-            effective_ms: effective.or(known_only).unwrap_or(stored.effective_ms),
+            effective_ms: effective.or(implied_effective).unwrap_or(stored.effective_ms),
             recorded_ms: known.unwrap_or(stored.recorded_ms),
         })
     }
@@ -437,11 +441,11 @@ fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
 /// Builds the failure for a file of unknown format. A format label from a later release is reported
 /// as unsupported, because it does not indicate forgery.
 fn unknown(file: &[u8]) -> Failure {
-    let mut start = minicbor::Decoder::new(file);
-    let label = start.array().and_then(|_| start.str()).ok();
-    let is_label = |it: &&str| {
-        it.starts_with("precinto/")
-            && it.rsplit('/').next().is_some_and(|it| it.parse::<u8>().is_ok())
+    let mut decoder = minicbor::Decoder::new(file);
+    let label = decoder.array().and_then(|_| decoder.str()).ok();
+    let is_label = |text: &&str| {
+        text.starts_with("precinto/")
+            && text.rsplit('/').next().is_some_and(|it| it.parse::<u8>().is_ok())
     };
     match label.filter(is_label) {
         Some(label) => later_format(label),
@@ -490,9 +494,9 @@ fn signed_by<'a>(
     bundle: &'a ProofBundle,
     proven: &'a Proven,
 ) -> impl Iterator<Item = SignedBy<'a>> {
-    bundle.head.cosignatures.iter().filter_map(|it| {
-        let member = &proven.signers.signer(it.node)?.member;
-        Some(SignedBy { member, node: it.node, time_s: it.time_s })
+    bundle.head.cosignatures.iter().filter_map(|cosignature| {
+        let member = &proven.signers.signer(cosignature.node)?.member;
+        Some(SignedBy { member, node: cosignature.node, time_s: cosignature.time_s })
     })
 }
 

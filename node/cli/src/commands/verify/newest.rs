@@ -1,5 +1,6 @@
-//! Detects overtaken files, whose answer changes with newer data. Each file's questions are
-//! answered again with the newest signed data of all files (docs/assurance/FORMATS.md).
+//! Detects overtaken files. A file is overtaken if newer data changes one of its answers. To find
+//! out, each file's questions are answered again using the newest signed data from all files
+//! (docs/assurance/FORMATS.md).
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -42,7 +43,7 @@ pub(super) enum QueryKind {
     Row(Inquiry, ListRow),
 }
 
-/// A question with its answer from its own file.
+/// A question, and the answer according to the file that it came from.
 pub(super) struct AnsweredQuery {
     query: Query,
     answer: String,
@@ -50,23 +51,24 @@ pub(super) struct AnsweredQuery {
     inputs: Vec<Hash>,
 }
 
-/// The digest of a listing's records, and the file that has them.
+/// The digest of a listing's records, and the name of the file that contains the listing.
 type Input = (Hash, Rc<str>);
 
-/// The records of a listing, with the file that has them.
+/// The records of a listing, and the name of the file that contains it.
 struct FileListing {
     rank: (u32, u64),
     file: Rc<str>,
     records: Vec<Record>,
 }
 
-/// The newest listing of each prefix.
+/// For each state key prefix, the newest listing in any of the files.
 #[derive(Default)]
 pub(super) struct NewestData {
     listings: BTreeMap<StateKey, FileListing>,
     /// The prefixes of the listings of removed members. A removal can affect any answer.
     removals: BTreeSet<StateKey>,
-    /// The newest head, with a signer of each member that was in any file's signer set.
+    /// The newest head in any file, and a merged signer set. That set has a signer for every member
+    /// that is a signer in any file.
     head: Option<(Head, Proven)>,
 }
 
@@ -79,14 +81,15 @@ pub(super) fn key_of(contract: u32, kind: &[u8], tag: Hash) -> Option<StateKey> 
     StateKey::new(contract).component(kind).ok()?.component(tag.as_bytes()).ok()
 }
 
-/// Returns a warning if the file has data from after its cut-off that changes any of its answers.
+/// Returns a warning if any answer would change when the question's cut-off time is ignored, so
+/// that all data in the file counts.
 pub(super) fn cut_off_warning(mut parts: Vec<Part>, ctx: &VerifyContext<'_>) -> Option<String> {
     parts.retain(|part| {
         part.queries.iter().any(|it| it.as_of.recorded_ms < part.bundle.head.block.time_ms)
     });
-    let mut own = NewestData::default();
-    let asked = Vec::from_iter(parts.into_iter().flat_map(|it| own.add("", it, ctx)));
-    let count = asked.iter().filter_map(|it| own.change(it, ctx)).count();
+    let mut file_data = NewestData::default();
+    let queries = Vec::from_iter(parts.into_iter().flat_map(|it| file_data.add("", it, ctx)));
+    let count = queries.iter().filter_map(|it| file_data.change(it, ctx)).count();
     (count > 0).then(|| format!("without its cut-off, the file's own data changes {count} of its answers; --report shows them"))
 }
 
@@ -98,26 +101,30 @@ impl NewestData {
         part: Part,
         ctx: &VerifyContext<'_>,
     ) -> Vec<AnsweredQuery> {
-        let mut own = NewestData::default();
-        own.insert(file, &part);
+        let mut file_data = NewestData::default();
+        file_data.insert(file, &part);
         self.insert(file, &part);
-        let asked = |query: Query| {
-            let (answer, inputs) = own.answer(&query, query.as_of.recorded_ms, ctx)?;
+        let answer_query = |query: Query| {
+            let (answer, inputs) = file_data.answer(&query, query.as_of.recorded_ms, ctx)?;
             Some(AnsweredQuery {
                 query,
                 answer,
                 inputs: inputs.into_iter().map(|it| it.0).collect(),
             })
         };
-        part.queries.into_iter().filter_map(asked).collect()
+        part.queries.into_iter().filter_map(answer_query).collect()
     }
 
     /// Returns a note with the answer that the newest data gives, if that differs.
-    pub(super) fn change(&self, asked: &AnsweredQuery, ctx: &VerifyContext<'_>) -> Option<String> {
-        let (answer, inputs) = self.answer(&asked.query, u64::MAX, ctx)?;
-        let newer = inputs.iter().filter(|it| !asked.inputs.contains(&it.0));
+    pub(super) fn change(
+        &self,
+        original: &AnsweredQuery,
+        ctx: &VerifyContext<'_>,
+    ) -> Option<String> {
+        let (answer, inputs) = self.answer(&original.query, u64::MAX, ctx)?;
+        let newer = inputs.iter().filter(|it| !original.inputs.contains(&it.0));
         let files = Vec::from_iter(BTreeSet::from_iter(newer.map(|it| &*it.1)));
-        (answer != asked.answer).then(|| match files.join(", ") {
+        (answer != original.answer).then(|| match files.join(", ") {
             none if none.is_empty() => {
                 format!("Without the cut-off, this file's own data gives the answer: {answer}.")
             }
@@ -127,47 +134,49 @@ impl NewestData {
 
     fn insert(&mut self, file: &str, Part { bundle, proven, .. }: &Part) {
         let file = Rc::from(file);
-        let own = rank(&bundle.head);
+        let file_rank = rank(&bundle.head);
         for listing in bundle.listings() {
             self.removals.extend(Removals::read_listing(listing).map(|_| listing.prefix.clone()));
-            if self.listings.get(&listing.prefix).is_none_or(|it| it.rank < own) {
+            if self.listings.get(&listing.prefix).is_none_or(|it| it.rank < file_rank) {
                 let records = listing.records().to_vec();
-                let listed = FileListing { rank: own, file: Rc::clone(&file), records };
-                self.listings.insert(listing.prefix.clone(), listed);
+                let file_listing = FileListing { rank: file_rank, file: Rc::clone(&file), records };
+                self.listings.insert(listing.prefix.clone(), file_listing);
             }
         }
-        let (head, all) = self.head.get_or_insert_with(|| (bundle.head.clone(), proven.clone()));
-        if rank(head) < own {
+        let (head, merged) = self.head.get_or_insert_with(|| (bundle.head.clone(), proven.clone()));
+        if rank(head) < file_rank {
             *head = bundle.head.clone();
         }
         for signer in &proven.signers.signers {
-            if all.signers.signers.iter().all(|it| it.member != signer.member) {
-                all.signers.signers.push(signer.clone());
+            if merged.signers.signers.iter().all(|it| it.member != signer.member) {
+                merged.signers.signers.push(signer.clone());
             }
         }
     }
 
-    /// Returns the records under a prefix, and the newest file that lists any part of it; `None` if
-    /// no file lists all of it.
+    /// Returns the newest records under `prefix`, and the name of the newest file that covers any
+    /// part of the prefix. Returns `None` if no single listing covers the whole prefix.
     fn records(&self, prefix: &StateKey) -> Option<(Vec<Record>, Rc<str>)> {
-        let mut wider = StateKey::new(prefix.contract());
-        let mut all = Vec::new();
+        let mut ancestor = StateKey::new(prefix.contract());
+        let mut overlapping = Vec::new();
         for component in prefix.components() {
-            all.extend(self.listings.get_key_value(&wider));
-            wider = wider.component(&component).ok()?;
+            overlapping.extend(self.listings.get_key_value(&ancestor));
+            ancestor = ancestor.component(&component).ok()?;
         }
-        if all.is_empty() && !self.listings.contains_key(prefix) {
+        if overlapping.is_empty() && !self.listings.contains_key(prefix) {
             return None;
         }
-        all.extend(self.listings.range(prefix..).take_while(|it| prefix.is_prefix_of(it.0)));
-        all.sort_by_key(|it| it.1.rank);
+        overlapping
+            .extend(self.listings.range(prefix..).take_while(|it| prefix.is_prefix_of(it.0)));
+        overlapping.sort_by_key(|it| it.1.rank);
         let mut records: Vec<Record> = Vec::new();
-        for (listed, it) in &all {
-            records.retain(|it| !listed.is_prefix_of(&it.key));
-            records.extend(it.records.iter().filter(|it| prefix.is_prefix_of(&it.key)).cloned());
+        for (listed_prefix, listing) in &overlapping {
+            records.retain(|it| !listed_prefix.is_prefix_of(&it.key));
+            records
+                .extend(listing.records.iter().filter(|it| prefix.is_prefix_of(&it.key)).cloned());
         }
         records.sort_by(|a, b| a.key.cmp(&b.key));
-        Some((records, all.last()?.1.file.clone()))
+        Some((records, overlapping.last()?.1.file.clone()))
     }
 
     /// If `prefix` lists aliases, returns the history prefix of each operator to which they refer.

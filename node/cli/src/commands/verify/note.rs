@@ -57,7 +57,7 @@ impl NoteFile {
             let hint = "save the node's response unchanged, with its final newline";
             Failure::failed("proof-refused", format!("PROVES NOTHING: {reason}"), hint)
         };
-        let (included, text) = match text.strip_prefix(PROOF_HEADER) {
+        let (inclusion_proof, text) = match text.strip_prefix(PROOF_HEADER) {
             Some(proof) => proof
                 .split_once("\n\n")
                 .and_then(|(lines, note)| Some((Some(InclusionProof::parse(lines)?), note)))
@@ -66,7 +66,7 @@ impl NoteFile {
             None => return Ok(None),
         };
         let note = Note::parse(text).map_err(|it| malformed(it.to_string()))?;
-        Ok(Some(NoteFile { note, included }))
+        Ok(Some(NoteFile { note, included: inclusion_proof }))
     }
 
     /// Checks the signatures of the members and of all `witnesses`.
@@ -81,25 +81,38 @@ impl NoteFile {
             verify_inclusion(&leaf_hash(&statement.encode()), *index, size, path, &root)
                 .map_err(|error| refused(&error.into()))?;
         }
-        let witnessed = witnesses.iter().map(|key| self.witnessed(&checkpoint, key));
-        let witnessed = witnessed.collect::<Result<Vec<_>, _>>()?;
-        let own = format!("precinto/{}/", checkpoint.genesis);
+        let witness_signatures = witnesses.iter().map(|key| self.witnessed(&checkpoint, key));
+        let witness_signatures = witness_signatures.collect::<Result<Vec<_>, _>>()?;
+        let node_name_prefix = format!("precinto/{}/", checkpoint.genesis);
         let names = self.note.signatures.iter().map(|line| line.name.as_str());
         let unchecked: Vec<_> = names
-            .filter(|name| !name.starts_with(&own) && witnesses.iter().all(|it| it.name != *name))
+            .filter(|name| {
+                !name.starts_with(&node_name_prefix) && witnesses.iter().all(|it| it.name != *name)
+            })
             .collect();
-        let log = format!("{size} entries, with the root {root}");
+        let log_summary = format!("{size} entries, with the root {root}");
         let (mut finding, proves) = match &self.included {
-            Some(it) => {
-                let (finding, proves) = committed(&it.statement);
-                (Finding { notes: vec![format!("The log had {log}.")], ..finding }, vec![proves])
+            Some(proof) => {
+                let (finding, proves) = committed(&proof.statement);
+                (
+                    Finding { notes: vec![format!("The log had {log_summary}.")], ..finding },
+                    vec![proves],
+                )
             }
             None => {
                 let subject = "the log".into();
-                (Finding { kind: "checkpoint", subject, answer: log, ..Finding::default() }, vec![])
+                (
+                    Finding {
+                        kind: "checkpoint",
+                        subject,
+                        answer: log_summary,
+                        ..Finding::default()
+                    },
+                    vec![],
+                )
             }
         };
-        finding.notes.extend(witnessed.iter().map(|WitnessSignature { name, time_s }| {
+        finding.notes.extend(witness_signatures.iter().map(|WitnessSignature { name, time_s }| {
             format!(
                 "Witness {name} states that this log existed by {} UTC, and extends every log of this channel and \
                  epoch that the witness cosigned before.",
@@ -113,7 +126,7 @@ impl NoteFile {
         let mut description = signers::attested(finding, verifier, &attested);
         description.json["log_size"] = size.into();
         description.json["log_root"] = root.to_hex().into();
-        description.json["witnesses"] = json!(witnessed);
+        description.json["witnesses"] = json!(witness_signatures);
         description.json["unchecked_witnesses"] = json!(unchecked);
         description.json["proves"] = proves.into();
         description.limits = "the status of any authorization or record; that this is the newest log. Witnesses do not see or \

@@ -35,13 +35,13 @@ pub(super) struct AnsweredQuestion {
     published: Option<String>,
 }
 
-/// Names an authorization by its number, its issuer and its holder's disclosed name.
+/// Formats an authorization's number and issuer, followed by the holder's name if it is known.
 pub(super) fn holder(issuer: &str, number: &str, name: Option<&str>) -> String {
     plain(&format!("{number} of {issuer}{}", name.map(|it| format!(" ({it})")).unwrap_or_default()))
 }
 
-/// Returns the clause that states a question's cut-off. It is empty unless the cut-off is earlier
-/// than the proof.
+/// Returns the clause ", according to data recorded by ..." if the question ignores data that was
+/// recorded after some time before the proof. Otherwise returns an empty string.
 pub(super) fn cut_off(AsOf { recorded_ms, .. }: AsOf, proven_ms: u64) -> String {
     match recorded_ms < proven_ms {
         true => format!(", according to data recorded by {} UTC", output::time(recorded_ms)),
@@ -53,7 +53,7 @@ fn identifier(operator: &Named) -> String {
     plain(&format!("{} {}", operator.identifier.scheme, operator.identifier.value))
 }
 
-/// Returns the operator that a question names by an identifier.
+/// Returns the operator that a question is about, if the question specifies an identifier.
 pub(super) fn operator(subject: &Subject) -> Option<&Named> {
     match subject {
         Subject::Operator { operator, .. } | Subject::Benefit { operator, .. } => Some(operator),
@@ -84,44 +84,45 @@ fn parts(Question { as_of, subject, .. }: &Question) -> Value {
 }
 
 impl AnsweredQuestion {
-    /// Combines the protocol's answer with `shown`, the proof's claims at the question's times.
+    /// Builds the answer to `question`. For a document or a table, the answer comes from the claims
+    /// in `shown`; otherwise it comes from `proven`.
     pub(super) fn new(
-        asked: &Question,
+        question: &Question,
         proven: &ProvenAnswer,
         shown: &[ShownClaim],
     ) -> AnsweredQuestion {
-        let listed = shown.iter().find_map(|it| match (&asked.subject, it) {
-            (Subject::Document(digest), ShownClaim::Document(it))
-                if it.document == digest.to_hex() =>
+        let claim_answer = shown.iter().find_map(|claim| match (&question.subject, claim) {
+            (Subject::Document(digest), ShownClaim::Document(document))
+                if document.document == digest.to_hex() =>
             {
-                Some(it.answer())
+                Some(document.answer())
             }
-            (Subject::Table { owner, name }, ShownClaim::Table(it))
-                if (owner, name) == (&it.owner, &it.name) =>
+            (Subject::Table { owner, name }, ShownClaim::Table(table))
+                if (owner, name) == (&table.owner, &table.name) =>
             {
-                Some(it.answer())
+                Some(table.answer())
             }
             _ => None,
         });
-        let (yes, reason) =
-            listed.unwrap_or_else(|| (proven.is_yes(), proven.reason.unwrap_or(UNPROVEN).into()));
-        let deciding = proven
+        let (yes, reason) = claim_answer
+            .unwrap_or_else(|| (proven.is_yes(), proven.reason.unwrap_or(UNPROVEN).into()));
+        let deciding_authorization = proven
             .authorization
             .as_ref()
             .map(|StandingAuthorization { authorization, .. }| authorization);
         AnsweredQuestion {
-            question: parts(asked),
+            question: parts(question),
             yes,
             reason,
-            issuer: deciding.map(|it| it.member.clone()),
-            number: deciding.map(|it| it.number.clone()),
-            name: deciding
+            issuer: deciding_authorization.map(|it| it.member.clone()),
+            number: deciding_authorization.map(|it| it.number.clone()),
+            name: deciding_authorization
                 .and_then(|it| proven.details.holder(&it.member, &it.number)?.name.clone()),
             tie: proven.tie.map(Tie::name),
-            published: deciding
+            published: deciding_authorization
                 .and_then(|it| it.terms.identifier.as_ref())
                 .map(|it| format!("{} {}", it.scheme, it.value)),
-            asked: asked.clone(),
+            asked: question.clone(),
         }
     }
 
@@ -143,34 +144,34 @@ impl AnsweredQuestion {
     /// Formats the question as a sentence.
     fn sentence(&self, proven_ms: u64) -> String {
         let effective_ms = self.asked.as_of.effective_ms;
-        let on = format!("on {} UTC", output::time(effective_ms));
+        let time_clause = format!("on {} UTC", output::time(effective_ms));
         let sentence = match &self.asked.subject {
             Subject::Operator { operator, party } => {
                 format!(
-                    "Does {} have a valid authorization {on}, asked by {party}",
+                    "Does {} have a valid authorization {time_clause}, asked by {party}",
                     identifier(operator)
                 )
             }
             Subject::Authorization { issuer, number } => {
-                format!("Is {number} of {issuer} valid {on}")
+                format!("Is {number} of {issuer} valid {time_clause}")
             }
             Subject::Benefit { operator, party, issuer, mra, aeo_type, role } => format!(
-                "Does {party} owe {} the benefits of {mra} as {role}, with {aeo_type} of {issuer}, {on}",
+                "Does {party} owe {} the benefits of {mra} as {role}, with {aeo_type} of {issuer}, {time_clause}",
                 identifier(operator)
             ),
-            Subject::Document(_) => format!("Is the document in force {on}"),
+            Subject::Document(_) => format!("Is the document in force {time_clause}"),
             Subject::Table { owner, name } => format!(
                 "Which version of {owner}/{name} is in force on {}",
                 Date::of_ms(effective_ms)
             ),
-            _ => format!("A question that this release cannot show, {on}"),
+            _ => format!("A question that this release cannot show, {time_clause}"),
         };
         plain(&format!("{sentence}{}?", cut_off(self.asked.as_of, proven_ms)))
     }
 
     fn subject(&self) -> String {
-        let deciding = self.issuer.as_ref().zip(self.number.as_ref());
-        match (&self.asked.subject, deciding) {
+        let deciding_authorization = self.issuer.as_ref().zip(self.number.as_ref());
+        match (&self.asked.subject, deciding_authorization) {
             (_, Some((issuer, number))) => {
                 holder(issuer, number, self.name.as_deref().or(self.published.as_deref()))
             }

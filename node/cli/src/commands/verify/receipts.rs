@@ -1,4 +1,5 @@
-//! Verification of a file of `tx receipt`: a statement with the COSE receipts of nodes.
+//! Verifies a file written by `tx receipt`, which holds a transaction's statement and the nodes'
+//! COSE receipts.
 
 use precinto_protocol::{proof::Verifier, receipt::SealedStatement, statement::Statement};
 use serde_json::{Value, json};
@@ -13,11 +14,11 @@ use crate::{exit::Failure, output};
 /// Checks the receipts against the chain of signer sets.
 pub(super) fn verify(file: &SealedStatement, verifier: &Verifier) -> Result<Description, Failure> {
     let attested = verifier.receipts(file).map_err(refused_signatures)?;
-    let (finding, proves) = committed(&file.transparent.statement);
+    let (finding, claim_json) = committed(&file.transparent.statement);
     let mut description = signers::attested(finding, verifier, &attested);
     description.json["unknown_signers"] =
         (file.transparent.receipts.len() - attested.signed.len()).into();
-    description.json["proves"] = json!([proves]);
+    description.json["proves"] = json!([claim_json]);
     description.limits =
         "when it was committed; later changes; that the data recorded by members is true";
     Ok(description)
@@ -29,9 +30,9 @@ pub(super) fn committed(statement: &Statement) -> (Finding, Value) {
     let call = statement.call();
     let mut value = json!({ "kind": "transaction", "id": id, "contract": call.contract, "method": call.method, "status": "committed" });
     let mut subject = format!("transaction {id}");
-    if let Some(about) = CallSubject::of(call) {
-        subject = format!("{about}, in {subject}");
-        value["about"] = json!(about);
+    if let Some(call_subject) = CallSubject::of(call) {
+        subject = format!("{call_subject}, in {subject}");
+        value["about"] = json!(call_subject);
     }
     let answer = output::plain(&format!("COMMITTED: {}.{}", call.contract, call.method));
     (Finding { kind: "receipt", subject, answer, ..Finding::default() }, value)

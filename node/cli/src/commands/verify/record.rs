@@ -37,9 +37,10 @@ pub(super) struct ShownVersion {
 
 impl ShownVersion {
     /// Says whether this version is current, given all known versions of its record.
-    pub(super) fn status<'a>(&'a self, all: impl Iterator<Item = &'a ShownVersion>) -> String {
-        let same = all.filter(|it| (&it.member, &it.id) == (&self.member, &self.id));
-        let newest = same.max_by_key(|it| it.number).unwrap_or(self);
+    pub(super) fn status<'a>(&'a self, versions: impl Iterator<Item = &'a ShownVersion>) -> String {
+        let record_versions =
+            versions.filter(|it| (&it.member, &it.id) == (&self.member, &self.id));
+        let newest = record_versions.max_by_key(|it| it.number).unwrap_or(self);
         match newest.withdrawn {
             Some(reason) => format!("NOT CURRENT: WITHDRAWN ({reason})"),
             None if newest.commitment == self.commitment => "NOTARIZED, and current".into(),
@@ -50,8 +51,8 @@ impl ShownVersion {
 
 /// Returns the name of the record type that a contract notarizes.
 pub(super) fn record_type(contract: &str) -> Option<&'static str> {
-    let mut all = precinto_records::NOTARIZED.into_iter();
-    all.find(|it| precinto_records::contract(*it) == Some(contract)).map(|it| it.name())
+    let mut record_types = precinto_records::NOTARIZED.into_iter();
+    record_types.find(|it| precinto_records::contract(*it) == Some(contract)).map(|it| it.name())
 }
 
 /// The disclosed fields of one version of a record.
@@ -80,7 +81,7 @@ pub(super) fn versions(listing: &Listing, contract: &str) -> Option<Vec<ShownVer
     if ![records::HISTORY, records::RECORD].contains(&kind.as_slice()) {
         return None;
     }
-    let shown = match contract {
+    let decode_version = match contract {
         control::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, control_facts)),
         reference::CONTRACT => {
             |value: &[u8]| Some(version(cbor::decode(value).ok()?, reference_facts))
@@ -93,8 +94,9 @@ pub(super) fn versions(listing: &Listing, contract: &str) -> Option<Vec<ShownVer
         model::CONTRACT => |value: &[u8]| Some(model_version(cbor::decode(value).ok()?)),
         _ => return None,
     };
-    let in_contract = |value| Some(ShownVersion { contract: contract.into(), ..shown(value)? });
-    listing.records().iter().flat_map(values).map(in_contract).collect()
+    let decode_with_contract =
+        |value| Some(ShownVersion { contract: contract.into(), ..decode_version(value)? });
+    listing.records().iter().flat_map(values).map(decode_with_contract).collect()
 }
 
 fn values(record: &Record) -> Vec<&[u8]> {
@@ -104,55 +106,55 @@ fn values(record: &Record) -> Vec<&[u8]> {
     }
 }
 
-fn version<F>(it: Version<F>, facts: fn(&F) -> Facts) -> ShownVersion {
+fn version<F>(version: Version<F>, facts: fn(&F) -> Facts) -> ShownVersion {
     ShownVersion {
         contract: String::new(),
-        facts: facts(&it.facts),
-        member: it.member,
-        id: it.id.to_string(),
-        number: it.number,
-        commitment: it.commitment.to_hex(),
-        schema: it.schema.to_hex(),
-        recorded_ms: it.recorded_ms,
-        withdrawn: it.withdrawn.map(|reason| reason.name()),
+        facts: facts(&version.facts),
+        member: version.member,
+        id: version.id.to_string(),
+        number: version.number,
+        commitment: version.commitment.to_hex(),
+        schema: version.schema.to_hex(),
+        recorded_ms: version.recorded_ms,
+        withdrawn: version.withdrawn.map(|reason| reason.name()),
     }
 }
 
-fn control_facts(it: &ControlFacts) -> Facts {
+fn control_facts(facts: &ControlFacts) -> Facts {
     BTreeMap::from([
-        ("month", it.month.to_string()),
-        ("finding", it.finding.to_string()),
-        ("chapter", it.chapter.to_string()),
-        ("categories", names(&it.categories)),
+        ("month", facts.month.to_string()),
+        ("finding", facts.finding.to_string()),
+        ("chapter", facts.chapter.to_string()),
+        ("categories", names(&facts.categories)),
     ])
 }
 
-fn reference_facts(it: &ReferenceFacts) -> Facts {
+fn reference_facts(facts: &ReferenceFacts) -> Facts {
     BTreeMap::from([
-        ("modality", it.modality.to_string()),
-        ("nature", it.nature.to_string()),
-        ("images", it.images.to_string()),
-        ("categories", names(&it.categories)),
-        ("annotation", it.annotation.to_string()),
-        ("licence", it.licence.to_string()),
+        ("modality", facts.modality.to_string()),
+        ("nature", facts.nature.to_string()),
+        ("images", facts.images.to_string()),
+        ("categories", names(&facts.categories)),
+        ("annotation", facts.annotation.to_string()),
+        ("licence", facts.licence.to_string()),
     ])
 }
 
-fn detail_facts(it: &DetailFacts) -> Facts {
-    BTreeMap::from([("number", it.number.clone())])
+fn detail_facts(facts: &DetailFacts) -> Facts {
+    BTreeMap::from([("number", facts.number.clone())])
 }
 
-fn document_facts(it: &DocumentFacts) -> Facts {
-    BTreeMap::from([("kind", it.kind.to_string())])
+fn document_facts(facts: &DocumentFacts) -> Facts {
+    BTreeMap::from([("kind", facts.kind.to_string())])
 }
 
-fn table_facts(it: &TableFacts) -> Facts {
-    BTreeMap::from([("kind", it.kind.to_string())])
+fn table_facts(facts: &TableFacts) -> Facts {
+    BTreeMap::from([("kind", facts.kind.to_string())])
 }
 
-fn model_version(it: Version<ModelFacts>) -> ShownVersion {
-    let facts = BTreeMap::from([("status", it.facts.status.name_in(&it).into())]);
-    ShownVersion { facts, ..version(it, |_| Facts::new()) }
+fn model_version(model: Version<ModelFacts>) -> ShownVersion {
+    let facts = BTreeMap::from([("status", model.facts.status.name_in(&model).into())]);
+    ShownVersion { facts, ..version(model, |_| Facts::new()) }
 }
 
 fn names(categories: &[Category]) -> String {
@@ -182,22 +184,23 @@ pub(super) fn json(value: &Value) -> serde_json::Value {
 
 /// Prints versions as text.
 pub(super) fn print_versions(versions: &[ShownVersion]) {
-    for it in versions {
-        let withdrawn = it.withdrawn.map_or_else(String::new, |why| format!(", withdrawn ({why})"));
-        let recorded = output::time(it.recorded_ms);
+    for version in versions {
+        let withdrawn =
+            version.withdrawn.map_or_else(String::new, |reason| format!(", withdrawn ({reason})"));
+        let recorded = output::time(version.recorded_ms);
         output::line(format_args!(
             "Record {} of {}, version {}, recorded {recorded} UTC{withdrawn}",
-            it.id, it.member, it.number
+            version.id, version.member, version.number
         ));
-        for (name, fact) in it.facts.iter().filter(|(_, fact)| !fact.is_empty()) {
+        for (name, fact) in version.facts.iter().filter(|(_, fact)| !fact.is_empty()) {
             output::line(format_args!("  {name}: {fact}"));
         }
     }
 }
 
 /// Prints disclosed fields as text.
-pub(super) fn print_fields(it: &ShownFields) {
-    let ShownFields { member, id, number, fields, .. } = it;
+pub(super) fn print_fields(disclosed: &ShownFields) {
+    let ShownFields { member, id, number, fields, .. } = disclosed;
     output::line(format_args!("Fields of record {id}, version {number}, as {member} recorded it:"));
     for (pointer, value) in fields {
         output::line(format_args!("  {pointer:?}: {value}"));

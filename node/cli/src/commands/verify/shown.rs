@@ -58,9 +58,9 @@ pub(super) enum ShownClaim {
     Fields(ShownFields),
     /// A whole record, compared with its notarized version.
     Record(ShownRecord),
-    /// The file of `--document`, which a record lists.
+    /// The file specified with `--document`, if a record lists it.
     File(ShownFile),
-    /// A document that is shown at a border.
+    /// A trade document, such as a certificate or a bill of lading.
     Document(ShownDocument),
     /// The movements under an ATA carnet.
     Movements(ShownMovements),
@@ -141,7 +141,7 @@ struct ShownChange {
     valid_from: String,
     /// The last day of validity that the change recorded.
     valid_until: Option<String>,
-    /// The issuer's reference of its decision.
+    /// The reference that the issuer assigned to its decision.
     #[serde(skip_serializing_if = "String::is_empty")]
     reference: String,
     transaction: String,
@@ -155,24 +155,25 @@ impl ShownAuthorization {
     }
 }
 
-/// The names of the operators of a proof, by lookup tag.
+/// Maps the lookup tag of each operator in a proof to a name for display.
 pub(super) struct Names(BTreeMap<String, String>);
 
 impl Names {
-    /// Names the subject by its identifier, and each other operator by its first authorization.
+    /// Builds the names. The operator that the user asked about is shown by its identifier. Any
+    /// other operator is shown as the holder of its first authorization.
     pub(super) fn new(shown: &[ShownClaim], subject: Option<&Subject>) -> Names {
-        let holders = shown.iter().filter_map(|it| match it {
-            ShownClaim::Authorizations(it) => Some((
-                it.operator.clone(),
-                format!("the holder of {}", it.authorizations.first()?.title()),
+        let holders = shown.iter().filter_map(|claim| match claim {
+            ShownClaim::Authorizations(proven) => Some((
+                proven.operator.clone(),
+                format!("the holder of {}", proven.authorizations.first()?.title()),
             )),
             _ => None,
         });
-        let own = subject.and_then(|it| match it {
+        let subject_name = subject.and_then(|user_subject| match user_subject {
             Subject::Operator { tag, name, .. } => Some((tag.clone(), name.clone())),
             Subject::Document { .. } => None,
         });
-        Names(holders.chain(own).collect())
+        Names(holders.chain(subject_name).collect())
     }
 
     pub(super) fn of(&self, tag: &str) -> String {
@@ -189,7 +190,7 @@ impl ShownClaim {
         removals: &Removals,
         as_of: AsOf,
     ) -> Vec<ShownClaim> {
-        let listed = |listing: &Listing| {
+        let interpret_listing = |listing: &Listing| {
             let id = listing.prefix.contract();
             let name = contracts.iter().find(|(_, it)| **it == id)?.0;
             match name.as_str() {
@@ -199,17 +200,19 @@ impl ShownClaim {
                 name => Some(ShownClaim::Versions { versions: record::versions(listing, name)? }),
             }
         };
-        let shown = |claim: &Claim| match claim {
+        let interpret_claim = |claim: &Claim| match claim {
             Claim::Transaction(claim) => ShownClaim::Transaction(transaction(claim, bundle)),
-            Claim::Listing(listing) => listed(listing).unwrap_or_else(|| records(listing)),
+            Claim::Listing(listing) => {
+                interpret_listing(listing).unwrap_or_else(|| records(listing))
+            }
         };
         let fields = record::disclosed(bundle).map(ShownClaim::Fields);
-        // Removals come last, so that the requested records keep their positions.
+        // Put the claims about removed members last, so that the other claims keep their indexes.
         let is_removal =
             |it: &Claim| matches!(it, Claim::Listing(it) if Removals::read_listing(it).is_some());
-        let former = removals.former().iter().map(|it| ShownClaim::FormerMember {
-            member: it.member.id.clone(),
-            removed_ms: it.removed_ms,
+        let former = removals.former().iter().map(|removal| ShownClaim::FormerMember {
+            member: removal.member.id.clone(),
+            removed_ms: removal.removed_ms,
         });
         let unproven = bundle.named_members().into_iter().filter(|it| removals.is_unproven(it));
         let members = former.chain(unproven.map(|member| ShownClaim::UnprovenMember { member }));
@@ -217,7 +220,7 @@ impl ShownClaim {
             .claims
             .iter()
             .filter(|it| !is_removal(it))
-            .map(shown)
+            .map(interpret_claim)
             .chain(fields)
             .chain(members)
             .collect()
@@ -225,9 +228,11 @@ impl ShownClaim {
 
     /// Gives each authorization the disclosed name of its holder.
     pub(super) fn add_names(&mut self, details: &Details) {
-        let ShownClaim::Authorizations(all) = self else { return };
-        for it in &mut all.authorizations {
-            it.name = details.holder(&it.member, &it.number).and_then(|it| it.name.clone());
+        let ShownClaim::Authorizations(claim) = self else { return };
+        for authorization in &mut claim.authorizations {
+            authorization.name = details
+                .holder(&authorization.member, &authorization.number)
+                .and_then(|it| it.name.clone());
         }
     }
 
@@ -254,8 +259,8 @@ impl ShownClaim {
     pub(super) fn in_force(&self) -> bool {
         let valid = aeo::Standing::Valid.to_string();
         match self {
-            ShownClaim::Authorizations(all) => {
-                all.authorizations.iter().any(|it| it.standing == valid)
+            ShownClaim::Authorizations(claim) => {
+                claim.authorizations.iter().any(|it| it.standing == valid)
             }
             ShownClaim::Document(document) => document.in_force(),
             ShownClaim::Record(record) => record.current,
@@ -293,11 +298,13 @@ fn records(listing: &Listing) -> ShownClaim {
 /// Interprets a listing of the contract `aeo`. Returns `None` for an unknown kind of record.
 fn interpret_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<ShownClaim> {
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
-    let text = |at: usize| parts.get(at).map(|part| String::from_utf8_lossy(part).into_owned());
+    let text =
+        |index: usize| parts.get(index).map(|part| String::from_utf8_lossy(part).into_owned());
     // Limit the prefix's length: a longer prefix matches only some of the records, or none, and so
     // cannot prove absence.
-    let of = |kind: &[u8], most: usize| (2..=most).contains(&parts.len()) && parts[0] == kind;
-    if of(aeo::HISTORY, 4) {
+    let is_prefix_of_kind =
+        |kind: &[u8], max_parts: usize| (2..=max_parts).contains(&parts.len()) && parts[0] == kind;
+    if is_prefix_of_kind(aeo::HISTORY, 4) {
         let records =
             Vec::from_iter(listing.records().iter().filter(|it| !concerns_withholding(it)));
         let histories = records.iter().map(|record| history(&record.value, removals, as_of));
@@ -311,11 +318,11 @@ fn interpret_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<
             authorizations: histories.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect(),
         }));
     }
-    if of(aeo::ALIAS, 2) {
+    if is_prefix_of_kind(aeo::ALIAS, 2) {
         let shown = aliases::interpret(hex::encode(&parts[1]), listing.records(), as_of);
         return shown.map(ShownClaim::Aliases);
     }
-    if of(aeo::MRA, 2) {
+    if is_prefix_of_kind(aeo::MRA, 2) {
         let mra = match listing.records().first() {
             Some(record) => Some(plain(&record.value)?),
             None => None,
@@ -343,11 +350,11 @@ fn history(
     as_of: AsOf,
 ) -> Option<Option<ShownAuthorization>> {
     let RecordValue::Log(entries) = value else { return None };
-    let all = read_history(value)?;
-    let Some(state) = aeo::standing(&all, as_of) else { return Some(None) };
+    let transitions = read_history(value)?;
+    let Some(state) = aeo::standing(&transitions, as_of) else { return Some(None) };
     let (standing, since_ms) = removals.authorization(&state, as_of);
     let authorization = state.authorization;
-    let changes = entries.iter().zip(&all).zip(phases(&all, as_of.recorded_ms));
+    let changes = entries.iter().zip(&transitions).zip(phases(&transitions, as_of.recorded_ms));
     let changes = changes.map(|((entry, recorded), phase)| ShownChange {
         action: recorded.transition.action.to_string(),
         phase,
@@ -377,24 +384,26 @@ fn history(
 /// Prints a claim as text.
 pub(super) fn print(shown: &ShownClaim, names: &Names) {
     match shown {
-        ShownClaim::Transaction(it) => {
-            let status = match &it.code {
+        ShownClaim::Transaction(transaction) => {
+            let status = match &transaction.code {
                 Some(code) => format!("refused [{code}]"),
                 None => "committed".to_owned(),
             };
             output::line(format_args!(
                 "{}.{} by {} ({}) was {status} at height {}, {} UTC: transaction {}",
-                it.contract,
-                it.method,
-                it.member,
-                it.roles.join("+"),
-                it.height,
-                output::time(it.time_ms),
-                it.id
+                transaction.contract,
+                transaction.method,
+                transaction.member,
+                transaction.roles.join("+"),
+                transaction.height,
+                output::time(transaction.time_ms),
+                transaction.id
             ));
-            it.about.iter().for_each(|it| output::line(format_args!("  About: {it}")));
+            transaction.about.iter().for_each(|it| output::line(format_args!("  About: {it}")));
         }
-        ShownClaim::Authorizations(all) => print_authorizations(all, &names.of(&all.operator)),
+        ShownClaim::Authorizations(claim) => {
+            print_authorizations(claim, &names.of(&claim.operator))
+        }
         ShownClaim::Document(document) => super::documents::print(document),
         ShownClaim::Movements(movements) => movements.print(),
         ShownClaim::Table(table) => super::tables::print(table),
@@ -418,18 +427,18 @@ pub(super) fn print(shown: &ShownClaim, names: &Names) {
     }
 }
 
-fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
-    if all.authorizations.is_empty() {
-        let what = format!("no {}", covered(all));
-        if all.recorded > 0 {
-            let count = all.recorded;
+fn print_authorizations(claim: &ShownAuthorizations, operator: &str) {
+    if claim.authorizations.is_empty() {
+        let absence = format!("no {}", covered(claim));
+        if claim.recorded > 0 {
+            let count = claim.recorded;
             return output::line(format_args!(
-                "{operator} had {what} at that time; {count} recorded later"
+                "{operator} had {absence} at that time; {count} recorded later"
             ));
         }
-        return output::line(format_args!("{operator} has {what}"));
+        return output::line(format_args!("{operator} has {absence}"));
     }
-    let by = all
+    let by = claim
         .by
         .as_ref()
         .map(|member| format!(", only those issued by {member}"))
@@ -437,19 +446,19 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
     output::line(format_args!("Authorizations of {operator}{by}:"));
     let headings = ["ISSUED BY", "AUTHORIZATION NO.", "TYPES", "ROLES", "STATUS", "SINCE (UTC)"];
     let mut table = Table::new(headings);
-    for it in &all.authorizations {
+    for authorization in &claim.authorizations {
         table.row([
-            it.member.clone(),
-            it.number.clone(),
-            it.types.join("+"),
-            it.roles.join("+"),
-            it.standing.clone(),
-            output::status_since(&it.standing, it.since_ms),
+            authorization.member.clone(),
+            authorization.number.clone(),
+            authorization.types.join("+"),
+            authorization.roles.join("+"),
+            authorization.standing.clone(),
+            output::status_since(&authorization.standing, authorization.since_ms),
         ]);
     }
     output::table(&table);
-    for it in &all.authorizations {
-        output::line(format_args!("History of {}:", it.title()));
+    for authorization in &claim.authorizations {
+        output::line(format_args!("History of {}:", authorization.title()));
         let mut table = Table::new([
             "CHANGE",
             "EFFECTIVE (UTC)",
@@ -469,7 +478,7 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
             reason,
             reference,
             ..
-        } in &it.changes
+        } in &authorization.changes
         {
             let [effective, recorded] = [*effective_ms, *recorded_ms].map(output::time);
             let change = match phase {
@@ -490,10 +499,10 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
         }
         output::table(&table);
     }
-    for it in &all.withholdings {
-        let words = withholding::describe(it);
-        let recorded = output::time(it.recorded_ms);
-        output::line(format_args!("At its own border, {words}; recorded {recorded} UTC"));
+    for entry in &claim.withholdings {
+        let decision = withholding::describe(entry);
+        let recorded = output::time(entry.recorded_ms);
+        output::line(format_args!("At its own border, {decision}; recorded {recorded} UTC"));
     }
 }
 

@@ -1,4 +1,4 @@
-//! Reports and refusals that concern the chain of signer sets.
+//! Describes who signed a file, and explains errors in the chain of signer sets.
 
 use precinto_protocol::{
     leaf::BlockLeaf,
@@ -58,8 +58,8 @@ fn describe(
     }
     finding.notes.extend(replaced.map(|it| it.sentence(signers)));
     let count = members.len();
-    let all = signers.members();
-    let signed = Some(format!("Proven by {count} of {all} members ({})", members.join(", ")));
+    let total = signers.members();
+    let signed = Some(format!("Proven by {count} of {total} members ({})", members.join(", ")));
     Description {
         finding: Finding { signers: members, ..finding },
         signed,
@@ -67,13 +67,13 @@ fn describe(
     }
 }
 
-/// Describes the finding of receipts or of a note.
+/// Builds the description of a verified receipts file or signed note.
 pub(super) fn attested(finding: Finding, verifier: &Verifier, attested: &Attested) -> Description {
-    let signed: Vec<_> =
-        attested.signed.iter().map(|(by, it)| ReceiptSigner::new(by, it)).collect();
+    let receipt_signers: Vec<_> =
+        attested.signed.iter().map(|(signer, it)| ReceiptSigner::new(signer, it)).collect();
     let mut json = json!({
         "channel": verifier.trust.channel.to_hex(), "epoch": attested.epoch(),
-        "signed_by": signed, "signer_set": attested.signers.version,
+        "signed_by": receipt_signers, "signer_set": attested.signers.version,
     });
     let replaced = attested
         .replaced
@@ -88,7 +88,8 @@ pub(super) fn attested(finding: Finding, verifier: &Verifier, attested: &Atteste
     }
 }
 
-/// Explains the refusal of a proof whose identifiers the lookup key may contradict.
+/// Like [`refused_by_chain`], but also explains the error that occurs if an identifier's tag does
+/// not match the lookup key.
 pub(super) fn refused_with_key(error: ChainError) -> Failure {
     match error {
         ChainError::Proof(error) if error == WRONG_TAG => {
@@ -119,7 +120,8 @@ pub(super) fn refused_by_chain(error: ChainError) -> Failure {
     Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
 }
 
-/// Explains the refusal of receipts or of a note, whose signers may be unknown for lack of seals.
+/// Explains why receipts or a signed note were refused. Too few signatures may only mean that the
+/// trust file lacks the seals that introduce newer signers.
 pub(super) fn refused_signatures(error: ChainError) -> Failure {
     if !matches!(error, ChainError::Proof(ProofError::TooFewMembers { .. })) {
         return refused_by_chain(error);
@@ -130,24 +132,22 @@ pub(super) fn refused_signatures(error: ChainError) -> Failure {
     Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
 }
 
-/// Describes the finding of a bundle, with a warning about each issuer or party that is no longer
-/// among the trust file's newest signers.
+/// Builds the description of a verified bundle. Warns about each issuer or party that has since
+/// stopped being a signer, according to the trust file.
 pub(super) fn proven(
     finding: Finding,
     verifier: &Verifier,
     bundle: &ProofBundle,
     proven: &Proven,
 ) -> Description {
-    let then = &proven.signers;
+    let proof_signers = &proven.signers;
     let mut warnings = Vec::new();
     for member in bundle.named_members() {
-        let signs = |set: &SignerSet| set.signers.iter().any(|it| it.member == member);
-        let later = verifier
-            .seals
-            .iter()
-            .rev()
-            .take_while(|it| it.seal.next.version > then.version && !signs(&it.seal.next));
-        if let Some(first) = later.last().filter(|_| signs(then)) {
+        let is_signer_in = |set: &SignerSet| set.signers.iter().any(|it| it.member == member);
+        let seals_without_member = verifier.seals.iter().rev().take_while(|it| {
+            it.seal.next.version > proof_signers.version && !is_signer_in(&it.seal.next)
+        });
+        if let Some(first) = seals_without_member.last().filter(|_| is_signer_in(proof_signers)) {
             warnings.push(format!(
                 "{member} has not been a signer since {} UTC, and may have left the network. Request a new proof",
                 output::time(first.time_ms)
@@ -157,10 +157,11 @@ pub(super) fn proven(
     let BlockLeaf { height, time_ms, .. } = bundle.head.block;
     let finding = Finding { height: Some(height), time_ms: Some(time_ms), ..finding };
     let members = signed_by(bundle, proven).map(|it| it.member.into()).collect();
-    let replaced = SignerReplacement::of(verifier, then);
-    let mut description = describe(finding, members, (then, proven.checkpoint.epoch), replaced);
-    description.signed = description
-        .signed
-        .map(|by| format!("{by}, as of height {height}, {} UTC", output::time(time_ms)));
+    let replaced = SignerReplacement::of(verifier, proof_signers);
+    let mut description =
+        describe(finding, members, (proof_signers, proven.checkpoint.epoch), replaced);
+    description.signed = description.signed.map(|signed_line| {
+        format!("{signed_line}, as of height {height}, {} UTC", output::time(time_ms))
+    });
     Description { warnings, pin: Some(proven.pin()), ..description }
 }

@@ -17,7 +17,7 @@ pub(super) enum Subject {
     Operator {
         /// Its lookup tag, hexadecimal.
         tag: String,
-        /// The tag and the identifier, as a stored question has them.
+        /// The tag and the identifier, in the format that a stored question uses.
         named: Box<Named>,
         /// Its identifier, with the scheme.
         name: String,

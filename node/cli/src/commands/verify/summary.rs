@@ -1,4 +1,5 @@
-//! Verification of the summary of `precinto audit`. The auditor signs it, and no member does.
+//! Verifies a summary written by `precinto audit`. Only the auditor signs a summary; the members do
+//! not.
 
 use precinto_admin::audit::{Summary, Verdict};
 use precinto_protocol::proof::ProofError;
@@ -14,7 +15,7 @@ use crate::{commands::audit::ledger, exit::Failure, output::plain};
 /// Error code of a summary without a signature.
 pub(super) const UNSIGNED: &str = "unsigned-summary";
 
-/// Returns whether a file starts as a summary does.
+/// Returns whether the file's first bytes identify it as an audit summary.
 pub(super) fn is_summary(file: &[u8]) -> bool {
     let start = String::from_utf8_lossy(&file[..file.len().min(64)]);
     start.split_whitespace().collect::<String>().starts_with("{\"format\":\"precinto/audit/")
@@ -29,7 +30,7 @@ fn outcome(summary: &Summary) -> String {
     format!("{verdict} in {} transactions up to height {}", summary.transactions, summary.height)
 }
 
-/// Checks the auditor's signature and the network.
+/// Checks the auditor's signature, and that the summary is about the trusted channel.
 pub(super) fn verify(file: &[u8], ctx: &VerifyContext<'_>) -> Result<Description, Failure> {
     let unsigned = serde_json::from_slice::<Summary>(file).ok();
     let summary = unsigned

@@ -46,17 +46,17 @@ pub(super) fn interpret(listing: &Listing, as_of: AsOf) -> Option<ShownTable> {
         Some(RecordValue::Plain(_)) => return None,
         None => &[],
     };
-    // A withdrawal appends the version again, so the last entry with a number has that version's
-    // state.
+    // Keep the last entry for each version number: a withdrawal appends the version to the log
+    // again, with its new state.
     let mut versions: BTreeMap<u64, TableVersion> = BTreeMap::new();
     for entry in entries.iter().filter(|it| it.time_ms <= as_of.recorded_ms) {
         let version: TableVersion = cbor::decode(&entry.payload).ok()?;
         versions.insert(version.number, version);
     }
     let day = Date::of_ms(as_of.effective_ms);
-    let counts = |it: &&TableVersion| it.withdrawn.is_none() && it.edition.effective <= day;
+    let is_effective = |it: &&TableVersion| it.withdrawn.is_none() && it.edition.effective <= day;
     let in_force =
-        versions.values().filter(counts).max_by_key(|it| (it.edition.effective, it.number));
+        versions.values().filter(is_effective).max_by_key(|it| (it.edition.effective, it.number));
     let owner = String::from_utf8_lossy(owner).into_owned();
     (kind == HISTORY).then(|| ShownTable {
         owner: if owner == COMMON { "common".into() } else { owner },
@@ -81,10 +81,10 @@ fn shown_version(version: TableVersion) -> ShownVersion {
 impl ShownTable {
     /// Returns whether a version was in force, and a description of that version.
     pub(super) fn answer(&self) -> (Option<bool>, String) {
-        let counted = self.versions.iter().find(|it| Some(it.number) == self.in_force);
+        let version_in_force = self.versions.iter().find(|it| Some(it.number) == self.in_force);
         (
-            Some(counted.is_some()),
-            counted.map_or("no version".into(), |it| format!("version {}", it.label)),
+            Some(version_in_force.is_some()),
+            version_in_force.map_or("no version".into(), |it| format!("version {}", it.label)),
         )
     }
 }
@@ -92,8 +92,8 @@ impl ShownTable {
 /// Prints a table's versions as text.
 pub(super) fn print(table: &ShownTable) {
     let ShownTable { owner, name, day, versions, .. } = table;
-    let (_, counted) = table.answer();
-    output::line(format_args!("Table {owner}/{name}: {counted} was in force on {day}"));
+    let (_, version_label) = table.answer();
+    output::line(format_args!("Table {owner}/{name}: {version_label} was in force on {day}"));
     for ShownVersion { label, effective, digest, published_ms, withdrawn, .. } in versions {
         let published = output::time(*published_ms);
         let withdrawn =

@@ -25,7 +25,7 @@ pub(super) struct TraceResult {
     kind: &'static str,
     /// Name of the model.
     model: String,
-    /// The model's versions: its status history.
+    /// The versions of the model's record, which show how its status changed.
     model_versions: Vec<ShownVersion>,
     /// Type of the traced record.
     record_type: &'static str,
@@ -40,7 +40,8 @@ pub(super) struct TraceResult {
     record_versions: Vec<ShownVersion>,
 }
 
-/// Verifies both bundles and the path in the manifest, and that the three belong together.
+/// Verifies the model's bundle, the record's bundle and the Merkle path in the model's manifest.
+/// Also checks that all three refer to the same model and record.
 pub(super) fn verify(
     trace: &Trace,
     verifier: &Verifier,
@@ -75,7 +76,8 @@ pub(super) fn verify(
             }
         }
         let version = membership.leaf.as_ref().map(|leaf| leaf.version);
-        // The name is the trainer's text; a terminal must not interpret it.
+        // Escape the name, because the trainer chose it and it could contain terminal control
+        // characters.
         let model = name.escape_debug().to_string();
         let included = version.is_some();
         Ok((
@@ -95,7 +97,8 @@ pub(super) fn verify(
     Ok(check().map_err(|error| refused(&error))?)
 }
 
-/// Returns the kind of the traced record, from the contract in which its bundle proves it.
+/// Determines whether the traced record is a control result or a scan, by finding the contract that
+/// stores it.
 fn data_kind(trace: &Trace, trusted: &TrustFile) -> Result<DataKind, Failure> {
     let kinds = [RESULTS, SCANS];
     let id = trace.membership.id.to_string();
@@ -119,18 +122,20 @@ fn versions(
     contract: &str,
     (member, id): (&str, &str),
 ) -> Result<Vec<ShownVersion>, ProofError> {
-    let of_contract = bundle.claims.iter().filter_map(|claim| match claim {
-        Claim::Listing(it) if trusted.contracts.get(contract) == Some(&it.prefix.contract()) => {
-            record::versions(it, contract)
+    let contract_versions = bundle.claims.iter().filter_map(|claim| match claim {
+        Claim::Listing(listing)
+            if trusted.contracts.get(contract) == Some(&listing.prefix.contract()) =>
+        {
+            record::versions(listing, contract)
         }
         _ => None,
     });
-    let all: Vec<_> =
-        of_contract.flatten().filter(|it| it.member == member && it.id == id).collect();
-    if all.is_empty() {
+    let record_versions: Vec<_> =
+        contract_versions.flatten().filter(|it| it.member == member && it.id == id).collect();
+    if record_versions.is_empty() {
         Err(ProofError::Mismatch("a record is not proven to exist"))
     } else {
-        Ok(all)
+        Ok(record_versions)
     }
 }
 
@@ -156,12 +161,17 @@ impl TraceResult {
     pub(super) fn print(&self) {
         let mut table = Table::new(["RECORD", "VERSION", "RECORDED (UTC)", "STATUS"]);
         let kinds = [("model", &self.model_versions), (self.data.noun, &self.record_versions)];
-        for (kind, it) in
+        for (kind, version) in
             kinds.into_iter().flat_map(|(kind, all)| all.iter().map(move |it| (kind, it)))
         {
-            let status = it.facts.get("status").map_or("filed", String::as_str).to_owned();
-            let status = it.withdrawn.map_or(status, |reason| format!("withdrawn ({reason})"));
-            table.row([kind.into(), it.number.to_string(), output::time(it.recorded_ms), status]);
+            let status = version.facts.get("status").map_or("filed", String::as_str).to_owned();
+            let status = version.withdrawn.map_or(status, |reason| format!("withdrawn ({reason})"));
+            table.row([
+                kind.into(),
+                version.number.to_string(),
+                output::time(version.recorded_ms),
+                status,
+            ]);
         }
         output::table(&table);
     }

@@ -28,8 +28,8 @@ pub(super) fn contract_id(contracts: &BTreeMap<String, u32>, name: &str) -> Resu
 /// Returns the id of the first contract that has a listing in the bundle but is missing from
 /// `trusted`.
 pub(super) fn unnamed_contract(trusted: &TrustFile, bundle: &ProofBundle) -> Option<u32> {
-    let mut listed = bundle.listings().map(|it| it.prefix.contract());
-    listed.find(|id| *id != SYSTEM_CONTRACT && trusted.contracts.values().all(|it| it != id))
+    let mut contract_ids = bundle.listings().map(|it| it.prefix.contract());
+    contract_ids.find(|id| *id != SYSTEM_CONTRACT && trusted.contracts.values().all(|it| it != id))
 }
 
 /// Returns the error for a question that depends on a contract which the trust file does not list.
@@ -38,25 +38,26 @@ pub(super) fn unknown_contract(contract: &str) -> Failure {
     Failure::failed("unknown-contract", message, CONTRACT_HINT)
 }
 
-/// Reads a trust file, and compares it with `genesis` and with the genesis file beside it. Fails if
-/// a genesis of the same channel contradicts the trust file. If the user specified `genesis`
-/// (`is_explicit`), it must also belong to that channel.
+/// Reads a trust file, and compares it with two genesis files: `genesis`, and the one in the trust
+/// file's directory. Fails if either belongs to the same channel but contradicts the trust file. If
+/// the user specified `genesis` (`is_explicit`), also fails if it belongs to another channel.
 pub(super) fn read(file: &Path, genesis: &Path, is_explicit: bool) -> anyhow::Result<TrustFile> {
     let trusted = read_file(file)?;
     let verifier = parse(&trusted)?;
     for (genesis_file, is_explicit) in
         [(genesis, is_explicit), (&file.with_file_name(GENESIS_FILE), false)]
     {
-        let found = if is_explicit {
+        let parsed_genesis = if is_explicit {
             Some(read_genesis(genesis_file)?)
         } else {
             read_genesis(genesis_file).ok()
         };
-        let Some(found) = found.filter(|it| is_explicit || it.hash() == verifier.trust.channel)
+        let Some(parsed_genesis) =
+            parsed_genesis.filter(|it| is_explicit || it.hash() == verifier.trust.channel)
         else {
             continue;
         };
-        if (found.hash(), found.signer_set())
+        if (parsed_genesis.hash(), parsed_genesis.signer_set())
             != (verifier.trust.channel, verifier.trust.signers.clone())
         {
             let message = format!(
@@ -83,9 +84,10 @@ pub(super) fn read_file(file: &Path) -> anyhow::Result<TrustFile> {
 pub(super) fn remember(trusted: &TrustFile, pin: &Pin, file: &Path) -> anyhow::Result<()> {
     let Pin { version, signers, size, root } = *pin;
     let root = root.map(|root| root.to_hex());
-    // A linked older proof must not move the pin back.
-    let newer = trusted.pin.clone().filter(|it| it.size > size);
-    let pin = newer.or(Some(PinEntry { version, signers: signers.to_hex(), size, root }));
+    // Keep the existing pin if it is newer. That happens when the verified proof is an older one
+    // that was linked to the pin.
+    let newer_pin = trusted.pin.clone().filter(|it| it.size > size);
+    let pin = newer_pin.or(Some(PinEntry { version, signers: signers.to_hex(), size, root }));
     write(&TrustFile { pin, ..trusted.clone() }, file)
 }
 
@@ -97,9 +99,9 @@ pub(super) fn write(trusted: &TrustFile, file: &Path) -> anyhow::Result<()> {
 
 /// Parses the keys, hashes and seals of a trust file.
 pub(super) fn parse(trusted: &TrustFile) -> anyhow::Result<Verifier> {
-    let seal = |it: &SealEntry| {
-        let seal = cbor::decode(&Base64::decode_vec(&it.seal).ok()?).ok()?;
-        Some(DatedSeal::new(seal, it.height, it.time_ms))
+    let seal = |entry: &SealEntry| {
+        let seal = cbor::decode(&Base64::decode_vec(&entry.seal).ok()?).ok()?;
+        Some(DatedSeal::new(seal, entry.height, entry.time_ms))
     };
     let link = |it: &LinkEntry| Some((it.size, it.root.parse().ok()?));
     let seals: Option<_> = trusted.seals.iter().flatten().map(seal).collect();

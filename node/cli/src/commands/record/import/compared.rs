@@ -1,4 +1,5 @@
-//! The node's comparisons of imported records with their stored versions.
+//! Collects the results of comparing imported records with the versions that the node already
+//! stores.
 
 use std::collections::BTreeMap;
 
@@ -8,17 +9,17 @@ use serde::Serialize;
 
 use crate::{commands::record::history::print_changes, output};
 
-/// Maximum number of records per verdict whose differences a report lists. `--show` can raise the
-/// limit.
+/// For each verdict, a report lists the differences of at most this many records. `--show` can
+/// raise the limit.
 const MAX_LISTED: usize = 50;
 
 #[derive(Default, Serialize)]
 pub(super) struct Comparisons {
-    /// Number of valid records by verdict.
+    /// Number of valid records for each verdict, such as `new`, `unchanged` or `correction`.
     verdicts: BTreeMap<String, usize>,
     /// The first records that are neither new nor unchanged.
     differences: Vec<Difference>,
-    /// Each warning, with the first line that it concerns.
+    /// Maps each warning to the first line that caused it.
     warnings: BTreeMap<String, u64>,
     /// The positions of the records, by verdict. They are counted only when the check ends, because
     /// a later row can still invalidate a record.
@@ -35,14 +36,14 @@ struct Difference {
 }
 
 impl Comparisons {
-    pub(super) fn add(&mut self, place: Place, comparison: Comparison, shown: usize) {
+    pub(super) fn add(&mut self, place: Place, comparison: Comparison, max_shown: usize) {
         for warning in &comparison.warnings {
             self.warnings.entry(warning.hint.clone()).or_insert(place.line);
         }
         let places = self.places.entry(comparison.verdict.clone()).or_default();
         places.push(place);
         let differs = !["new", "unchanged"].contains(&comparison.verdict.as_str());
-        if differs && places.len() <= shown.max(MAX_LISTED) {
+        if differs && places.len() <= max_shown.max(MAX_LISTED) {
             self.differences.push(Difference { place, comparison });
         }
     }
@@ -64,7 +65,8 @@ impl Comparisons {
         self.count("withdrawn") + if restore { 0 } else { self.count("earlier") }
     }
 
-    /// Prints the warnings and the differences. After filing, ordinary corrections are left out.
+    /// Prints the warnings and the differences. Ordinary corrections are printed only if `is_check`
+    /// is set.
     pub(super) fn print(&self, file: &str, is_check: bool) {
         for (warning, line) in &self.warnings {
             output::notice(format_args!("{file}:{line}: warning: {warning}"));

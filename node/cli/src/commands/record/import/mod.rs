@@ -1,7 +1,7 @@
-//! `precinto record import`: files the rows of a table as records.
+//! `precinto record import`: stores the rows of a table as records.
 //!
-//! The table is streamed twice: the node checks every record in the first pass, and files in the
-//! second. Memory therefore does not grow with the documents.
+//! The table is streamed twice. The node validates every record in the first pass, and stores the
+//! records in the second. The documents are therefore never all in memory at once.
 
 mod compared;
 mod report;
@@ -66,11 +66,11 @@ pub struct Import {
     /// Number of records that --dry-run shows
     #[arg(long, value_name = "COUNT", default_value_t = 10, value_parser = clap::value_parser!(u16))]
     show: u16,
-    /// File the valid records even if others are invalid
+    /// Import the valid records even if others are invalid
     #[arg(long)]
     skip_bad: bool,
-    /// Also file rows that repeat an earlier version of their record, which undoes the later
-    /// corrections
+    /// Also import rows that are identical to an earlier version of their record. This undoes the
+    /// later corrections
     #[arg(long)]
     restore: bool,
     /// Write all errors to this file: XLSX if the name ends in .xlsx, otherwise JSON Lines
@@ -91,14 +91,14 @@ struct Batch {
     refused: Vec<RefusedRecord>,
 }
 
-/// The position of each record in the file, with the version that the check found on the ledger.
-/// Sorted by position.
+/// Pairs each record's position in the file with the version that the first pass found on the
+/// ledger. Sorted by position.
 type Versions = Vec<(Place, u32)>;
 
 impl Import {
-    /// Checks the table, and files it unless this is a dry run.
+    /// Validates the table, then imports it unless this is a dry run.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let began = Instant::now();
+        let start_time = Instant::now();
         let mapping = self.reading.mapping()?;
         let input = reading::open(&self.file)?.into_inner();
         let table = ImportTable {
@@ -115,11 +115,11 @@ impl Import {
                 table.offer(self.reading.has_mapping())
             }
         };
-        let shown = if self.dry_run { self.show.into() } else { 0 };
-        let mut report = Report::new(&self.file, shown, self.errors.as_deref())?;
+        let max_shown = if self.dry_run { self.show.into() } else { 0 };
+        let mut report = Report::new(&self.file, max_shown, self.errors.as_deref())?;
         let progress = Progress::new("Checking", None, !json);
-        let checked = self.pass(client, (&input, &mapping), None, &mut report, progress).await;
-        let (summary, seen) = checked.inspect_err(|error| {
+        let first_pass = self.pass(client, (&input, &mapping), None, &mut report, progress).await;
+        let (summary, ledger_versions) = first_pass.inspect_err(|error| {
             if error.is::<Failure>() {
                 offer_draft()
             }
@@ -128,15 +128,21 @@ impl Import {
         let is_blocked = report.invalid > 0 && !self.skip_bad;
         if !self.dry_run && !is_blocked {
             let progress = Progress::new("Filing", Some(report.valid), !json);
-            self.pass(client, (&input, &mapping), Some((skipped, seen)), &mut report, progress)
-                .await?;
+            self.pass(
+                client,
+                (&input, &mapping),
+                Some((skipped, ledger_versions)),
+                &mut report,
+                progress,
+            )
+            .await?;
         }
-        report.conclude(self.dry_run || is_blocked, began.elapsed(), json)?;
+        report.conclude(self.dry_run || is_blocked, start_time.elapsed(), json)?;
         if is_blocked {
             offer_draft();
             let invalid = report.invalid;
-            let all = report.invalid + report.valid;
-            let message = format!("nothing was filed: {invalid} of {all} records are invalid");
+            let total = report.invalid + report.valid;
+            let message = format!("nothing was filed: {invalid} of {total} records are invalid");
             let hint = "correct the invalid rows, or file only the valid records with --skip-bad";
             return Err(Failure::failed("bad-rows", message, hint).into());
         }
@@ -150,20 +156,20 @@ impl Import {
         if report.invalid + refused == 0 { Ok(()) } else { Err(ProblemsFound.into()) }
     }
 
-    /// Streams the table to the node. Without `checked`, the node only validates the records; with
-    /// it, the node files them. `checked` has the positions of the records to skip, and the version
-    /// that each other record is expected to follow.
+    /// Streams the table to the node. If `first_pass` is `None`, the node only validates the
+    /// records. Otherwise it stores them. `first_pass` then holds the positions of the records to
+    /// skip, and the version that each other record is expected to have on the ledger.
     async fn pass(
         &self,
         client: &Client,
         (input, mapping): (&File, &Mapping),
-        checked: Option<(BTreeSet<Place>, Versions)>,
+        first_pass: Option<(BTreeSet<Place>, Versions)>,
         report: &mut Report,
         mut progress: Progress,
     ) -> anyhow::Result<(Summary, Versions)> {
-        let (skipped, versions) = checked.unzip();
+        let (skipped, versions) = first_pass.unzip();
         let versions = &versions.unwrap_or_default();
-        let mut seen = Versions::new();
+        let mut ledger_versions = Versions::new();
         let mode = if skipped.is_some() { BatchMode::SkipBad } else { BatchMode::Check };
         let (sender, mut receiver) = mpsc::channel(IN_FLIGHT);
         let mut input = input.try_clone()?;
@@ -188,8 +194,9 @@ impl Import {
             };
             Ok::<(Batch, Vec<ComparedFiling>), ClientError>((batch, results))
         };
-        let mut sent = stream::poll_fn(|cx| receiver.poll_recv(cx)).map(send).buffered(IN_FLIGHT);
-        while let Some(response) = sent.next().await {
+        let mut responses =
+            stream::poll_fn(|cx| receiver.poll_recv(cx)).map(send).buffered(IN_FLIGHT);
+        while let Some(response) = responses.next().await {
             let (batch, results) = response?;
             anyhow::ensure!(
                 results.len() == batch.records.len(),
@@ -199,7 +206,7 @@ impl Import {
             batch.refused.into_iter().try_for_each(|it| report.add_invalid(it.place, it.errors))?;
             for (record, filing) in batch.records.into_iter().zip(results) {
                 let follows = filing.comparison.as_ref().and_then(|it| it.follows(self.restore));
-                seen.extend(follows.map(|version| (record.place, version)));
+                ledger_versions.extend(follows.map(|version| (record.place, version)));
                 report.add(record, filing, mode)?;
             }
         }
@@ -208,12 +215,12 @@ impl Import {
             .context("failed to read the table")?
             .map_err(|it| reading::failure(&self.file, it))?;
         status?;
-        Ok((summary, seen))
+        Ok((summary, ledger_versions))
     }
 }
 
-/// Reads the table in batches. With `skipped`, leaves out those records and the rows that the first
-/// pass reported.
+/// Reads the table and sends it to `batches`. In the second pass, `skipped` is set. The records at
+/// those positions are then left out, and so are the invalid rows, which were already reported.
 fn read(
     input: File,
     record_type: RecordType,

@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// Maximum number of different errors that a report lists. `--errors` writes all of them.
-const MAX_KINDS: usize = 50;
+const MAX_ERROR_GROUPS: usize = 50;
 
 #[derive(Default, Serialize)]
 pub(super) struct Report {
@@ -33,12 +33,12 @@ pub(super) struct Report {
     pub invalid: usize,
     /// New records and new versions.
     filed: usize,
-    /// The part of `filed` that consists of new versions.
+    /// Number of records in `filed` that are new versions of existing records.
     corrected: usize,
     unchanged: usize,
     /// Records that await four-eyes approval.
     proposed: usize,
-    /// Records whose transactions were not final in time.
+    /// Records whose transactions were still not final when the wait timed out.
     pub pending: usize,
     /// Valid records that the node or the ledger refused.
     pub refused: usize,
@@ -105,12 +105,12 @@ impl Report {
             if let Some(log) = &mut self.log {
                 log.add(&error)?;
             }
-            let is_like = |it: &&mut ErrorGroup| {
-                (&it.first.field, &it.first.reason) == (&error.field, &error.reason)
+            let is_same_error = |group: &&mut ErrorGroup| {
+                (&group.first.field, &group.first.reason) == (&error.field, &error.reason)
             };
-            let has_capacity = self.errors.len() < MAX_KINDS;
-            match self.errors.iter_mut().find(is_like) {
-                Some(known) => known.count += 1,
+            let has_capacity = self.errors.len() < MAX_ERROR_GROUPS;
+            match self.errors.iter_mut().find(is_same_error) {
+                Some(group) => group.count += 1,
                 None if has_capacity => self.errors.push(ErrorGroup { first: error, count: 1 }),
                 None => self.other_errors += 1,
             }
@@ -118,7 +118,7 @@ impl Report {
         Ok(())
     }
 
-    /// Counts the node's response for one record.
+    /// Adds the node's result for one record to the report.
     pub(super) fn add(
         &mut self,
         record: Record,
@@ -176,12 +176,12 @@ impl Report {
     pub(super) fn conclude(
         &mut self,
         is_check: bool,
-        took: Duration,
+        elapsed: Duration,
         json: bool,
     ) -> anyhow::Result<()> {
         self.log.take().map(ErrorFile::finish).transpose()?;
         self.errors.sort_by_key(|it| it.first.place());
-        self.seconds = took.as_secs_f64();
+        self.seconds = elapsed.as_secs_f64();
         if json {
             output::json(self);
             return Ok(());
@@ -231,8 +231,8 @@ impl ErrorGroup {
         let hint = crate::remedy::with_flags(hint, remedy.as_deref());
         let value = (!value.is_empty()).then(|| format!("{value:?}"));
         let hint = (!hint.is_empty()).then(|| format!("({hint})"));
-        let more = (self.count > 1).then(|| format!("[{} rows in all]", self.count));
-        let words = [Some(field.clone()), value, Some(reason.clone()), hint, more];
+        let row_count_note = (self.count > 1).then(|| format!("[{} rows in all]", self.count));
+        let words = [Some(field.clone()), value, Some(reason.clone()), hint, row_count_note];
         let words: Vec<String> = words.into_iter().flatten().filter(|it| !it.is_empty()).collect();
         output::notice(format_args!("{file}:{}: {}", self.first.place(), words.join(" ")));
     }

@@ -78,7 +78,7 @@ struct Report {
     /// The members' names, by id.
     members: BTreeMap<String, String>,
     counts: BTreeMap<Outcome, usize>,
-    /// The files that need attention come first.
+    /// One row per file. The files that need attention come first.
     files: Vec<Row>,
     not_proven: &'static str,
 }
@@ -87,15 +87,15 @@ struct Report {
 fn files(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     let mut directories = vec![root.to_owned()];
-    let mut seen = 0;
+    let mut entry_count = 0;
     while let Some(directory) = directories.pop() {
         let context = || format!("cannot read {}", directory.display());
         for entry in fs::read_dir(&directory).with_context(context)? {
             let entry = entry.with_context(context)?;
-            seen += 1;
+            entry_count += 1;
             let message = || format!("{} has more than {MAX_ENTRIES} files", root.display());
             ensure!(
-                seen <= MAX_ENTRIES,
+                entry_count <= MAX_ENTRIES,
                 Failure::failed("too-large", message(), "verify its directories one at a time")
             );
             let is_directory = entry.file_type().with_context(context)?.is_dir();
@@ -115,8 +115,9 @@ impl Verify {
     ) -> anyhow::Result<()> {
         let refusal = "a directory or a report answers only the questions that the files store";
         let hint = "to ask another question, verify one file without --report";
-        let is_plain = self.refuse_questions(refusal).is_ok() && self.witnesses.is_empty();
-        ensure!(is_plain, Failure::usage("invalid-argument", refusal, hint));
+        let has_no_query_options =
+            self.refuse_questions(refusal).is_ok() && self.witnesses.is_empty();
+        ensure!(has_no_query_options, Failure::usage("invalid-argument", refusal, hint));
         let open =
             |file: &Path| anyhow::Ok((Format::of(file)?, Destination::open(Some(file), false)?));
         let (root, mut paths) = match self.file.is_dir() {
@@ -124,16 +125,18 @@ impl Verify {
             false => (Path::new(""), vec![self.file.clone()]),
         };
         self.file.metadata().with_context(|| format!("cannot read {}", self.file.display()))?;
-        let own = [Some(ctx.genesis), self.trust.as_deref(), self.report.as_deref()];
-        let [genesis, trust, earlier] = own.map(|it| it?.canonicalize().ok());
-        if let Some(file) = earlier.as_deref().filter(|it| rows::is_evidence(it)) {
+        let excluded_paths = [Some(ctx.genesis), self.trust.as_deref(), self.report.as_deref()];
+        let [genesis, trust, existing_report] = excluded_paths.map(|it| it?.canonicalize().ok());
+        if let Some(file) = existing_report.as_deref().filter(|it| rows::is_evidence(it)) {
             let message = format!("the report would replace the proof {}", file.display());
             return Err(
                 Failure::usage("bad-file", message, "choose another name for the report").into()
             );
         }
-        let own = [genesis, trust, earlier];
-        paths.retain(|it| it.canonicalize().map_or(true, |it| !own.contains(&Some(it))));
+        let excluded_paths = [genesis, trust, existing_report];
+        paths.retain(|path| {
+            path.canonicalize().map_or(true, |it| !excluded_paths.contains(&Some(it)))
+        });
         let target = self.report.as_deref().map(open).transpose()?;
         ctx.key()?;
         paths.sort();
@@ -219,9 +222,9 @@ impl Report {
 
     /// Returns each file that needs attention, with the reason.
     fn needing_attention(&self) -> impl Iterator<Item = (&Row, String)> {
-        let reason = |it: &Row| match &it.reason {
-            Some(reason) => Some(format!("{}: {reason}", it.result.label())),
-            None => it.is_overtaken.then(|| it.finding.notes[0].clone()),
+        let reason = |row: &Row| match &row.reason {
+            Some(reason) => Some(format!("{}: {reason}", row.result.label())),
+            None => row.is_overtaken.then(|| row.finding.notes[0].clone()),
         };
         self.files.iter().filter_map(move |it| Some((it, reason(it)?)))
     }
@@ -231,7 +234,7 @@ impl Report {
         let required = self
             .required_members
             .map_or("more than half of the members".into(), |it| format!("{it} members"));
-        let all = [
+        let fields = [
             ("Checked by", self.checked_by.clone()),
             ("Checked at (UTC)", Some(output::time(self.checked_ms))),
             ("Files in", Some(self.directory.clone())),
@@ -240,7 +243,7 @@ impl Report {
             ("Required signatures", Some(required)),
             ("Trust fingerprint", Some(self.fingerprint.clone())),
         ];
-        all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+        fields.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
     }
 
     fn signers(&self, row: &Row) -> String {
@@ -253,7 +256,7 @@ impl Report {
             Format::Html => out.write_all(page::page(self).into_string().as_bytes())?,
             Format::Json => out.write_all(&serde_json::to_vec_pretty(self)?)?,
             Format::Xlsx => {
-                let own = [
+                let headings = [
                     "File",
                     "Entry",
                     "Result",
@@ -268,7 +271,8 @@ impl Report {
                     "Time (UTC)",
                     "SHA-256",
                 ];
-                let mut table = TableWriter::new(out, true, own.map(|it| (it, it == "Height")))?;
+                let mut table =
+                    TableWriter::new(out, true, headings.map(|it| (it, it == "Height")))?;
                 for row in &self.files {
                     let finding = &row.finding;
                     let text = |cell: &Option<String>| cell.clone().unwrap_or_default();
@@ -303,29 +307,34 @@ impl Report {
                         table.row([&*row.path].into_iter().chain(cells))?;
                     }
                 }
-                let about = [("Result", self.headline())]
+                let summary_rows = [("Result", self.headline())]
                     .into_iter()
                     .chain(self.head())
                     .chain([("Limits", NOT_PROVEN.into())]);
-                table.add_sheet("Check", about)?;
+                table.add_sheet("Check", summary_rows)?;
                 table.finish()?;
             }
         }
         Ok(())
     }
 
-    fn print(&self, written: Option<&Path>) {
+    fn print(&self, report_file: Option<&Path>) {
         output::line(format_args!("{}", self.headline()));
         self.needing_attention()
             .for_each(|(it, reason)| output::line(format_args!("  {}: {reason}", it.path)));
-        if let Some(file) = written {
+        if let Some(file) = report_file {
             return output::notice(format_args!("Wrote the report to {}", file.display()));
         }
         let mut table = Table::new(["FILE", "KIND", "ANSWER", "SUBJECT"]);
-        for Row { path, finding: it, .. } in
+        for Row { path, finding, .. } in
             self.files.iter().filter(|it| it.result == Outcome::Verified)
         {
-            table.row([path.clone(), it.kind.into(), it.answer.clone(), it.subject.clone()]);
+            table.row([
+                path.clone(),
+                finding.kind.into(),
+                finding.answer.clone(),
+                finding.subject.clone(),
+            ]);
         }
         output::table(&table);
         output::notice(format_args!(

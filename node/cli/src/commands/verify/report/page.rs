@@ -12,7 +12,7 @@ const STYLE: &str = include_str!("page.css");
 
 /// Maximum number of files in the list of problems at the top of the page. The table below has all
 /// of them.
-const MAX_NAMED: usize = 20;
+const MAX_LISTED_PROBLEMS: usize = 20;
 
 pub(super) fn page(report: &Report) -> Markup {
     let attention: Vec<_> = report.needing_attention().collect();
@@ -31,8 +31,8 @@ pub(super) fn page(report: &Report) -> Markup {
                 p.lead { (report.headline()) }
                 @if !attention.is_empty() {
                     ul.attention {
-                        @for (row, reason) in attention.iter().take(MAX_NAMED) { li { b { (row.path) } ": " (reason) } }
-                        @if attention.len() > MAX_NAMED { li { (attention.len() - MAX_NAMED) " more at the top of the table" } }
+                        @for (row, reason) in attention.iter().take(MAX_LISTED_PROBLEMS) { li { b { (row.path) } ": " (reason) } }
+                        @if attention.len() > MAX_LISTED_PROBLEMS { li { (attention.len() - MAX_LISTED_PROBLEMS) " more at the top of the table" } }
                     }
                 }
                 dl { @for (name, value) in report.head() { dt { (name) } dd { (value) } } }
@@ -68,9 +68,9 @@ fn row(report: &Report, row: &Row) -> Markup {
                 }
             }
         }
-        @for (at, entry) in (1_usize..).zip(&finding.entries) {
+        @for (position, entry) in (1_usize..).zip(&finding.entries) {
             tr.overtaken[entry.overtaken.is_some()] {
-                td { small { (row.path) ", entry " (at) } (entry.entry) }
+                td { small { (row.path) ", entry " (position) } (entry.entry) }
                 td { (entry.result_label()) }
                 td { (entry.subject) }
                 td colspan="2" { b { (entry.answer) } @for note in entry.notes() { div.note { (note) } } }

@@ -1,4 +1,4 @@
-//! The result of one file of a report.
+//! The rows of a report. Each row holds the result of verifying one file.
 
 use std::{
     fs::File,
@@ -24,7 +24,7 @@ use crate::{
 };
 
 /// Number of bytes that are read to detect a file's format.
-const START: usize = 128;
+const HEADER_BYTES: usize = 128;
 
 /// The result of verifying a file. A report sorts its files in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
@@ -58,7 +58,8 @@ pub(super) struct Row {
     pub(super) result: Outcome,
     /// The reason why the file is not verified.
     pub(super) reason: Option<String>,
-    /// Whether the newest data in the set changes this file's result. The first note says how.
+    /// Whether newer data in any of the verified files changes this file's answer. If so, the first
+    /// note describes the change.
     #[serde(rename = "overtaken")]
     pub(super) is_overtaken: bool,
     /// Whether the file is unrelated to proofs. Such a file does not make the run fail.
@@ -66,7 +67,7 @@ pub(super) struct Row {
     pub(super) is_unrelated: bool,
     #[serde(flatten)]
     pub(super) finding: Finding,
-    /// The file's questions; in a list, one for each entry.
+    /// The file's questions. A list proof has one question per entry.
     #[serde(skip)]
     asked: Vec<AnsweredQuery>,
 }
@@ -105,24 +106,26 @@ impl Row {
     }
 }
 
-/// Returns whether a file's name or start claims that it is a proof, a receipt, an exported record
-/// or a summary.
+/// Returns whether a file looks like a proof, a receipt, an exported record or an audit summary,
+/// judging by its name and first bytes.
 pub(super) fn is_evidence(path: &Path) -> bool {
-    /// A tagged COSE_Sign1.
+    /// The first bytes of a tagged COSE_Sign1 message.
     const RECEIPT: &[u8] = &[0xd2, 0x84];
-    let start = path.is_file().then(|| input::read(path, START).ok()).flatten().unwrap_or_default();
+    let start =
+        path.is_file().then(|| input::read(path, HEADER_BYTES).ok()).flatten().unwrap_or_default();
     let text = String::from_utf8_lossy(&start);
     let is_labelled = start.first() == Some(&0x83) && text.contains("precinto/");
-    let starts = ["precinto/", "c2sp.org/tlog-proof", qr::PREFIX]
+    let has_text_prefix = ["precinto/", "c2sp.org/tlog-proof", qr::PREFIX]
         .iter()
         .any(|it| text.trim_start().starts_with(it));
     let is_json = ["\"precinto/record/", "\"precinto/audit/"].iter().any(|it| text.contains(it));
-    // macOS stores a file's attributes under that file's name with this prefix.
+    // Ignore the extension of a file named `._NAME`: macOS creates such files to store the
+    // attributes of `NAME`.
     let is_attributes = path.file_name().is_some_and(|it| it.as_encoded_bytes().starts_with(b"._"));
     (path.extension().is_some_and(|it| it.eq_ignore_ascii_case("precinto")) && !is_attributes)
         || start.starts_with(RECEIPT)
         || is_labelled
-        || starts
+        || has_text_prefix
         || is_json
 }
 
@@ -132,12 +135,12 @@ fn digest(path: &Path) -> anyhow::Result<String> {
     let mut file = BufReader::new(File::open(path).context("cannot read the file")?);
     let mut hash = Sha256::new();
     loop {
-        let read = file.fill_buf().context("cannot read the file")?;
-        if read.is_empty() {
+        let chunk = file.fill_buf().context("cannot read the file")?;
+        if chunk.is_empty() {
             return Ok(hex::encode(hash.finalize()));
         }
-        hash.update(read);
-        let length = read.len();
+        hash.update(chunk);
+        let length = chunk.len();
         file.consume(length);
     }
 }
@@ -176,12 +179,12 @@ impl Verify {
             finding: Finding::default(),
             asked: Vec::new(),
         };
-        let checked = digest(path).and_then(|digest| {
+        let verification = digest(path).and_then(|digest| {
             row.sha256 = Some(digest);
             let mut description = self.verify_file(&read(path)?, ctx)?;
             self.conclude(&mut description, ctx.trusted).map(|()| description)
         });
-        match checked {
+        match verification {
             Ok(description) => {
                 row.finding = description.finding;
                 row.finding.notes.extend(description.warnings);
