@@ -21,7 +21,7 @@ export function Accounts(): ReactElement {
   const c = useText("common");
   const roleNames = useRoleNames();
   const { account } = useSession();
-  const [open, setOpen] = useState<{ user: User; action: Action }>();
+  const [dialog, setDialog] = useState<{ user: User; action: Action }>();
   const query = useQuery(USERS);
   // Administrators cannot disable their own account here. They change their own password in the account dialog.
   function actions(user: User): Action[] {
@@ -62,8 +62,8 @@ export function Accounts(): ReactElement {
                 title: c("actions"),
                 cell: (user) => (
                   <div className={css.links}>
-                    {actions(user).map((action, at) => (
-                      <Button key={at} kind="link" onClick={() => setOpen({ user, action })}>
+                    {actions(user).map((action, index) => (
+                      <Button key={index} kind="link" onClick={() => setDialog({ user, action })}>
                         {t(`do.${action}`)}
                       </Button>
                     ))}
@@ -75,7 +75,7 @@ export function Accounts(): ReactElement {
         )}
       </Loaded>
       {query.data?.some((it) => it.sso) && <Note>{t("ssoAccounts")}</Note>}
-      {open && <ChangeAccount {...open} onClose={() => setOpen(undefined)} />}
+      {dialog && <ChangeAccount {...dialog} onClose={() => setDialog(undefined)} />}
     </>
   );
 }
@@ -83,26 +83,26 @@ export function Accounts(): ReactElement {
 /** A new password, typed twice and never stored in a draft. `read` throws if the two differ. */
 function useNewPassword(): { fields: ReactElement; read: () => string } {
   const t = useText("admin", "common");
-  const [chosen, setChosen] = useState("");
+  const [password, setPassword] = useState("");
   const [repeated, setRepeated] = useState("");
-  const secret = { type: "password", required: true, autoComplete: "new-password" };
+  const passwordProps = { type: "password", required: true, autoComplete: "new-password" };
   return {
     fields: (
       <>
         <Input
-          {...secret}
+          {...passwordProps}
           label={t("newPassword")}
           hint={t("passwordHint")}
           minLength={12}
-          value={chosen}
-          onChange={setChosen}
+          value={password}
+          onChange={setPassword}
         />
-        <Input {...secret} label={t("repeatPassword")} value={repeated} onChange={setRepeated} />
+        <Input {...passwordProps} label={t("repeatPassword")} value={repeated} onChange={setRepeated} />
       </>
     ),
     read() {
-      if (chosen !== repeated) throw new Error(t("passwordsDiffer"));
-      return chosen;
+      if (password !== repeated) throw new Error(t("passwordsDiffer"));
+      return password;
     },
   };
 }

@@ -75,13 +75,13 @@ export function Tokens(): ReactElement {
 
 export function CreateToken({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText("admin", "common");
-  const all = useQuery(USERS).data ?? [];
-  const users = all.filter((it) => !it.disabled && !it.sso);
+  const allUsers = useQuery(USERS).data ?? [];
+  const users = allUsers.filter((it) => !it.disabled && !it.sso);
   const draft = useDraft("token", { account: "", name: "", roles: [] as string[], days: "365" });
   const [secret, setSecret] = useState<string>();
   const { account, name, days } = draft.value;
-  const among = users.find((it) => it.name === account)?.roles;
-  const roles = draft.value.roles.filter((it) => among?.includes(it));
+  const accountRoles = users.find((it) => it.name === account)?.roles;
+  const roles = draft.value.roles.filter((it) => accountRoles?.includes(it));
   async function submit(): Promise<void> {
     const body = { name, roles, days: days ? Number(days) : undefined };
     setSecret((await ok(api.POST("/v1/users/{name}/tokens", { params: { path: { name: account } }, body }))).token);
@@ -95,12 +95,12 @@ export function CreateToken({ onClose }: { onClose: () => void }): ReactElement 
         <Input label={t("tokenName")} hint={t("nameHint")} {...NAME} {...draft.bind("name")} />
         <Select
           label={t("account")}
-          hint={all.some((it) => it.sso) ? t("ssoTokens") : undefined}
+          hint={allUsers.some((it) => it.sso) ? t("ssoTokens") : undefined}
           options={users.map((it) => [it.name, it.name])}
           required
           {...draft.bind("account")}
         />
-        {among && <RolesField among={among} {...draft.bind("roles")} value={roles} />}
+        {accountRoles && <RolesField among={accountRoles} {...draft.bind("roles")} value={roles} />}
         <Input
           type="number"
           label={t("days")}

@@ -15,7 +15,7 @@ import { Secret } from "./parts";
 
 type Webhook = Schemas["WebhookAnswer"];
 
-/** The state of deliveries changes without a ledger event. */
+/** The page polls, because the state of deliveries changes without a ledger event. */
 const POLL_MS = 2_000;
 
 const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: ["webhooks"] });
@@ -82,8 +82,8 @@ export function Webhooks(): ReactElement {
   );
 }
 
-function kindOf({ feed, received }: Webhook): string {
-  if (feed) return "feed";
+function kindOf({ feed: isFeed, received }: Webhook): string {
+  if (isFeed) return "feed";
   return received ? "received" : "ledger";
 }
 
@@ -113,9 +113,14 @@ export function AddWebhook({ onClose }: { onClose: () => void }): ReactElement {
   const draft = useDraft("webhook", { url: "", events: "ledger", topics: "", from: "" });
   const [secret, setSecret] = useState<string>();
   const { url, events, topics, from } = draft.value;
-  const feed = events === "feed";
+  const isFeed = events === "feed";
   async function submit(): Promise<void> {
-    const body = { url, feed, topics: topics.split(/[\s,]+/).filter(Boolean), from: (!feed && from) || undefined };
+    const body = {
+      url,
+      feed: isFeed,
+      topics: topics.split(/[\s,]+/).filter(Boolean),
+      from: (!isFeed && from) || undefined,
+    };
     setSecret((await ok(api.POST("/v1/webhooks", { body }))).secret);
     draft.clear();
     await reload();
@@ -133,11 +138,11 @@ export function AddWebhook({ onClose }: { onClose: () => void }): ReactElement {
         />
         <Input
           label={t("topics")}
-          hint={feed ? t("typesHint") : t("topicsHint", { example: "aeo.suspended documents." })}
+          hint={isFeed ? t("typesHint") : t("topicsHint", { example: "aeo.suspended documents." })}
           optional
           {...draft.bind("topics")}
         />
-        {!feed && (
+        {!isFeed && (
           <Input label={t("from")} hint={t("fromHint")} optional pattern="\d+(-\d+)?" {...draft.bind("from")} />
         )}
       </Form>

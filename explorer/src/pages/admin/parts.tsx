@@ -1,4 +1,4 @@
-/** Pieces that the pages of the administration share. */
+/** Queries and components that the administration pages share. */
 import type { ReactElement } from "react";
 import { api, ok, queries, type Schemas } from "../../api/client";
 import { useText } from "../../text";
@@ -34,7 +34,7 @@ export function useRoleNames(): (roles: string[]) => string {
 const ROLES = ["officer", "inspector", "supervisor", "analyst", "annotator", "auditor", "admin"];
 
 export function RolesField({
-  among = ROLES,
+  among: availableRoles = ROLES,
   ...field
 }: {
   among?: string[];
@@ -43,7 +43,14 @@ export function RolesField({
 }): ReactElement {
   const t = useText("admin");
   const c = useText("common");
-  return <Checks label={t("roles")} options={among.map((it) => [it, c.code("accountRole", it)])} required {...field} />;
+  return (
+    <Checks
+      label={t("roles")}
+      options={availableRoles.map((it) => [it, c.code("accountRole", it)])}
+      required
+      {...field}
+    />
+  );
 }
 
 /** Shows a secret that the node returns only once. Only the button closes the dialog. */

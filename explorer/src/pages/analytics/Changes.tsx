@@ -23,16 +23,17 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
   const draft = useDraft(`activation:${model.id}`, { reason: "" });
   // An older version of the `models` contract cannot store a reason. The form then offers to activate the model without
   // one.
-  const [outdated, setOutdated] = useState(false);
+  const [isContractOutdated, setContractOutdated] = useState(false);
   const action = model.card.external ? "approve" : "activate";
   const title = t(`${action}Named`, { name: model.card.reference });
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { id: model.id } };
-    const body = outdated ? {} : draft.value;
+    const body = isContractOutdated ? {} : draft.value;
     try {
       requireCommitted(await ok(api.POST(`/v1/records/model/{id}/${action}`, { params, body })));
     } catch (error) {
-      if (error instanceof ApiError && error.code === "contract-outdated" && action === "activate") setOutdated(true);
+      if (error instanceof ApiError && error.code === "contract-outdated" && action === "activate")
+        setContractOutdated(true);
       throw error;
     }
     draft.clear();
@@ -50,18 +51,18 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
       {open && (
         <FormDialog
           title={title}
-          submit={t(outdated ? "activateWithout" : `do.${action}`)}
+          submit={t(isContractOutdated ? "activateWithout" : `do.${action}`)}
           draft={draft}
           onSubmit={submit}
           onClose={() => setOpen(false)}
         >
           <CardWarnings model={model} />
           <HealthVerdict model={model} />
-          {isRiskModel(model) && <AgainstActive model={model} />}
+          {isRiskModel(model) && <ComparisonWithActive model={model} />}
           {/* The dialog scrolls down to the input field, so the most serious warnings come last, next to it. */}
           <HealthWarnings model={model} />
           <p>{t(`confirm.${action}`)}</p>
-          {outdated ? (
+          {isContractOutdated ? (
             <Note tone="suspended">{t("reasonUnsupported")}</Note>
           ) : (
             <Input
@@ -83,7 +84,7 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
  * Compares a model with the active one. The form does not wait for the comparison, so a slow or failed comparison never
  * blocks an activation.
  */
-function AgainstActive({ model }: { model: Model<RiskCard> }): ReactNode {
+function ComparisonWithActive({ model }: { model: Model<RiskCard> }): ReactNode {
   const active = scoringModels(useQuery(MODELS).data ?? []).find((it) => it.status === "active" && it.id !== model.id);
   return active && <SameCases pair={[model, active]} brief />;
 }

@@ -12,7 +12,7 @@ import { AgreementLink, Interval } from "./parts";
 
 const METHODS = ["pooled", "local", "histogram"];
 
-export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
+export function ClassifierSections({ of: classifier }: { of: Classifier }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
   const words = useText("images");
@@ -20,12 +20,12 @@ export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
   const { decimal } = useMetricFormat();
   return (
     <>
-      {of.federation && <FederatedRun of={of.federation} />}
-      <Results of={of} />
+      {classifier.federation && <FederatedRun of={classifier.federation} />}
+      <Results of={classifier} />
       <Section title={c("labels")}>
         <Table
           label={c("label")}
-          rows={of.labels}
+          rows={classifier.labels}
           empty=""
           columns={[
             { title: c("label"), text: (it) => it.label },
@@ -34,7 +34,7 @@ export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
             {
               title: "AUC",
               numeric: true,
-              cell: (it) => <Interval of={aucOf(of, "pooled", it.label)} show={decimal} />,
+              cell: (it) => <Interval of={aucOf(classifier, "pooled", it.label)} show={decimal} />,
             },
           ]}
         />
@@ -42,7 +42,7 @@ export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
       <Section title={t("trainingData")}>
         <Table
           label={t("administrations")}
-          rows={of.sources}
+          rows={classifier.sources}
           empty=""
           columns={[
             { title: c("administration"), cell: (it) => <Member id={it.member} /> },
@@ -59,17 +59,19 @@ export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
   );
 }
 
-/** One row for each part of the validation images, and one column for each method. */
-function Results({ of }: { of: Classifier }): ReactElement {
+/** The table of AUC results, with one row for each subset of the validation images and one column for each method. */
+function Results({ of: classifier }: { of: Classifier }): ReactElement {
   const t = useText("analytics", "common");
   const words = useText("images");
   const { decimal } = useMetricFormat();
   const filters = useFilters("label");
-  const labels = [...new Set(of.results.flatMap((it) => it.label ?? []))];
+  const labels = [...new Set(classifier.results.flatMap((it) => it.label ?? []))];
   const label = labels.find((it) => it === filters.value.label);
   const rows = ["all", "own"].flatMap((owner) =>
     ["all", ...NATURES].flatMap((nature) => {
-      const results = of.results.filter((it) => it.label === label && it.owner === owner && it.nature === nature);
+      const results = classifier.results.filter(
+        (it) => it.label === label && it.owner === owner && it.nature === nature,
+      );
       return results[0] ? { ...results[0], results } : [];
     }),
   );

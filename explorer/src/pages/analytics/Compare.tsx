@@ -22,16 +22,16 @@ export function Compare(): ReactElement {
   const query = useQuery(MODELS);
   return (
     <Loaded query={query}>
-      {(all) => {
-        const models = scoringModels(all);
-        const named = (name: string | undefined) => models.find((it) => it.card.reference === name);
+      {(allModels) => {
+        const models = scoringModels(allModels);
+        const findModel = (name: string | undefined) => models.find((it) => it.card.reference === name);
         const first =
-          named(filters.value.model) ??
+          findModel(filters.value.model) ??
           models.find((it) => it.status === "candidate") ??
           models.find((it) => it.status !== "active");
         const others = models.filter((it) => it !== first);
         const second =
-          others.find((it) => it === named(filters.value.with)) ??
+          others.find((it) => it === findModel(filters.value.with)) ??
           others.find((it) => it.status === "active") ??
           others[0];
         if (!first || !second) return <Empty>{t("nothingToCompare")}</Empty>;
@@ -105,10 +105,10 @@ function Cards({ pair }: { pair: Pair }): ReactElement {
         ...[...owners].map((member): Fact<Pair[0]> => [
           members.name(member),
           ({ card }) => {
-            const own = card.data.sources.filter((it) => it.member === member);
-            const sum = (key: "results" | "findings"): number => own.reduce((sum, it) => sum + it[key], 0);
+            const memberSources = card.data.sources.filter((it) => it.member === member);
+            const sum = (key: "results" | "findings"): number => memberSources.reduce((sum, it) => sum + it[key], 0);
             const values = { results: sum("results"), findings: sum("findings"), unit: findingsUnit(card) };
-            return own.length > 0 && t("resultsAndFindings", values);
+            return memberSources.length > 0 && t("resultsAndFindings", values);
           },
         ]),
       ],

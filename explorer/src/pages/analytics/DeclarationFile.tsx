@@ -1,4 +1,7 @@
-/** Declarations from a file or from pasted text. The page reads JSON itself, and the node reads tables. */
+/**
+ * Reads declarations from a file or from pasted text. JSON is parsed in the browser; CSV files and spreadsheets are
+ * parsed by the node.
+ */
 import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, useRef, useState } from "react";
 import { ApiError } from "../../api/client";
@@ -20,7 +23,10 @@ import { isReadWith, type PreviewState, type Settings, DeclarationMapping } from
 
 /** The input is limited because the page holds all scores and their reasons in memory. */
 const LIMITS = { count: 50_000, size: MAX_FILE_MIB };
-/** Longer text would fill the tab's storage, so it is treated as a file. */
+/**
+ * The longest pasted text that is saved as a draft. Longer text would fill the tab's storage, so it is treated as a
+ * file.
+ */
 const MAX_DRAFT_LENGTH = 200_000;
 
 /**
@@ -36,11 +42,11 @@ function parse(text: string, t: Text<"analytics" | "common">): Json[] {
     const parsed = JSON.parse(text) as { declarations?: unknown };
     return [parsed.declarations ?? parsed].flat() as Json[];
   } catch {
-    return text.split("\n").flatMap((line, at): Json[] => {
+    return text.split("\n").flatMap((line, index): Json[] => {
       try {
         return line.trim() ? [JSON.parse(line) as Json] : [];
       } catch {
-        throw new Error(t("notJson", { line: at + 1 }));
+        throw new Error(t("notJson", { line: index + 1 }));
       }
     });
   }
@@ -53,29 +59,29 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
   const { text, defaults } = draft.value;
   const settings = { mapping: withBrowserZone(draft.value.mapping), defaults };
   const [file, setFile] = useState<Upload>();
-  const [last, setLast] = useState<PreviewState>();
+  const [lastPreview, setLastPreview] = useState<PreviewState>();
   const [problem, setProblem] = useState<string>();
-  const [inputs, setInputs] = useState(0);
+  const [inputSerial, setInputSerial] = useState(0);
   // The sequence number of the latest request. A late response for an earlier input is ignored.
-  const latest = useRef(0);
+  const latestRequest = useRef(0);
   const previewRequest = useMutation({
     gcTime: 0,
     async mutationFn({ file, ...settings }: Omit<PreviewState, "reading">): Promise<FilePreview> {
-      const number = ++latest.current;
+      const requestNumber = ++latestRequest.current;
       const reading = await read("declarations", file, settings).catch((error: unknown) => {
         throw error instanceof ApiError && error.code === "too-many-items" ? new Error(t("tooLarge", LIMITS)) : error;
       });
-      if (number === latest.current) setLast({ file, ...settings, reading });
+      if (requestNumber === latestRequest.current) setLastPreview({ file, ...settings, reading });
       return reading;
     },
   });
   function choose(chosen: Upload | undefined): void {
     onChange();
-    latest.current++;
-    setInputs((it) => it + 1);
+    latestRequest.current++;
+    setInputSerial((it) => it + 1);
     previewRequest.reset();
     setFile(chosen);
-    setLast(undefined);
+    setLastPreview(undefined);
     setProblem(undefined);
     const mapping = withoutFileOptions(settings.mapping);
     draft.set({ mapping });
@@ -88,13 +94,13 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
     choose(buffer && { name: chosen.name, bytes: new Uint8Array(buffer) });
     if (!buffer) setProblem(isTooLarge ? t("tooLarge", LIMITS) : i("unreadable"));
   }
-  const pasted = (text: string): Upload => ({ name: t("pasted"), bytes: new TextEncoder().encode(text) });
+  const textAsUpload = (text: string): Upload => ({ name: t("pasted"), bytes: new TextEncoder().encode(text) });
 
   async function rowsOf(file: Upload): Promise<Entry[]> {
-    const isCurrent = last?.file === file && isReadWith(last, settings);
-    // The request's error is ignored here, because the page shows it above the options that may fix it.
+    const isCurrent = lastPreview?.file === file && isReadWith(lastPreview, settings);
+    // Ignore the request's error here. The page already shows that error, above the import options.
     const reading = isCurrent
-      ? last.reading
+      ? lastPreview.reading
       : await previewRequest.mutateAsync({ file, ...settings }).catch(() => undefined);
     if (!reading || reading.problem) throw new Error(t("fixColumns"));
     return reading.rows.map(({ lines, position, reference, document, errors }) => ({
@@ -105,20 +111,22 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
       declaration: document as Json,
     }));
   }
-  async function entries(): Promise<Entry[]> {
+  async function readEntries(): Promise<Entry[]> {
     if (!file && !text.trim()) throw new Error(t("noDeclarations"));
-    const input = file ?? pasted(text);
-    const all = isJson(input) ? entriesOf(parse(new TextDecoder().decode(input.bytes), t)) : await rowsOf(input);
-    if (all.length === 0) throw new Error(t("noDeclarations"));
-    if (all.length > LIMITS.count) throw new Error(t("tooLarge", LIMITS));
-    return all;
+    const input = file ?? textAsUpload(text);
+    const parsedEntries = isJson(input)
+      ? entriesOf(parse(new TextDecoder().decode(input.bytes), t))
+      : await rowsOf(input);
+    if (parsedEntries.length === 0) throw new Error(t("noDeclarations"));
+    if (parsedEntries.length > LIMITS.count) throw new Error(t("tooLarge", LIMITS));
+    return parsedEntries;
   }
   function change(changes: Partial<Settings>): void {
     onChange();
     draft.set(changes);
   }
   function paste(text: string): void {
-    if (text.length > MAX_DRAFT_LENGTH) return choose(pasted(text));
+    if (text.length > MAX_DRAFT_LENGTH) return choose(textAsUpload(text));
     choose(undefined);
     draft.set({ text });
   }
@@ -154,23 +162,23 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
         </Stack>
       </div>
       {previewRequest.error && <ErrorNote error={previewRequest.error} />}
-      {previewRequest.isPending && !last && <Loading />}
-      {(last ?? previewRequest.error) && (
-        <fieldset key={`fields ${inputs}`} disabled={previewRequest.isPending}>
+      {previewRequest.isPending && !lastPreview && <Loading />}
+      {(lastPreview ?? previewRequest.error) && (
+        <fieldset key={`fields ${inputSerial}`} disabled={previewRequest.isPending}>
           <DeclarationMapping
-            last={last}
+            last={lastPreview}
             error={previewRequest.error}
             settings={settings}
             onChange={change}
             onLoad={(mapping) => {
               change({ mapping });
-              previewRequest.mutate({ file: file ?? pasted(text), mapping: withBrowserZone(mapping), defaults });
+              previewRequest.mutate({ file: file ?? textAsUpload(text), mapping: withBrowserZone(mapping), defaults });
             }}
           />
         </fieldset>
       )}
       {/* The key discards the error of an earlier input. */}
-      <Form key={inputs} submit={t("do.score")} onSubmit={() => onSubmit(entries)} />
+      <Form key={inputSerial} submit={t("do.score")} onSubmit={() => onSubmit(readEntries)} />
     </Stack>
   );
 }

@@ -64,8 +64,8 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
   const words = useWords();
   const { title } = useDeclarationWords();
   const { value, bind } = useDraft("declaration", EMPTY);
-  const country = { optional: true, pattern: "[A-Za-z]{2}", maxLength: 2, hint: t("countryHint") };
-  const amount = { optional: true, type: "number", min: 0, step: "any" };
+  const countryProps = { optional: true, pattern: "[A-Za-z]{2}", maxLength: 2, hint: t("countryHint") };
+  const amountProps = { optional: true, type: "number", min: 0, step: "any" };
   return (
     <Form submit={t("do.score")} onSubmit={() => onSubmit(async () => entriesOf([declarationOf(value)]))}>
       <div className={css.fields}>
@@ -85,10 +85,10 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
         <Input label={title("office")} optional pattern={REFERENCE} {...bind("office")} />
         <Input label={title("lines/0/hs")} hint={t("hsHint")} required pattern="(\d\d[. ]?){1,3}" {...bind("hs")} />
         <Input label={title("hs_edition")} required pattern="\d{4}" {...bind("edition")} />
-        <Input label={title("lines/0/origin")} {...country} {...bind("origin")} />
-        <Input label={title("departure")} {...country} {...bind("departure")} />
-        <Input label={title("lines/0/net_mass")} {...amount} {...bind("mass")} />
-        <Input label={title("lines/0/value")} {...amount} {...bind("value")} />
+        <Input label={title("lines/0/origin")} {...countryProps} {...bind("origin")} />
+        <Input label={title("departure")} {...countryProps} {...bind("departure")} />
+        <Input label={title("lines/0/net_mass")} {...amountProps} {...bind("mass")} />
+        <Input label={title("lines/0/value")} {...amountProps} {...bind("value")} />
         <Input
           label={t("currency")}
           required={value.value !== ""}

@@ -33,21 +33,21 @@ export function ExternalModels(props: { models: Model<ExternalCard>[]; identity:
   );
 }
 
-export function ExternalSections({ of }: { of: ExternalCard["external"] }): ReactElement {
+export function ExternalSections({ of: external }: { of: ExternalCard["external"] }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
   const format = useFormat();
   return (
     <>
-      {of.metrics.length > 0 && (
+      {external.metrics.length > 0 && (
         <Section title={t("teamFigures")}>
-          <Facts items={of.metrics.map((it) => [it.name, it.value])} />
+          <Facts items={external.metrics.map((it) => [it.name, it.value])} />
         </Section>
       )}
       <Section title={t("trainingData")}>
         <Table
           label={t("administrations")}
-          rows={of.sources}
+          rows={external.sources}
           empty=""
           columns={[
             { title: c("administration"), cell: (it) => <Member id={it.member} /> },

@@ -10,15 +10,15 @@ import { Table } from "../../ui/tables";
 import type { Federation } from "./card";
 import { AgreementLink } from "./parts";
 
-export function RunWarning({ of }: { of: Federation }): ReactElement {
+export function RunWarning({ of: federation }: { of: Federation }): ReactElement {
   const t = useText("analytics");
   const agreements = useQuery(AGREEMENTS);
   return (
     <Loaded query={agreements}>
-      {(all) =>
-        all.find((it) => it.id === of.agreement)?.among_all !== "in-force" && (
+      {(allAgreements) =>
+        allAgreements.find((it) => it.id === federation.agreement)?.among_all !== "in-force" && (
           <Note tone="suspended">
-            {t("federationEnded")} <AgreementLink id={of.agreement} />
+            {t("federationEnded")} <AgreementLink id={federation.agreement} />
           </Note>
         )
       }
@@ -26,16 +26,16 @@ export function RunWarning({ of }: { of: Federation }): ReactElement {
   );
 }
 
-export function FederatedRun({ of }: { of: Federation }): ReactElement {
+export function FederatedRun({ of: federation }: { of: Federation }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
   const format = useFormat();
   return (
     <Section title={t("federation")}>
-      <p>{t(of.secure_aggregation ? "federationSecure" : "federationPlain")}</p>
+      <p>{t(federation.secure_aggregation ? "federationSecure" : "federationPlain")}</p>
       <Table
         label={c("parties")}
-        rows={of.participants}
+        rows={federation.participants}
         empty=""
         columns={[
           { title: c("administration"), cell: (it) => <Member id={it.member} /> },

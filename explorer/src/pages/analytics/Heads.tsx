@@ -6,18 +6,18 @@ import { type Column, Table } from "../../ui/tables";
 import { atBudget, type ThreatHead, type Money, MONEY_RANKINGS, useBudget, useMetricFormat } from "./card";
 import { Interval } from "./parts";
 
-export function Threats({ of, basis }: { of: ThreatHead[]; basis: string | undefined }): ReactElement {
+export function Threats({ of: heads, basis }: { of: ThreatHead[]; basis: string | undefined }): ReactElement {
   const t = useText("analytics", "common");
   const format = useFormat();
   const { percent, decimal } = useMetricFormat();
   const { budget } = useBudget();
-  const factors = ({ importance }: ThreatHead): string =>
+  const topFactors = ({ importance }: ThreatHead): string =>
     importance
       .toSorted((a, b) => Number(b.share) - Number(a.share))
       .slice(0, 2)
       .map((it) => t.code("feature", it.feature))
       .join("; ");
-  const recall = (kind: "metrics" | "single"): Column<ThreatHead> => ({
+  const recallColumn = (kind: "metrics" | "single"): Column<ThreatHead> => ({
     title: t(`foundBy.${kind}`),
     numeric: true,
     cell: (it) => <Interval of={atBudget(it.evaluation?.[kind], budget)?.recall} show={percent} />,
@@ -29,7 +29,7 @@ export function Threats({ of, basis }: { of: ThreatHead[]; basis: string | undef
       </p>
       <Table
         label={t("threat")}
-        rows={of}
+        rows={heads}
         empty=""
         columns={[
           {
@@ -38,7 +38,7 @@ export function Threats({ of, basis }: { of: ThreatHead[]; basis: string | undef
               <>
                 <b>{t.code("threat", head.threat)}</b>
                 <div>
-                  <small>{factors(head)}</small>
+                  <small>{topFactors(head)}</small>
                 </div>
               </>
             ),
@@ -49,8 +49,8 @@ export function Threats({ of, basis }: { of: ThreatHead[]; basis: string | undef
             numeric: true,
             text: ({ evaluation }) => (evaluation ? format.number(evaluation.findings) : t("notTested")),
           },
-          recall("metrics"),
-          recall("single"),
+          recallColumn("metrics"),
+          recallColumn("single"),
           { title: "AUC", numeric: true, cell: (it) => <Interval of={it.evaluation?.metrics.auc} show={decimal} /> },
         ]}
       />
@@ -58,15 +58,15 @@ export function Threats({ of, basis }: { of: ThreatHead[]; basis: string | undef
   );
 }
 
-export function RecoveredMoney({ of }: { of: Money }): ReactElement {
+export function RecoveredMoney({ of: money }: { of: Money }): ReactElement {
   const t = useText("analytics");
   const { percent } = useMetricFormat();
   return (
     <Section title={t("atStake")}>
-      <p>{t("moneyHint", { findings: of.findings, currency: of.currency })}</p>
+      <p>{t("moneyHint", { findings: money.findings, currency: money.currency })}</p>
       <Table
         label={t("recovered")}
-        rows={of.budgets}
+        rows={money.budgets}
         empty=""
         columns={[
           { title: t("budget"), text: (it) => percent(it.percent / 100) },

@@ -1,4 +1,7 @@
-/** The hit rate of the member's controls by month: each model beside the random controls. No record is read. */
+/**
+ * Compares each model's monthly hit rate with that of the member's random controls. The numbers come from a summary, so
+ * no record is read.
+ */
 import * as Plot from "@observablehq/plot";
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
@@ -19,7 +22,7 @@ const INDEXING_POLL_MS = 1_000;
 /** The chart shows this many months; its table shows all. */
 const CHARTED_MONTHS = 12;
 
-const share = ({ findings, controls }: Counts): number => findings / controls;
+const hitRateOf = ({ findings, controls }: Counts): number => findings / controls;
 const total = (rates: Rate[]): Counts => ({
   controls: rates.reduce((sum, it) => sum + it.controls, 0),
   findings: rates.reduce((sum, it) => sum + it.findings, 0),
@@ -40,14 +43,14 @@ export default function HitRate(): ReactElement {
       {({ hit_rates, indexing }) => {
         // Newest month first; within a month, the random controls come last.
         const rates = hit_rates.toReversed();
-        const used = rates.flatMap((it) => (it.controls > 0 && it.model) || []);
-        const wanted = used.find((it) => it === model);
+        const usedModels = rates.flatMap((it) => (it.controls > 0 && it.model) || []);
+        const requestedModel = usedModels.find((it) => it === model);
         return (
           <>
             {indexing && <Note tone="suspended">{k("counting")}</Note>}
-            {!indexing && model && !wanted && <Note>{t("modelUnused", { name: model })}</Note>}
+            {!indexing && model && !requestedModel && <Note>{t("modelUnused", { name: model })}</Note>}
             {!indexing && rates.length === 0 && <Empty>{t("noHitRates")}</Empty>}
-            {rates.length > 0 && <Months rates={rates} model={wanted ?? used[0]} />}
+            {rates.length > 0 && <Months rates={rates} model={requestedModel ?? usedModels[0]} />}
           </>
         );
       }}
@@ -55,29 +58,34 @@ export default function HitRate(): ReactElement {
   );
 }
 
-/** The title compares `model` with the random controls of the months in which the model was used. */
+/**
+ * The chart of hit rates by month. Its title compares `model` with the random controls, counting only the months in
+ * which the model was used.
+ */
 function Months({ rates, model }: { rates: Rate[]; model: string | undefined }): ReactElement {
   const t = useText("analytics");
   const k = useText("resultCharts", "common");
   const format = useFormat();
   const { percent } = useMetricFormat();
-  const figure = (it: Counts): string =>
-    it.controls > 0 ? `${percent(share(it))} (${k("outOf", { part: it.findings, whole: it.controls })})` : "–";
+  const formatRate = (it: Counts): string =>
+    it.controls > 0 ? `${percent(hitRateOf(it))} (${k("outOf", { part: it.findings, whole: it.controls })})` : "–";
   const name = (it: Rate): string => it.model ?? t("randomControls");
 
-  const own = rates.filter((it) => it.model && it.model === model && it.controls > 0);
-  const random = total(rates.filter((it) => !it.model && (!model || own.some(({ month }) => month === it.month))));
-  const values = { name: model ?? "", model: figure(total(own)), random: figure(random) };
+  const modelRates = rates.filter((it) => it.model && it.model === model && it.controls > 0);
+  const random = total(
+    rates.filter((it) => !it.model && (!model || modelRates.some(({ month }) => month === it.month))),
+  );
+  const values = { name: model ?? "", model: formatRate(total(modelRates)), random: formatRate(random) };
   const title =
     random.controls > 0 ? t(model ? "hits" : "hitsRandom", values) : t(model ? "hitsAlone" : "noHits", values);
 
   const months = [...new Set(rates.map((it) => it.month))];
-  const charted = months.slice(0, CHARTED_MONTHS);
-  // A month's bars are one unit apart, and half a unit more separates the months.
+  const chartedMonths = months.slice(0, CHARTED_MONTHS);
+  // Bars are 1 unit apart within a month, and 1.5 units apart between months.
   const bars = rates
-    .filter((it) => charted.includes(it.month))
-    .map((it, at) => ({ ...it, x: share(it) || 0, y: at + charted.indexOf(it.month) / 2 }));
-  const firsts = bars.filter((it, at) => it.month !== bars[at - 1]?.month);
+    .filter((it) => chartedMonths.includes(it.month))
+    .map((it, index) => ({ ...it, x: hitRateOf(it) || 0, y: index + chartedMonths.indexOf(it.month) / 2 }));
+  const firstBarsOfMonths = bars.filter((it, index) => it.month !== bars[index - 1]?.month);
   const units = (bars.at(-1)?.y ?? 0) + 1;
   const nameWidth = 16 + 7 * Math.min(32, Math.max(...bars.map((it) => name(it).length)));
   const label = { y: "y", frameAnchor: "left", textAnchor: "start" } as const;
@@ -85,7 +93,7 @@ function Months({ rates, model }: { rates: Rate[]; model: string | undefined }):
     <div className={css.narrow}>
       <Chart
         title={title}
-        note={[t("hitsNote"), months.length > charted.length && t("lastMonths", { count: charted.length })]
+        note={[t("hitsNote"), months.length > chartedMonths.length && t("lastMonths", { count: chartedMonths.length })]
           .filter(Boolean)
           .join(" ")}
         options={{
@@ -97,7 +105,7 @@ function Months({ rates, model }: { rates: Rate[]; model: string | undefined }):
           x: { axis: null, domain: [0, Math.max(0.01, ...bars.map((it) => it.x))] },
           y: { axis: null, domain: [units - 0.5, -0.5] },
           marks: [
-            Plot.text(firsts, {
+            Plot.text(firstBarsOfMonths, {
               ...label,
               text: (it: Rate) => format.month(it.month),
               dx: -88 - nameWidth,
@@ -111,7 +119,7 @@ function Months({ rates, model }: { rates: Rate[]; model: string | undefined }):
               strokeWidth: 12,
               stroke: (it: Rate) => (it.model ? "var(--action)" : "var(--suspended)"),
             }),
-            Plot.text(bars, { x: "x", y: "y", text: figure, textAnchor: "start", dx: 6 }),
+            Plot.text(bars, { x: "x", y: "y", text: formatRate, textAnchor: "start", dx: 6 }),
           ],
         }}
         table={
@@ -122,7 +130,7 @@ function Months({ rates, model }: { rates: Rate[]; model: string | undefined }):
             columns={[
               { title: k("month"), text: (it) => format.month(it.month) },
               { title: t("selectedBy"), text: name },
-              { title: t("hitRate"), numeric: true, text: figure },
+              { title: t("hitRate"), numeric: true, text: formatRate },
               { title: t("noOutcome"), numeric: true, text: (it) => format.number(it.unlabelled) },
             ]}
           />

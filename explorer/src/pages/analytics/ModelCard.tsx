@@ -75,12 +75,13 @@ function useSentences(card: Card | undefined): { summary?: string; result?: stri
   }
   const { evaluation, parameters, data } = card;
   const summary = t("summary", { ...parameters, from: format.day(data.from), until: format.day(data.until) });
-  const finds = (basis: string, recall: string | undefined): string =>
+  const recallSentence = (basis: string, recall: string | undefined): string =>
     t("finds", { basis, budget: percent(BUDGET / 100), recall: percent(recall) });
   if (!evaluation) return { summary };
   const { random, basis } = evaluation;
-  if (random?.metrics) return { summary, result: finds("random", atBudget(random.metrics, BUDGET)?.recall.value) };
-  return { summary, result: random ? t("unknownAtBorder") : finds(basis, recallOf(evaluation, "pooled")) };
+  if (random?.metrics)
+    return { summary, result: recallSentence("random", atBudget(random.metrics, BUDGET)?.recall.value) };
+  return { summary, result: random ? t("unknownAtBorder") : recallSentence(basis, recallOf(evaluation, "pooled")) };
 }
 
 export default function ModelCard({ id }: { id: string }): ReactElement {
@@ -108,7 +109,7 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
                     <strong>{result}</strong>
                   </p>
                 )}
-                {card && status !== "withdrawn" && <Tasks model={{ id, status, card }} />}
+                {card && status !== "withdrawn" && <ModelActions model={{ id, status, card }} />}
               </Stack>
               {card?.classifier && <ClassifierSections of={card.classifier} />}
               {card && !card.classifier && status !== "withdrawn" && <SinceTraining card={card} />}
@@ -138,7 +139,7 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
   );
 }
 
-function Tasks({ model }: { model: Model }): ReactElement {
+function ModelActions({ model }: { model: Model }): ReactElement {
   const t = useText("analytics");
   const { card, status } = model;
   const query = new URLSearchParams({ model: card.reference });
@@ -162,18 +163,18 @@ function Tasks({ model }: { model: Model }): ReactElement {
   );
 }
 
-function TrainingData({ of, unit }: { of: RiskCard["data"]; unit: "rows" | "results" }): ReactElement {
+function TrainingData({ of: data, unit }: { of: RiskCard["data"]; unit: "rows" | "results" }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
   const format = useFormat();
   const { percent } = useMetricFormat();
   const { name } = useMembers();
-  const ignored = (of.ignored_fields ?? []).map((it) => `${t.code("declared", it.field)} (${name(it.member)})`);
+  const ignoredFields = (data.ignored_fields ?? []).map((it) => `${t.code("declared", it.field)} (${name(it.member)})`);
   return (
     <Section title={t("trainingData")}>
       <Table
         label={t("administrations")}
-        rows={of.sources}
+        rows={data.sources}
         empty=""
         columns={[
           { title: c("administration"), cell: (it) => <Member id={it.member} /> },
@@ -192,10 +193,10 @@ function TrainingData({ of, unit }: { of: RiskCard["data"]; unit: "rows" | "resu
       />
       <p>
         <small>
-          {t("unbiased", { findings: of.unbiased_findings, controls: of.unbiased_controls })}{" "}
-          {t("leftOut", { unlabelled: of.unlabelled, findingsOnly: of.findings_only })}{" "}
-          {of.assumed_known ? t("assumedKnown", { count: of.assumed_known }) : null}{" "}
-          {ignored.length > 0 && t("ignoredFields", { list: ignored.join("; ") })}
+          {t("unbiased", { findings: data.unbiased_findings, controls: data.unbiased_controls })}{" "}
+          {t("leftOut", { unlabelled: data.unlabelled, findingsOnly: data.findings_only })}{" "}
+          {data.assumed_known ? t("assumedKnown", { count: data.assumed_known }) : null}{" "}
+          {ignoredFields.length > 0 && t("ignoredFields", { list: ignoredFields.join("; ") })}
         </small>
       </p>
     </Section>

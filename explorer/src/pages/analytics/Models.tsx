@@ -29,13 +29,13 @@ import { ExternalModels } from "./External";
 import { Training } from "./Training";
 import { HealthWarnings, VerdictCell, WarningsCell } from "./Warnings";
 
-// Only this section loads the plotting library.
+// Loaded lazily, because only this section needs the plotting library.
 const SinceTraining = lazy(() => import("./SinceTraining"));
 
 export function Models(): ReactElement {
   const t = useText("analytics");
   const query = useQuery(MODELS);
-  const identity = useModelColumns();
+  const modelColumns = useModelColumns();
   const active = query.data?.filter(isRiskModel).find((it) => it.status === "active");
   return (
     <Loaded query={query}>
@@ -45,7 +45,7 @@ export function Models(): ReactElement {
           {/* `Training` is always mounted, so its dialog stays open when a colleague adds the first model. */}
           <Training models={models} />
           {models.some(isRiskModel) && <ModelTable models={models.filter(isRiskModel)} />}
-          {models.some(isExternal) && <ExternalModels models={models.filter(isExternal)} identity={identity} />}
+          {models.some(isExternal) && <ExternalModels models={models.filter(isExternal)} identity={modelColumns} />}
           {active && (
             <Suspense fallback={<Loading />}>
               <SinceTraining card={active.card} />
@@ -119,18 +119,18 @@ function useModelColumns(): Column<Model>[] {
 /**
  * The number of models to show at a time. It is small because the node checks the training data of every shown model.
  */
-const PAGE_MODELS = 10;
+const MODELS_PER_PAGE = 10;
 
 function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
-  const identity = useModelColumns();
+  const modelColumns = useModelColumns();
   const format = useFormat();
   const { percent } = useMetricFormat();
-  const [limit, setLimit] = useState(PAGE_MODELS);
-  const rows = models.filter((it, at) => at < limit || it.status === "active");
+  const [limit, setLimit] = useState(MODELS_PER_PAGE);
+  const rows = models.filter((it, index) => index < limit || it.status === "active");
   const budget = percent(BUDGET / 100);
-  function onRandom({ evaluation }: RiskCard): string {
+  function recallOnRandomControls({ evaluation }: RiskCard): string {
     const { random } = evaluation ?? {};
     return random && !random.metrics ? t("tooFew") : percent(atBudget(random?.metrics, BUDGET)?.recall.value);
   }
@@ -142,7 +142,7 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
         rowKey={(it) => it.id}
         empty=""
         columns={[
-          ...identity,
+          ...modelColumns,
           {
             title: t("results"),
             numeric: true,
@@ -153,7 +153,11 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
             numeric: true,
             text: ({ card }) => new Set(card.data.sources.map((it) => it.member)).size,
           },
-          { title: t("foundAt", { budget, basis: "random" }), numeric: true, text: ({ card }) => onRandom(card) },
+          {
+            title: t("foundAt", { budget, basis: "random" }),
+            numeric: true,
+            text: ({ card }) => recallOnRandomControls(card),
+          },
           {
             title: t("foundAt", { budget, basis: "controls" }),
             numeric: true,
@@ -167,7 +171,7 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
       />
       {rows.length < models.length && (
         <Actions>
-          <Button onClick={() => setLimit(limit + PAGE_MODELS)}>{c("more")}</Button>
+          <Button onClick={() => setLimit(limit + MODELS_PER_PAGE)}>{c("more")}</Button>
         </Actions>
       )}
     </>
@@ -176,7 +180,7 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
 
 function Classifiers({ models }: { models: Model<ClassifierCard>[] }): ReactElement {
   const t = useText("analytics", "common");
-  const identity = useModelColumns();
+  const modelColumns = useModelColumns();
   const format = useFormat();
   const { decimal } = useMetricFormat();
   return (
@@ -186,7 +190,7 @@ function Classifiers({ models }: { models: Model<ClassifierCard>[] }): ReactElem
         rows={models}
         empty=""
         columns={[
-          ...identity,
+          ...modelColumns,
           { title: t("images"), numeric: true, text: ({ card }) => format.number(imagesOf(card.classifier)) },
           { title: t("meanAuc"), numeric: true, text: ({ card }) => decimal(aucOf(card.classifier, "pooled")?.value) },
           {

@@ -1,4 +1,4 @@
-/** The plots and figures of a model's card. */
+/** The charts and metrics on a model's card. */
 import * as Plot from "@observablehq/plot";
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../text";
@@ -12,28 +12,28 @@ import { BudgetSelect, Interval } from "./parts";
  * The results of an evaluation. Random controls come first, because only they are representative of all declarations at
  * a border. `card` is absent for an evaluation that ran after the training.
  */
-export function Performance({ of, card }: { of: Evaluation; card?: RiskCard }): ReactElement {
+export function Performance({ of: evaluation, card }: { of: Evaluation; card?: RiskCard }): ReactElement {
   return (
     <>
       <Row>
         <BudgetSelect />
       </Row>
-      {of.basis !== "truth" && <RandomControls of={of.random} card={card} />}
-      <Methods of={of} card={card} />
+      {evaluation.basis !== "truth" && <RandomControls of={evaluation.random} card={card} />}
+      <Methods of={evaluation} card={card} />
     </>
   );
 }
 
-function RandomControls({ of, card }: { of: Evaluation["random"]; card?: RiskCard }): ReactElement {
+function RandomControls({ of: random, card }: { of: Evaluation["random"]; card?: RiskCard }): ReactElement {
   const t = useText("analytics");
   const { percent, decimal, score } = useMetricFormat();
   const { budget } = useBudget();
-  const { cases = 0, findings = 0, mean_score, metrics } = of ?? {};
-  const at = atBudget(metrics, budget);
+  const { cases = 0, findings = 0, mean_score, metrics } = random ?? {};
+  const budgetMetrics = atBudget(metrics, budget);
   return (
     <Section title={t("onRandom")}>
       <Stack>
-        {!of && card?.feature_version === 1 ? (
+        {!random && card?.feature_version === 1 ? (
           <p>{t("noRandomFigures")}</p>
         ) : (
           <p>
@@ -44,8 +44,8 @@ function RandomControls({ of, card }: { of: Evaluation["random"]; card?: RiskCar
         {metrics && (
           <Facts
             items={[
-              [t("recall"), <Interval of={at?.recall} show={percent} />],
-              [t("precision"), <Interval of={at?.precision} show={percent} />],
+              [t("recall"), <Interval of={budgetMetrics?.recall} show={percent} />],
+              [t("precision"), <Interval of={budgetMetrics?.precision} show={percent} />],
               ["AUC", <Interval of={metrics.auc} show={decimal} />],
             ]}
           />
@@ -55,23 +55,28 @@ function RandomControls({ of, card }: { of: Evaluation["random"]; card?: RiskCar
   );
 }
 
-function Methods({ of, card }: { of: Evaluation; card?: RiskCard }): ReactElement {
+function Methods({ of: evaluation, card }: { of: Evaluation; card?: RiskCard }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
   const { percent, decimal } = useMetricFormat();
   const { budget } = useBudget();
-  const selected = of.basis !== "truth";
+  const usesSelectedControls = evaluation.basis !== "truth";
   return (
-    <Section title={t(selected ? "onSelected" : "performance")}>
+    <Section title={t(usesSelectedControls ? "onSelected" : "performance")}>
       <Stack>
         <p>
-          {t("tested", { cases: of.cases, basis: of.basis, from: format.day(of.from), findings: of.findings })}{" "}
-          {card && t("sameSettings")} {selected && t("selectedHint")}
+          {t("tested", {
+            cases: evaluation.cases,
+            basis: evaluation.basis,
+            from: format.day(evaluation.from),
+            findings: evaluation.findings,
+          })}{" "}
+          {card && t("sameSettings")} {usesSelectedControls && t("selectedHint")}
         </p>
-        <GainCurves of={of} budget={budget} />
+        <GainCurves of={evaluation} budget={budget} />
         <Table
           label={t("method")}
-          rows={of.methods.map((it) => ({ ...it, ...atBudget(it.metrics, budget) }))}
+          rows={evaluation.methods.map((it) => ({ ...it, ...atBudget(it.metrics, budget) }))}
           empty=""
           columns={[
             { title: t("method"), text: (it) => t.code("method", it.method) },
@@ -94,22 +99,22 @@ const STROKES: Record<string, { stroke: string; strokeWidth: number; strokeDasha
   random: { stroke: "var(--secondary)", strokeWidth: 1 },
 };
 
-function GainCurves({ of, budget }: { of: Evaluation; budget: number }): ReactElement {
+function GainCurves({ of: evaluation, budget }: { of: Evaluation; budget: number }): ReactElement {
   const t = useText("analytics");
   const { percent } = useMetricFormat();
-  const curves = of.methods.filter((it) => it.method in STROKES);
-  const [pooled, local] = ["pooled", "local"].map((method) => recallOf(of, method, budget));
-  const gain = atBudget(of.gain, budget)?.recall;
+  const curves = evaluation.methods.filter((it) => it.method in STROKES);
+  const [pooled, local] = ["pooled", "local"].map((method) => recallOf(evaluation, method, budget));
+  const gain = atBudget(evaluation.gain, budget)?.recall;
   const values = { budget: percent(budget / 100), pooled: percent(pooled), local: percent(local) };
-  const steps = curves[0]?.curve.map((_, at, all) => ({ at, share: (at + 1) / all.length })) ?? [];
+  const steps = curves[0]?.curve.map((_, index, all) => ({ at: index, share: (index + 1) / all.length })) ?? [];
   // The curves cross and end at the same point, so the legend is drawn in the empty lower right corner.
   const marks = curves.flatMap(({ method, curve }, row) => {
     const y = 0.32 - 0.08 * row;
-    const points = [0, ...curve].map((recall, at) => [at / curve.length, Number(recall)]);
-    const sample = [0.62, 0.68].map((x) => [x, y]);
+    const points = [0, ...curve].map((recall, index) => [index / curve.length, Number(recall)]);
+    const legendLine = [0.62, 0.68].map((x) => [x, y]);
     return [
       Plot.line(points, STROKES[method]),
-      Plot.line(sample, STROKES[method]),
+      Plot.line(legendLine, STROKES[method]),
       Plot.text([[0.7, y]], { text: () => t.code("method", method), textAnchor: "start" }),
     ];
   });
@@ -149,12 +154,12 @@ function GainCurves({ of, budget }: { of: Evaluation; budget: number }): ReactEl
 /** The chart shows this many factors; its table shows all. */
 const CHARTED_FACTORS = 8;
 
-export function Importance({ of }: { of: RiskCard["importance"] }): ReactElement | undefined {
+export function Importance({ of: importance }: { of: RiskCard["importance"] }): ReactElement | undefined {
   const t = useText("analytics");
   const { percent } = useMetricFormat();
-  const rows = of.map((it) => ({ name: t.code("feature", it.feature), share: Number(it.share) }));
+  const rows = importance.map((it) => ({ name: t.code("feature", it.feature), share: Number(it.share) }));
   const charted = rows.sort((a, b) => b.share - a.share).slice(0, CHARTED_FACTORS);
-  const place = { x: "share", y: "name" };
+  const position = { x: "share", y: "name" };
   return (
     rows[0] && (
       <Section title={t("factors")}>
@@ -170,9 +175,9 @@ export function Importance({ of }: { of: RiskCard["importance"] }): ReactElement
             x: { axis: null },
             y: { domain: charted.map((it) => it.name), label: null, tickSize: 0, padding: 0.4 },
             marks: [
-              Plot.barX(charted, { ...place, fill: "var(--action)" }),
+              Plot.barX(charted, { ...position, fill: "var(--action)" }),
               Plot.text(charted, {
-                ...place,
+                ...position,
                 text: (it: { share: number }) => percent(it.share),
                 textAnchor: "start",
                 dx: 6,

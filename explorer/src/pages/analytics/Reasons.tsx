@@ -1,4 +1,4 @@
-/** The reasons of a score and the cautions about it, in the user's language. */
+/** Explains the reasons for a score in the user's language. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
@@ -38,9 +38,10 @@ export function useWording(): Wording {
       const kinds = names.length > 0 ? ` (${names.join("; ")})` : "";
       const finding = t.code("findingOf", threat);
       const counts = { controls, findings, kinds, finding, members: feature.startsWith("rate_own_") ? 0 : members };
-      // `value` is the ratio of actual to expected findings, so even many findings can be no more than expected.
-      const usual = findings > 0 && value <= 1 ? ` ${t("why.usual")}` : "";
-      return t(recent ? "why.recent" : "why.rate", counts) + usual;
+      // `value` is the ratio of actual to expected findings. If it is at most 1, add that the number of findings is not
+      // unusual.
+      const usualNote = findings > 0 && value <= 1 ? ` ${t("why.usual")}` : "";
+      return t(recent ? "why.recent" : "why.rate", counts) + usualNote;
     }
     // All other features are natural logarithms.
     const amount = format.number(Math.exp(value), { maximumSignificantDigits: relative ? 2 : 3 });
@@ -51,8 +52,8 @@ export function useWording(): Wording {
   // of the key, since it contains every number that the translation uses.
   const sentenceCache = new Map<string, string>();
   return {
-    reason(reason, of) {
-      const threat = of?.threat ?? "overall";
+    reason(reason, threatScore) {
+      const threat = threatScore?.threat ?? "overall";
       const { feature, text, members, irregularities } = reason;
       if (!(t.has(`feature.${feature}`) && t.has(`findingOf.${threat}`))) return text;
       const key = [feature, text, threat, members, irregularities].join();
@@ -67,30 +68,30 @@ export function useWording(): Wording {
 }
 
 /**
- * Returns the URL of the control results for the operator that a reason is about. This is the declaration's first
- * operator with the role that the feature names.
+ * Returns the URL that lists the control results of the operator that a reason is about. The feature's name contains a
+ * role, such as `importer`; the declaration's first operator with that role is used.
  */
-function controlsOf({ feature, controls }: Reason, declaration?: Json): string | undefined {
-  const named = listAt(declaration, "/operators").find((it) => feature.split("_").includes(textAt(it, "/role")));
-  if (!named || controls === 0) return undefined;
-  return `/controls?${new URLSearchParams({ operator: `${textAt(named, "/scheme")} ${textAt(named, "/value")}` })}`;
+function operatorControlsUrl({ feature, controls }: Reason, declaration?: Json): string | undefined {
+  const operator = listAt(declaration, "/operators").find((it) => feature.split("_").includes(textAt(it, "/role")));
+  if (!operator || controls === 0) return undefined;
+  return `/controls?${new URLSearchParams({ operator: `${textAt(operator, "/scheme")} ${textAt(operator, "/value")}` })}`;
 }
 
-/** The reasons of the overall score, or those of one threat. */
-export function Reasons({ of, threat }: { of: ScoredEntry; threat?: Threat }): ReactElement {
+/** Lists the reasons for the overall score, or for the score of `threat` if it is set. */
+export function Reasons({ of: entry, threat }: { of: ScoredEntry; threat?: Threat }): ReactElement {
   const t = useText("analytics");
   const l = useText("resultLinks");
   const wording = useWording();
-  const { reasons, line } = threat ?? of;
+  const { reasons, line } = threat ?? entry;
   return (
     <>
-      {listAt(of.declaration, "/lines").length > 1 && <p>{t("lineIs", { line: String(line) })}</p>}
+      {listAt(entry.declaration, "/lines").length > 1 && <p>{t("lineIs", { line: String(line) })}</p>}
       {reasons.length === 0 && <p>{t("noReasons")}</p>}
       <ul className={css.reasons}>
         {reasons.map((reason) => {
           const raises = reason.contribution > 0;
           const effect = t(raises ? "raises" : "lowers");
-          const href = controlsOf(reason, of.declaration);
+          const href = operatorControlsUrl(reason, entry.declaration);
           return (
             <li key={reason.feature} data-tone={raises ? "ended" : "valid"}>
               <span role="img" aria-label={effect} title={effect}>

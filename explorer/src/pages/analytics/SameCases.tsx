@@ -19,7 +19,7 @@ import { type Review, type ModelReview, useReview } from "./review";
 import { ReviewNotes, VerdictMark } from "./Warnings";
 
 export type Pair = [Model<RiskCard>, Model<RiskCard>];
-export type Fact<T> = [label: string, cell: (of: T) => ReactNode];
+export type Fact<T> = [label: string, cell: (model: T) => ReactNode];
 
 /** The comparison. With `brief`, it shows only the first table, which covers all of the member's controls. */
 export function SameCases({ pair, brief }: { pair: Pair; brief?: boolean }): ReactElement {
@@ -34,15 +34,21 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
   const { budget } = useBudget();
   const { cases, findings, from, until, difference } = review;
   const models = review.models.filter((it) => it !== undefined);
-  const counts = (of: { cases: number; findings: number }): string =>
-    t("casesAndFindings", { cases: of.cases, findings: of.findings });
-  function figures(metrics: (of: ModelReview) => Metrics | undefined): Fact<ModelReview>[] {
-    const at = (it: ModelReview) => atBudget(metrics(it), budget);
-    const top = { budget: percent(budget / 100) };
+  const formatCounts = (group: { cases: number; findings: number }): string =>
+    t("casesAndFindings", { cases: group.cases, findings: group.findings });
+  function metricFacts(metrics: (modelReview: ModelReview) => Metrics | undefined): Fact<ModelReview>[] {
+    const budgetMetrics = (it: ModelReview) => atBudget(metrics(it), budget);
+    const budgetText = { budget: percent(budget / 100) };
     return [
       ["AUC", (it) => metrics(it) && <Interval of={metrics(it)?.auc} show={decimal} />],
-      [t("recallAt", top), (it) => at(it) && <Interval of={at(it)?.recall} show={percent} />],
-      [t("precisionAt", top), (it) => at(it) && <Interval of={at(it)?.precision} show={percent} />],
+      [
+        t("recallAt", budgetText),
+        (it) => budgetMetrics(it) && <Interval of={budgetMetrics(it)?.recall} show={percent} />,
+      ],
+      [
+        t("precisionAt", budgetText),
+        (it) => budgetMetrics(it) && <Interval of={budgetMetrics(it)?.precision} show={percent} />,
+      ],
     ];
   }
   const sections: [title: string, facts: Fact<ModelReview>[]][] = [
@@ -50,7 +56,7 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
       t("onSelected"),
       [
         [t("judged"), (it) => cases > 0 && <VerdictMark of={it.verdict} />],
-        ...figures((it) => metricsOf(it.evaluation)),
+        ...metricFacts((it) => metricsOf(it.evaluation)),
       ],
     ],
     [
@@ -61,11 +67,11 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
           ({ evaluation: { random } = {} }) =>
             random && (
               <>
-                {counts(random)} {!random.metrics && <b>({t("tooFew")})</b>}
+                {formatCounts(random)} {!random.metrics && <b>({t("tooFew")})</b>}
               </>
             ),
         ],
-        ...figures((it) => it.evaluation?.random?.metrics),
+        ...metricFacts((it) => it.evaluation?.random?.metrics),
       ],
     ],
     [
@@ -75,7 +81,8 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
         ({ threats: { [name]: head } }) =>
           head ? (
             <>
-              <Interval of={atBudget(head.metrics, budget)?.recall} show={percent} /> <small>{counts(head)}</small>
+              <Interval of={atBudget(head.metrics, budget)?.recall} show={percent} />{" "}
+              <small>{formatCounts(head)}</small>
             </>
           ) : (
             t("notTested")
@@ -98,11 +105,11 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
   const [value = 0, low = 0, high = 0] = difference
     ? [difference.auc.value, difference.auc.low, difference.auc.high].map(Number)
     : [];
-  const lead = !difference ? "unknown" : low > 0 ? "first" : high < 0 ? "second" : "chance";
+  const winner = !difference ? "unknown" : low > 0 ? "first" : high < 0 ? "second" : "chance";
   return (
     <>
       <p>
-        <b>{t(`lead.${lead}`, { first, second })}</b>{" "}
+        <b>{t(`lead.${winner}`, { first, second })}</b>{" "}
         {until
           ? t("sameCases", { cases, findings, from: format.day(from), until: format.day(until) })
           : t("noLaterCases", { from: format.day(from) })}{" "}
@@ -118,10 +125,12 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
   );
 }
 
-/** A table of the facts that at least one of the named models has. */
+/**
+ * A table with one column for each model and one row for each fact. A row is omitted if no model has a value for it.
+ */
 export function SideBySide<T>(props: { title: string; facts: Fact<T>[]; of: [name: string, T][] }): ReactNode {
-  const { title, facts, of } = props;
-  const rows = facts.filter(([, cell]) => of.some(([, it]) => cell(it)));
+  const { title, facts, of: models } = props;
+  const rows = facts.filter(([, cell]) => models.some(([, it]) => cell(it)));
   return (
     rows.length > 0 && (
       <div className={css.compared}>
@@ -132,7 +141,7 @@ export function SideBySide<T>(props: { title: string; facts: Fact<T>[]; of: [nam
           empty=""
           columns={[
             { title, text: ([label]) => label },
-            ...of.map(([name, it]) => ({ title: name, cell: ([, cell]: Fact<T>) => cell(it) || "–" })),
+            ...models.map(([name, it]) => ({ title: name, cell: ([, cell]: Fact<T>) => cell(it) || "–" })),
           ]}
         />
       </div>

@@ -1,4 +1,4 @@
-/** The scores of an input with their reasons, and the declarations that the node refused. */
+/** Shows the scored declarations with their reasons, and the declarations that the node refused. */
 import { Fragment, type ReactElement, useMemo, useState } from "react";
 import { DownloadErrors, Errors, Rows } from "../../import/parts";
 import { useFormat, useText } from "../../text";
@@ -19,13 +19,13 @@ const MAX_PROBLEM_LENGTH = 1_000;
 
 const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "start" });
 
-export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): ReactElement {
+export function Scores({ of: outcome, model }: { of: Outcome; model: Model<RiskCard> }): ReactElement {
   const t = useText("analytics");
   const { score } = useMetricFormat();
-  const { scored, refused } = of;
+  const { scored, refused } = outcome;
   const { card } = model;
-  const only = scored.length === 1 && refused.length === 0 ? scored[0] : undefined;
-  // Only models with feature version 1 were not trained to handle missing fields.
+  const singleEntry = scored.length === 1 && refused.length === 0 ? scored[0] : undefined;
+  // Warn about missing fields only for feature version 1. Later models are trained to handle them.
   const incomplete =
     card.feature_version === 1 &&
     scored.some((it) => it.reasons.some(({ feature, value }) => typeof value !== "number" && !isRelative(feature)));
@@ -37,20 +37,20 @@ export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): 
   return (
     <div ref={reveal} className={css.result}>
       <Stack>
-        {only ? (
-          <Verdict tone="neutral" then={only.random && `${t("drawn")}.`} of={of}>
-            {t("scoredOne", { reference: only.reference ?? "", score: score(only.score) })}
+        {singleEntry ? (
+          <Verdict tone="neutral" then={singleEntry.random && `${t("drawn")}.`} of={outcome}>
+            {t("scoredOne", { reference: singleEntry.reference ?? "", score: score(singleEntry.score) })}
           </Verdict>
         ) : (
           <Verdict
             tone={scored.length === 0 ? "ended" : refused.length > 0 ? "suspended" : "valid"}
             then={refused.length > 0 && t("refusedMany", { count: refused.length })}
-            of={of}
+            of={outcome}
           >
             {t("scoredMany", { count: scored.length })}
           </Verdict>
         )}
-        <HealthWarnings model={model} also={of.warnings} />
+        <HealthWarnings model={model} also={outcome.warnings} />
         <HealthVerdict model={model} />
         {incomplete && <Note tone="suspended">{t("incomplete")}</Note>}
         {(["someAbsent", "someUnchecked", "someLater"] as const).map(
@@ -76,10 +76,14 @@ export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): 
             </Actions>
           </Section>
         )}
-        {only ? <SingleScore of={only} outcome={of} /> : scored.length > 0 && <Ranking of={of} />}
+        {singleEntry ? (
+          <SingleScore of={singleEntry} outcome={outcome} />
+        ) : (
+          scored.length > 0 && <Ranking of={outcome} />
+        )}
         {scored.length > 0 && (
           <small>
-            ▲ {t("raises")}. ▼ {t("lowers")}. {t("basis", { model: of.model, results: of.results })}{" "}
+            ▲ {t("raises")}. ▼ {t("lowers")}. {t("basis", { model: outcome.model, results: outcome.results })}{" "}
             {card.feature_version > 1 && t("byDirection")}{" "}
             {card.calibration ? t("calibrated", card.calibration) : t("uncalibrated")}{" "}
             {scored.some((it) => it.at_stake) && t("stakeHint")}
@@ -90,42 +94,42 @@ export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): 
   );
 }
 
-function SingleScore({ of, outcome }: { of: ScoredEntry; outcome: Outcome }): ReactElement {
+function SingleScore({ of: entry, outcome }: { of: ScoredEntry; outcome: Outcome }): ReactElement {
   const t = useText("analytics", "common");
   return (
     <>
-      <Cautions of={of} />
-      {of.at_stake && (
+      <Cautions of={entry} />
+      {entry.at_stake && (
         <p>
-          {t("atStake")}: <Money of={of.at_stake} />
+          {t("atStake")}: <Money of={entry.at_stake} />
         </p>
       )}
       <Section title={t("reasons")}>
         <div>
-          <Reasons of={of} />
+          <Reasons of={entry} />
         </div>
       </Section>
-      {of.threats?.length ? (
+      {entry.threats?.length ? (
         <Section title={t("threats")}>
-          {of.threats.map((it) => (
-            <ScoreWithReasons key={it.threat} of={of} threat={it} />
+          {entry.threats.map((it) => (
+            <ScoreWithReasons key={it.threat} of={entry} threat={it} />
           ))}
         </Section>
       ) : null}
-      <ExportScores of={outcome} rows={[of]} />
+      <ExportScores of={outcome} rows={[entry]} />
     </>
   );
 }
 
-function Ranking({ of }: { of: Outcome }): ReactElement {
+function Ranking({ of: outcome }: { of: Outcome }): ReactElement {
   const t = useText("analytics", "common");
   const { score } = useMetricFormat();
-  const { scored } = of;
+  const { scored } = outcome;
   const orders = useMemo(() => ordersOf(scored), [scored]);
   const threats = useMemo(() => threatsOf(scored), [scored]);
   const [order, setOrder] = useState(OVERALL);
   const rows = useMemo(() => ranked(scored, order), [scored, order]);
-  const unranked = rows.filter((it) => order.valueOf(it) === undefined).length;
+  const unrankedCount = rows.filter((it) => order.valueOf(it) === undefined).length;
   const name = ({ currency, threat = "overall" }: Order): string =>
     currency ? `${t("atStake")}: ${currency}` : t.code("threat", threat);
   return (
@@ -141,8 +145,8 @@ function Ranking({ of }: { of: Outcome }): ReactElement {
           />
         </Row>
       )}
-      {unranked > 0 && <Note tone="suspended">{t("unranked", { count: unranked })}</Note>}
-      <ExportScores of={of} rows={rows} />
+      {unrankedCount > 0 && <Note tone="suspended">{t("unranked", { count: unrankedCount })}</Note>}
+      <ExportScores of={outcome} rows={rows} />
       <div className={css.scores}>
         <Rows<ScoredEntry>
           key={order.key}
@@ -177,12 +181,12 @@ function Ranking({ of }: { of: Outcome }): ReactElement {
 }
 
 /** The scores of all threats share one cell, because a column for each leaves no room for the reasons. */
-function ThreatScores({ of, sorted }: { of: ScoredEntry; sorted: string | undefined }): ReactElement {
+function ThreatScores({ of: entry, sorted }: { of: ScoredEntry; sorted: string | undefined }): ReactElement {
   const t = useText("analytics");
   const { score } = useMetricFormat();
   return (
     <dl className={css.threats}>
-      {of.threats?.map((threat) => (
+      {entry.threats?.map((threat) => (
         <Fragment key={threat.threat}>
           <dt data-sorted={threat.threat === sorted}>{t.code("threat", threat.threat)}</dt>
           <dd data-sorted={threat.threat === sorted}>{score(threat.score)}</dd>
@@ -193,19 +197,19 @@ function ThreatScores({ of, sorted }: { of: ScoredEntry; sorted: string | undefi
 }
 
 /** The reasons for the score by which the list is sorted. The user can expand the reasons for the other scores. */
-function Explanation({ of, threat }: { of: ScoredEntry; threat: string | undefined }): ReactElement {
+function Explanation({ of: entry, threat }: { of: ScoredEntry; threat: string | undefined }): ReactElement {
   const t = useText("analytics");
   const [open, setOpen] = useState(false);
-  const shown = threatOf(of, threat);
-  const others = [undefined, ...(of.threats ?? [])].filter((it) => it !== shown);
+  const shownThreat = threatOf(entry, threat);
+  const others = [undefined, ...(entry.threats ?? [])].filter((it) => it !== shownThreat);
   return (
     <>
-      <Reasons of={of} threat={shown} />
-      <Cautions of={of} />
+      <Reasons of={entry} threat={shownThreat} />
+      <Cautions of={entry} />
       {others.length > 0 && (
         <details onToggle={(it) => setOpen(it.currentTarget.open)}>
           <summary>{t("otherReasons")}</summary>
-          {open && others.map((it) => <ScoreWithReasons key={it?.threat ?? ""} of={of} threat={it} />)}
+          {open && others.map((it) => <ScoreWithReasons key={it?.threat ?? ""} of={entry} threat={it} />)}
         </details>
       )}
     </>
@@ -213,7 +217,7 @@ function Explanation({ of, threat }: { of: ScoredEntry; threat: string | undefin
 }
 
 /** One score of a declaration with its name and reasons. */
-function ScoreWithReasons({ of, threat }: { of: ScoredEntry; threat?: Threat }): ReactElement {
+function ScoreWithReasons({ of: entry, threat }: { of: ScoredEntry; threat?: Threat }): ReactElement {
   const t = useText("analytics");
   const { score } = useMetricFormat();
   return (
@@ -221,10 +225,10 @@ function ScoreWithReasons({ of, threat }: { of: ScoredEntry; threat?: Threat }):
       <b>
         {t("reason", {
           factor: t.code("threat", threat?.threat ?? "overall"),
-          explanation: score((threat ?? of).score),
+          explanation: score((threat ?? entry).score),
         })}
       </b>
-      <Reasons of={of} threat={threat} />
+      <Reasons of={entry} threat={threat} />
     </div>
   );
 }
@@ -252,9 +256,11 @@ function ExportScores({ of: outcome, rows }: { of: Outcome; rows: ScoredEntry[] 
   const i = useText("import");
   const wording = useWording();
   function cells(): Cell[][] {
-    const reasons = (of: ScoredEntry, threat?: Threat): string =>
-      (threat ?? of).reasons.map((it) => `${it.contribution > 0 ? "▲" : "▼"} ${wording.reason(it, threat)}`).join(" ");
-    const columns: [title: string, cell: (of: ScoredEntry) => Cell][] = [
+    const reasons = (entry: ScoredEntry, threat?: Threat): string =>
+      (threat ?? entry).reasons
+        .map((it) => `${it.contribution > 0 ? "▲" : "▼"} ${wording.reason(it, threat)}`)
+        .join(" ");
+    const columns: [title: string, cell: (entry: ScoredEntry) => Cell][] = [
       [t("reference"), (it) => it.reference],
       [t("model"), () => model],
       [t("score"), (it) => it.score],
@@ -266,19 +272,19 @@ function ExportScores({ of: outcome, rows }: { of: Outcome; rows: ScoredEntry[] 
       [t("laterResults"), (it) => c(it.later_results ? "yes" : "no")],
     ];
     for (const name of threatsOf(rows)) {
-      const add = (title: string, cell: (threat: Threat, of: ScoredEntry) => Cell): unknown =>
+      const addColumn = (title: string, cell: (threat: Threat, entry: ScoredEntry) => Cell): unknown =>
         columns.push([
           t("reason", { factor: t.code("threat", name), explanation: title }),
-          (of) => {
-            const threat = threatOf(of, name);
-            return threat && cell(threat, of);
+          (entry) => {
+            const threat = threatOf(entry, name);
+            return threat && cell(threat, entry);
           },
         ]);
-      add(t("score"), (it) => it.score);
-      add(t("line"), (it) => it.line);
-      add(t("reasons"), (it, of) => reasons(of, it));
+      addColumn(t("score"), (it) => it.score);
+      addColumn(t("line"), (it) => it.line);
+      addColumn(t("reasons"), (it, entry) => reasons(entry, it));
       if (rows.some((it) => threatOf(it, name)?.found_codes?.length))
-        add(t("foundCodes"), (it) => it.found_codes?.join(" "));
+        addColumn(t("foundCodes"), (it) => it.found_codes?.join(" "));
     }
     if (rows.some((it) => it.at_stake)) {
       columns.push(

@@ -21,13 +21,13 @@ export function Scoring(): ReactElement {
   const query = useQuery(MODELS);
   return (
     <Loaded query={query}>
-      {(all) => {
-        const models = scoringModels(all);
-        const chosen =
+      {(allModels) => {
+        const models = scoringModels(allModels);
+        const chosenModel =
           models.find((it) => it.card.reference === value.model) ??
           models.find((it) => it.status === "active") ??
           models[0];
-        return chosen ? <Scorer models={models} model={chosen} /> : <NoModels />;
+        return chosenModel ? <Scorer models={models} model={chosenModel} /> : <NoModels />;
       }}
     </Loaded>
   );
@@ -41,7 +41,7 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
   const { card } = model;
   const [scores, setScores] = useState<{ of: Outcome; model: Model<RiskCard> }>();
   const [progress, setProgress] = useState<ScoringProgress>();
-  const running = useRef<AbortController>(undefined);
+  const abortController = useRef<AbortController>(undefined);
   const input = filters.value.input === "file" ? "file" : "form";
   const Source = input === "file" ? DeclarationFile : DeclarationForm;
   /**
@@ -49,19 +49,19 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
    * an error.
    */
   function reset(): void {
-    running.current?.abort();
+    abortController.current?.abort();
     setScores(undefined);
     setProgress(undefined);
   }
   useEffect(() => reset, [card.reference, input]);
   async function submit(read: () => Promise<Entry[]>): Promise<void> {
     reset();
-    const { signal } = (running.current = new AbortController());
+    const { signal } = (abortController.current = new AbortController());
     try {
       const entries = await read();
       signal.throwIfAborted();
-      const of = await scoreAll(card.reference, entries, signal, setProgress);
-      if (!signal.aborted) setScores({ of, model });
+      const outcome = await scoreAll(card.reference, entries, signal, setProgress);
+      if (!signal.aborted) setScores({ of: outcome, model });
     } catch (error) {
       if (!signal.aborted) throw error;
     } finally {

@@ -15,28 +15,30 @@ const SERIES = [
   { key: "irregular", stroke: "var(--suspended)", strokeWidth: 4, dy: 7 },
 ] as const;
 
-export function Segments({ of }: { of: Evaluation }): ReactElement | false {
+export function Segments({ of: evaluation }: { of: Evaluation }): ReactElement | false {
   const t = useText("analytics");
   const format = useFormat();
   const { percent, decimal } = useMetricFormat();
-  const times = (ratio: number): string => format.number(ratio, { minimumFractionDigits: 1, maximumFractionDigits: 1 });
-  const part = (count: number, cases: number): string => `${format.number(count)} (${percent(count / cases)})`;
-  // The two shares have different averages, so only their ratios to those averages can be compared.
-  const selected = Math.ceil((of.cases * BUDGET) / 100);
-  const rows = of.segments.map((segment) => ({
+  const formatRatio = (ratio: number): string =>
+    format.number(ratio, { minimumFractionDigits: 1, maximumFractionDigits: 1 });
+  const formatShare = (count: number, cases: number): string => `${format.number(count)} (${percent(count / cases)})`;
+  // The selection rate and the finding rate have different averages. To make them comparable, divide each rate by its
+  // average.
+  const selectedCount = Math.ceil((evaluation.cases * BUDGET) / 100);
+  const rows = evaluation.segments.map((segment) => ({
     ...segment,
     name: segment.origin ? format.country(segment.origin) : t.code("segment", segment.kind),
     ratio: {
-      selected: segment.selected / segment.cases / (selected / of.cases),
-      irregular: segment.findings / segment.cases / (of.findings / of.cases),
+      selected: segment.selected / segment.cases / (selectedCount / evaluation.cases),
+      irregular: segment.findings / segment.cases / (evaluation.findings / evaluation.cases),
     },
   }));
   type Row = (typeof rows)[number];
   const origins = rows.filter((it) => it.origin);
-  // The excess is weighted by the number of cases, so that the chart's title does not name a rare origin with a single
-  // selection.
+  // The chart's title shows the most over-selected origin. Weight by the number of cases, so that a rare origin with a
+  // single selection does not rank first.
   const excess = ({ cases, ratio }: Row): number => cases * (ratio.selected - ratio.irregular);
-  const [first] = origins.toSorted((a, b) => excess(b) - excess(a));
+  const [mostOverSelected] = origins.toSorted((a, b) => excess(b) - excess(a));
   const table = (
     <Table
       label={t("segment")}
@@ -45,18 +47,18 @@ export function Segments({ of }: { of: Evaluation }): ReactElement | false {
       columns={[
         { title: t("segment"), text: (it) => it.name },
         { title: t("cases"), numeric: true, text: (it) => format.number(it.cases) },
-        { title: t("irregular"), numeric: true, text: (it) => part(it.findings, it.cases) },
-        { title: t("relative.irregular"), numeric: true, text: (it) => times(it.ratio.irregular) },
-        { title: t("selected"), numeric: true, text: (it) => part(it.selected, it.cases) },
-        { title: t("relative.selected"), numeric: true, text: (it) => times(it.ratio.selected) },
+        { title: t("irregular"), numeric: true, text: (it) => formatShare(it.findings, it.cases) },
+        { title: t("relative.irregular"), numeric: true, text: (it) => formatRatio(it.ratio.irregular) },
+        { title: t("selected"), numeric: true, text: (it) => formatShare(it.selected, it.cases) },
+        { title: t("relative.selected"), numeric: true, text: (it) => formatRatio(it.ratio.selected) },
         { title: "AUC", numeric: true, text: (it) => decimal(it.auc) },
       ]}
     />
   );
-  if (!first) return rows.length > 0 && <Section title={t("segments")}>{table}</Section>;
+  if (!mostOverSelected) return rows.length > 0 && <Section title={t("segments")}>{table}</Section>;
   const marks = SERIES.flatMap(({ key, ...style }) => {
     const x = (it: Row): number => it.ratio[key];
-    const text = (it: Row): string => `${times(x(it))}× ${it === origins[0] ? t(`series.${key}`) : ""}`;
+    const text = (it: Row): string => `${formatRatio(x(it))}× ${it === origins[0] ? t(`series.${key}`) : ""}`;
     return [
       Plot.ruleY(origins, { ...style, y: "name", x1: 0, x2: x }),
       Plot.text(origins, {
@@ -76,9 +78,9 @@ export function Segments({ of }: { of: Evaluation }): ReactElement | false {
     <Section title={t("segments")}>
       <Chart
         title={t("originRatios", {
-          name: first.name,
-          selected: times(first.ratio.selected),
-          irregular: times(first.ratio.irregular),
+          name: mostOverSelected.name,
+          selected: formatRatio(mostOverSelected.ratio.selected),
+          irregular: formatRatio(mostOverSelected.ratio.irregular),
         })}
         note={t("segmentsHint")}
         options={{

@@ -1,4 +1,4 @@
-/** The node's test of a model on the controls since its training, or on a chosen period. */
+/** Shows how well a model performs on the controls carried out since its training, or in a chosen period. */
 import * as Plot from "@observablehq/plot";
 import { type ReactElement, useState } from "react";
 import { useFormat, useText } from "../../text";
@@ -38,11 +38,11 @@ function Results({ review, card }: { review: Review; card: TestedCard }): ReactE
   const t = useText("analytics");
   const format = useFormat();
   const { percent, decimal } = useMetricFormat();
-  const [of] = review.models;
+  const [modelReview] = review.models;
   const [open, setOpen] = useState(false);
-  const { verdict, evaluation, recent, selections } = of;
+  const { verdict, evaluation, recent, selections } = modelReview;
   const { cases, findings, random, metrics } = recent;
-  const heads = card.threats?.map((it) => ({ ...it, evaluation: of.threats[it.threat] }));
+  const heads = card.threats?.map((it) => ({ ...it, evaluation: modelReview.threats[it.threat] }));
   return (
     <>
       <Verdict tone={toneOf(verdict)}>{t.code("standing", verdict)}</Verdict>
@@ -67,8 +67,8 @@ function Results({ review, card }: { review: Review; card: TestedCard }): ReactE
       <ReviewNotes of={review} cards={card.warnings} />
       {evaluation && (
         <>
-          <Months of={of} card={card} />
-          <Calibration of={of} card={card} />
+          <Months of={modelReview} card={card} />
+          <Calibration of={modelReview} card={card} />
           <details className={css.figures} open={open} onToggle={(it) => setOpen(it.currentTarget.open)}>
             <summary>{t("allFigures")}</summary>
             {open && (
@@ -95,13 +95,13 @@ type Kind = keyof typeof KINDS;
 type Point = CaseGroup & { kind: Kind };
 
 const kindsOf = (points: Point[]): Kind[] => [...new Set(points.map((it) => it.kind))];
-const pointsOf = <T,>(of: (kind: Kind) => T[]): (T & { kind: Kind })[] =>
-  (["random", "selected"] as const).flatMap((kind) => of(kind).map((it) => ({ ...it, kind })));
+const pointsOf = <T,>(groupsOf: (kind: Kind) => T[]): (T & { kind: Kind })[] =>
+  (["random", "selected"] as const).flatMap((kind) => groupsOf(kind).map((it) => ({ ...it, kind })));
 
 const FRAME = { height: 300, marginLeft: 48, marginTop: 52, marginBottom: 44 };
 const GUIDE = { stroke: "var(--secondary)", strokeDasharray: "3 4" };
 
-/** Returns the parts that both charts have: the legend, and the columns with the kind and the number of cases. */
+/** Returns the legend and the table columns that {@link Months} and {@link Calibration} share. */
 function useParts(points: Point[]): { legend: Plot.Markish[]; columns: Column<Point>[] } {
   const t = useText("analytics");
   const format = useFormat();
@@ -123,12 +123,12 @@ function useParts(points: Point[]): { legend: Plot.Markish[]; columns: Column<Po
 /** The maximum number of month labels that fit on a phone. */
 const MONTH_LABELS = 3;
 
-function Months({ of, card }: { of: ModelReview; card: TestedCard }): ReactElement {
+function Months({ of: modelReview, card }: { of: ModelReview; card: TestedCard }): ReactElement {
   const t = useText("analytics");
   const k = useText("resultCharts");
   const format = useFormat();
   const { decimal } = useMetricFormat();
-  const rows = pointsOf((kind) => Object.entries(of[kind].months).map(([month, it]) => ({ ...it, month })));
+  const rows = pointsOf((kind) => Object.entries(modelReview[kind].months).map(([month, it]) => ({ ...it, month })));
   const points = rows.flatMap(({ auc, ...it }) =>
     auc ? [{ ...it, y: Number(auc.value), y1: Number(auc.low), y2: Number(auc.high) }] : [],
   );
@@ -140,23 +140,23 @@ function Months({ of, card }: { of: ModelReview; card: TestedCard }): ReactEleme
   const first = Math.min(...rows.map(x));
   const end = Math.max(...rows.map(x)) + 1;
   const step = Math.ceil((end - first) / MONTH_LABELS);
-  const onRandom = card.evaluation?.random?.metrics;
-  const onCard = (onRandom ?? metricsOf(card.evaluation))?.auc.value;
+  const randomMetrics = card.evaluation?.random?.metrics;
+  const cardAuc = (randomMetrics ?? metricsOf(card.evaluation))?.auc.value;
   const guides = [
     { y: 0.5, name: t("method.random"), style: GUIDE },
-    ...(onCard ? [{ y: Number(onCard), name: `${t("card")} ${decimal(onCard)}`, style: {} }] : []),
+    ...(cardAuc ? [{ y: Number(cardAuc), name: `${t("card")} ${decimal(cardAuc)}`, style: {} }] : []),
   ].sort((a, b) => a.y - b.y);
   return (
     <Chart
       title={t("lastAuc", { month: format.month(last.month), kind: last.kind, auc: decimal(last.y) })}
-      note={`${t("monthsHint")} ${onCard ? t("cardLine", { basis: onRandom ? "random" : (card.evaluation?.basis ?? "") }) : ""}`}
+      note={`${t("monthsHint")} ${cardAuc ? t("cardLine", { basis: randomMetrics ? "random" : (card.evaluation?.basis ?? "") }) : ""}`}
       options={{
         ...FRAME,
         marginRight: 76,
         marginBottom: 28,
         x: {
           domain: [first - 0.5, end - 0.5],
-          ticks: Array.from({ length: Math.ceil((end - first) / step) }, (_, at) => first + at * step),
+          ticks: Array.from({ length: Math.ceil((end - first) / step) }, (_, index) => first + index * step),
           tickFormat: (at: number) => format.month(new Date(Date.UTC(Math.floor(at / 12), at % 12)).toISOString()),
           label: null,
         },
@@ -165,20 +165,20 @@ function Months({ of, card }: { of: ModelReview; card: TestedCard }): ReactEleme
           ...{ label: "AUC", labelArrow: "none", ticks: 5, tickFormat: decimal, grid: true, nice: true },
         },
         marks: [
-          // The lower line has its name below it, so that two close lines stay readable.
-          guides.map(({ y, name, style }, at) => [
+          // Draw the lower line's label below the line, so that the labels of two close lines do not overlap.
+          guides.map(({ y, name, style }, index) => [
             Plot.ruleY([y], style),
             Plot.text([y], {
               ...{ y: (it) => it, text: () => name, frameAnchor: "right", textAnchor: "start", dx: 6, lineWidth: 6 },
-              lineAnchor: at === 0 ? "top" : "bottom",
+              lineAnchor: index === 0 ? "top" : "bottom",
             }),
           ]),
           kindsOf(points).map((kind) => {
-            const own = points.filter((it) => it.kind === kind);
+            const kindPoints = points.filter((it) => it.kind === kind);
             const { stroke, fill, dx } = KINDS[kind];
             return [
-              Plot.ruleX(own, { x, y1: "y1", y2: "y2", stroke, dx, strokeWidth: 1.5 }),
-              Plot.dot(own, { x, y: "y", r: 4, stroke, fill, dx }),
+              Plot.ruleX(kindPoints, { x, y1: "y1", y2: "y2", stroke, dx, strokeWidth: 1.5 }),
+              Plot.dot(kindPoints, { x, y: "y", r: 4, stroke, fill, dx }),
             ];
           }),
           legend,
@@ -204,12 +204,12 @@ function Months({ of, card }: { of: ModelReview; card: TestedCard }): ReactEleme
   );
 }
 
-function Calibration({ of, card }: { of: ModelReview; card: TestedCard }): ReactElement | undefined {
+function Calibration({ of: modelReview, card }: { of: ModelReview; card: TestedCard }): ReactElement | undefined {
   const t = useText("analytics");
   const format = useFormat();
   const { score } = useMetricFormat();
   const points = pointsOf((kind) =>
-    of[kind].calibration.map((it) => ({ ...it, x: Number(it.mean_score), y: it.findings / it.cases })),
+    modelReview[kind].calibration.map((it) => ({ ...it, x: Number(it.mean_score), y: it.findings / it.cases })),
   );
   const { legend, columns } = useParts(points);
   const last = points.findLast((it) => it.kind === points[0]?.kind);
@@ -232,11 +232,11 @@ function Calibration({ of, card }: { of: ModelReview; card: TestedCard }): React
           marks: [
             Plot.line([0, end], { ...GUIDE, x: (it) => it, y: (it) => it }),
             kindsOf(points).map((kind) => {
-              const own = points.filter((it) => it.kind === kind);
+              const kindPoints = points.filter((it) => it.kind === kind);
               const { stroke, fill } = KINDS[kind];
               return [
-                Plot.line(own, { x: "x", y: "y", stroke, strokeWidth: 1 }),
-                Plot.dot(own, { x: "x", y: "y", r: 4, stroke, fill }),
+                Plot.line(kindPoints, { x: "x", y: "y", stroke, strokeWidth: 1 }),
+                Plot.dot(kindPoints, { x: "x", y: "y", r: 4, stroke, fill }),
               ];
             }),
             legend,

@@ -15,7 +15,7 @@ import { type Model, MODELS } from "./card";
 const POLL_MS = { running: 1_000, idle: 5_000 };
 const KEY = ["training"];
 
-// Polling must not keep the session alive.
+// Mark the request as a background request, so that polling does not keep the session alive.
 const readJob = () => ok(api.GET("/v1/analytics/training", { headers: { "Precinto-Background": "1" } }));
 type Job = NonNullable<Awaited<ReturnType<typeof readJob>>["job"]>;
 
@@ -30,13 +30,13 @@ export function Training({ models }: { models: Model[] }): ReactElement {
   });
   const job = query.data?.job ?? undefined;
   const model = models.find((it) => it.card.reference === job?.model);
-  const unlisted = model ? undefined : job?.model;
+  const unlistedModel = model ? undefined : job?.model;
   useEffect(() => {
-    if (unlisted) void queries.invalidateQueries({ queryKey: MODELS.queryKey });
-  }, [unlisted]);
+    if (unlistedModel) void queries.invalidateQueries({ queryKey: MODELS.queryKey });
+  }, [unlistedModel]);
   const close = (): void => setDialog(undefined);
   async function cancel({ id }: Job): Promise<void> {
-    // A colleague may have started another job while the dialog was open.
+    // Cancel only if the job is still the same. A colleague may have started another job while the dialog was open.
     if ((await readJob()).job?.id === id) await ok(api.DELETE("/v1/analytics/training"));
     await query.refetch();
   }
@@ -55,7 +55,7 @@ export function Training({ models }: { models: Model[] }): ReactElement {
           )}
         </Actions>
       )}
-      {dialog === "start" && <Start onClose={close} />}
+      {dialog === "start" && <StartDialog onClose={close} />}
       {typeof dialog === "object" && (
         <FormDialog
           title={t("cancelTraining")}
@@ -116,14 +116,20 @@ function JobNote({ job, model }: { job: Job; model: Model | undefined }): ReactE
   );
 }
 
-function Start({ onClose }: { onClose: () => void }): ReactElement {
+function StartDialog({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText("analytics", "common");
   const draft = useDraft("training", { name: "risk", trees: "", depth: "", rate: "", incomplete: false });
   const { name, trees, depth, rate, incomplete } = draft.value;
   async function submit(): Promise<void> {
     // Empty fields are omitted, so that the node applies its defaults.
-    const number = (text: string): number | undefined => (text ? Number(text) : undefined);
-    const body = { name, trees: number(trees), depth: number(depth), learning_rate: number(rate), incomplete };
+    const optionalNumber = (text: string): number | undefined => (text ? Number(text) : undefined);
+    const body = {
+      name,
+      trees: optionalNumber(trees),
+      depth: optionalNumber(depth),
+      learning_rate: optionalNumber(rate),
+      incomplete,
+    };
     try {
       await ok(api.POST("/v1/analytics/training", { body }));
       draft.clear();
@@ -133,15 +139,15 @@ function Start({ onClose }: { onClose: () => void }): ReactElement {
       await queries.invalidateQueries({ queryKey: KEY });
     }
   }
-  const setting = { type: "number", optional: true, placeholder: t("default") };
+  const settingProps = { type: "number", optional: true, placeholder: t("default") };
   return (
     <FormDialog title={t("train")} submit={t("startTraining")} draft={draft} onSubmit={submit} onClose={onClose}>
       <p>{t("trainHint")}</p>
       <Input label={t("family")} hint={t("familyHint")} required pattern="[a-z0-9\-]{1,40}" {...draft.bind("name")} />
       <Row>
-        <Input label={t("trees")} {...setting} min={1} max={2000} {...draft.bind("trees")} />
-        <Input label={t("depth")} {...setting} min={1} max={10} {...draft.bind("depth")} />
-        <Input label={t("learningRate")} {...setting} min={0.0001} max={1} step="any" {...draft.bind("rate")} />
+        <Input label={t("trees")} {...settingProps} min={1} max={2000} {...draft.bind("trees")} />
+        <Input label={t("depth")} {...settingProps} min={1} max={10} {...draft.bind("depth")} />
+        <Input label={t("learningRate")} {...settingProps} min={0.0001} max={1} step="any" {...draft.bind("rate")} />
       </Row>
       <Check label={t("trainIncomplete")} checked={incomplete} onChange={(it) => draft.set({ incomplete: it })} />
     </FormDialog>

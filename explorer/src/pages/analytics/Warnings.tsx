@@ -1,5 +1,6 @@
 /**
- * A model's warnings: the fixed ones in its card, and the current warnings and verdict from the node's health check.
+ * Shows a model's warnings. Some are stored in its card; the others come from the node's health check, which also
+ * returns a verdict.
  */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
@@ -11,7 +12,10 @@ import { mergeWarnings, type Model, type Warning } from "./card";
 import { retryWhileBusy } from "./requests";
 import { type Review, toneOf } from "./review";
 
-/** The node's own message is in English and has the figures. Other languages get a translation above it. */
+/**
+ * Shows a message from the node, which is in English and contains the numbers. In other languages, a translated summary
+ * appears above it.
+ */
 function Message({ tone, name, message }: { tone: Tone; name: [string, string]; message: string }): ReactElement {
   const t = useText("analytics");
   const language = useLanguage();
@@ -24,13 +28,15 @@ function Message({ tone, name, message }: { tone: Tone; name: [string, string]; 
   );
 }
 
-export const Warnings = ({ of }: { of: Warning[] }): ReactElement[] =>
-  of.map(({ code, message }, at) => <Message key={at} tone="suspended" name={["warning", code]} message={message} />);
+export const Warnings = ({ of: warnings }: { of: Warning[] }): ReactElement[] =>
+  warnings.map(({ code, message }, index) => (
+    <Message key={index} tone="suspended" name={["warning", code]} message={message} />
+  ));
 
 const hasHealth = (model: Model): boolean => !model.card.classifier && model.status !== "withdrawn";
 
-/** A pending verdict is requested again at this interval, at most this many times. */
-const PENDING = { ms: 3_000, requests: 200 };
+/** While the verdict is pending, the page polls every `ms` milliseconds, at most `requests` times. */
+const VERDICT_POLLING = { ms: 3_000, requests: 200 };
 
 function useHealth(model: Model): UseQueryResult<Schemas["ModelHealth"]> {
   const params = { path: { id: model.id } };
@@ -39,7 +45,10 @@ function useHealth(model: Model): UseQueryResult<Schemas["ModelHealth"]> {
     queryFn: ({ signal }) =>
       retryWhileBusy(() => ok(api.GET("/v1/records/model/{id}/health", { params, signal })), signal),
     refetchInterval: ({ state: { data, error, dataUpdateCount } }) =>
-      data?.since_training?.verdict === "pending" && !error && dataUpdateCount < PENDING.requests && PENDING.ms,
+      data?.since_training?.verdict === "pending" &&
+      !error &&
+      dataUpdateCount < VERDICT_POLLING.requests &&
+      VERDICT_POLLING.ms,
     enabled: hasHealth(model),
     retry: false,
   });
@@ -56,8 +65,8 @@ export function ModelWarnings({ model }: { model: Model }): ReactElement {
 
 /** The card's warnings, without those that the health check also reports. */
 export function CardWarnings({ model }: { model: Model }): ReactElement {
-  const present = useHealth(model).data?.warnings ?? [];
-  return <Warnings of={mergeWarnings(present, model.card.warnings).slice(present.length)} />;
+  const healthWarnings = useHealth(model).data?.warnings ?? [];
+  return <Warnings of={mergeWarnings(healthWarnings, model.card.warnings).slice(healthWarnings.length)} />;
 }
 
 /**
@@ -91,23 +100,23 @@ export function HealthVerdict({ model }: { model: Model }): ReactNode {
 }
 
 /**
- * The caveats of an evaluation: the models that were represented by their holdout model, and the warnings that are not
- * already in `cards`.
+ * The caveats of an evaluation. Lists the models for which a holdout model was tested instead (see
+ * `ModelReview.holdout`), and the warnings that are not already in `cards`.
  */
-export function ReviewNotes({ of, cards }: { of: Review; cards: Warning[] }): ReactElement {
+export function ReviewNotes({ of: review, cards }: { of: Review; cards: Warning[] }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
-  const names = of.models.flatMap((it) => (it?.holdout ? it.model : []));
+  const names = review.models.flatMap((it) => (it?.holdout ? it.model : []));
   return (
     <>
       {names.length > 0 && <Note>{t("holdout", { names: format.list(names), count: names.length })}</Note>}
-      <Warnings of={mergeWarnings(cards, of.warnings).slice(cards.length)} />
+      <Warnings of={mergeWarnings(cards, review.warnings).slice(cards.length)} />
     </>
   );
 }
 
-export function VerdictMark({ of }: { of: string }): ReactElement {
-  return <Status tone={toneOf(of)}>{useText("analytics").code("health", of)}</Status>;
+export function VerdictMark({ of: verdict }: { of: string }): ReactElement {
+  return <Status tone={toneOf(verdict)}>{useText("analytics").code("health", verdict)}</Status>;
 }
 
 export function VerdictCell({ model }: { model: Model }): ReactNode {
@@ -116,15 +125,15 @@ export function VerdictCell({ model }: { model: Model }): ReactNode {
 }
 
 /**
- * A table cell with the number of a model's warnings. It names the serious warnings, except the one that the verdict
- * already states.
+ * A table cell with the number of a model's warnings. Serious warnings are also listed by name, unless the verdict
+ * already states them.
  */
 export function WarningsCell({ model }: { model: Model }): ReactElement {
   const t = useText("analytics");
   const { data, isLoading, error } = useHealth(model);
   const codes = mergeWarnings(data?.warnings ?? [], model.card.warnings).map((it) => it.code);
-  const named = codes.filter((it) => it !== data?.since_training?.verdict && t.has(`health.${it}`));
-  const notes = error ? [t("healthUnknown")] : named.map((it) => t.code("health", it));
+  const seriousCodes = codes.filter((it) => it !== data?.since_training?.verdict && t.has(`health.${it}`));
+  const notes = error ? [t("healthUnknown")] : seriousCodes.map((it) => t.code("health", it));
   return (
     <span data-loading={isLoading || undefined}>
       {codes.length}

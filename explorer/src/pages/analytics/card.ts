@@ -18,7 +18,7 @@ export interface Metrics {
 
 export const MONEY_RANKINGS = ["at_stake", "score", "value"] as const;
 
-/** The share of the recovered money in the top cases of each ranking. */
+/** For each ranking and inspection budget, the share of all recovered money that came from the top-ranked cases. */
 export interface Money {
   currency: string;
   findings: number;
@@ -32,7 +32,9 @@ export interface Evaluation {
   findings: number;
   /** The results of each method. `curve` is the recall as the share of inspected cases rises to 100% in equal steps. */
   methods: { method: string; metrics: Metrics; curve: string[] }[];
-  /** The metrics of the pooled model minus those of the local model. */
+  /**
+   * The gain from partners' data: the metrics of the pooled model minus those of the model trained on local data only.
+   */
   gain?: Metrics;
   segments: { kind: string; origin?: string; cases: number; findings: number; selected: number; auc?: string }[];
   /** The results on the member's random controls in the test period. `metrics` is absent if there were too few. */
@@ -81,7 +83,10 @@ export interface RiskCard extends CommonCard {
   data: {
     from: string;
     until: string;
-    /** `findings` counts results. In feature version 1, it counts lines (`rows`). */
+    /**
+     * The training data from each member. `findings` is the number of control results with a finding; in feature
+     * version 1, it is the number of goods lines with a finding.
+     */
     sources: { member: string; agreement?: string; results: number; rows: number; findings: number }[];
     unlabelled: number;
     findings_only: number;
@@ -144,7 +149,10 @@ export interface ExternalCard extends CommonCard {
 
 export type Card = RiskCard | ClassifierCard | ExternalCard;
 
-/** The fields of a card that a later evaluation shows. An external model has only `reference` and `warnings`. */
+/**
+ * The card fields that are shown with an evaluation after training. An external model has only `reference` and
+ * `warnings`.
+ */
 export type TestedCard = Pick<RiskCard, "reference" | "warnings" | "threats" | "evaluation" | "calibration">;
 
 export const riskCard = (card: Card | undefined): RiskCard | undefined =>
@@ -185,7 +193,7 @@ export const isRiskModel = (model: Model): model is Model<RiskCard> => Boolean(r
 export const isClassifier = (model: Model): model is Model<ClassifierCard> => Boolean(model.card.classifier);
 export const isExternal = (model: Model): model is Model<ExternalCard> => Boolean(model.card.external);
 
-/** The models that can score. */
+/** Returns the models that can score declarations: the risk models that are not withdrawn. */
 export const scoringModels = (models: Model[]): Model<RiskCard>[] =>
   models.filter(isRiskModel).filter((it) => it.status !== "withdrawn");
 
@@ -212,7 +220,7 @@ export const MODELS = {
     }),
 };
 
-/** The share of inspected cases that summaries use, in percent. */
+/** The default inspection budget: the percentage of cases that are inspected. Summaries always use this value. */
 export const BUDGET = 5;
 export const BUDGETS = [1, 2, BUDGET, 10];
 
@@ -235,19 +243,19 @@ export function recallOf(evaluation: Evaluation | undefined, method: string, per
 export interface MetricFormat {
   /** Formats a share as a whole percentage, or as a dash if the share is missing or not finite. */
   percent: (share: number | string | undefined) => string;
-  /** A score with two significant digits, because the scores of a rare threat are all small. */
+  /** Formats a score with two significant digits, because the scores of a rare threat are all small. */
   score: (value: number | string | undefined) => string;
-  /** An AUC, with two decimals. */
+  /** Formats an AUC with two decimals. */
   decimal: (value: number | string | undefined) => string;
 }
 
 export function useMetricFormat(): MetricFormat {
   const format = useFormat();
-  const figure = (value: unknown, options: Intl.NumberFormatOptions): string =>
+  const formatNumber = (value: unknown, options: Intl.NumberFormatOptions): string =>
     Number.isFinite(Number(value)) ? format.number(Number(value), options) : "–";
   return {
-    percent: (share) => figure(share, { style: "percent" }),
-    score: (value) => figure(value, { minimumSignificantDigits: 2, maximumSignificantDigits: 2 }),
-    decimal: (value) => figure(value, { minimumFractionDigits: 2, maximumFractionDigits: 2 }),
+    percent: (share) => formatNumber(share, { style: "percent" }),
+    score: (value) => formatNumber(value, { minimumSignificantDigits: 2, maximumSignificantDigits: 2 }),
+    decimal: (value) => formatNumber(value, { minimumFractionDigits: 2, maximumFractionDigits: 2 }),
   };
 }

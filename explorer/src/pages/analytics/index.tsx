@@ -7,7 +7,7 @@ import { Compare } from "./Compare";
 import { Models } from "./Models";
 import { Scoring } from "./Scoring";
 
-// Only these pages load the plotting library.
+// Loaded lazily, because these pages need the plotting library.
 const HitRate = lazy(() => import("./HitRate"));
 const ModelCard = lazy(() => import("./ModelCard"));
 

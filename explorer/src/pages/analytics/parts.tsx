@@ -6,13 +6,19 @@ import { type Options, Select } from "../../ui/fields";
 import css from "./analytics.module.css";
 import { BUDGETS, type Estimate, type Model, useBudget, useMetricFormat } from "./card";
 
-export function Interval({ of, show }: { of: Estimate | undefined; show: (value: string) => string }): ReactNode {
-  if (!of) return "–";
+export function Interval({
+  of: estimate,
+  show,
+}: {
+  of: Estimate | undefined;
+  show: (value: string) => string;
+}): ReactNode {
+  if (!estimate) return "–";
   return (
     <>
-      {show(of.value)}{" "}
+      {show(estimate.value)}{" "}
       <small className={css.unbroken}>
-        ({show(of.low)}–{show(of.high)})
+        ({show(estimate.low)}–{show(estimate.high)})
       </small>
     </>
   );
@@ -39,7 +45,7 @@ export function BudgetSelect(): ReactNode {
   );
 }
 
-/** Returns the options of a choice between models. */
+/** Returns a function that converts models to the options of a `Select`. */
 export function useModelOptions(): (models: Model[]) => Options {
   const t = useText("analytics");
   return (models) =>

@@ -1,4 +1,4 @@
-/** The orders in which scores can be listed. */
+/** The sort orders for a list of scores. */
 import type { Threat } from "./Reasons";
 import type { ScoredEntry } from "./requests";
 

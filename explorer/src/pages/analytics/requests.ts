@@ -1,4 +1,7 @@
-/** Scores declarations in batches, and retries requests until the node has loaded its rates of findings. */
+/**
+ * Scores declarations in batches. Scoring needs the rates of findings in past controls, so requests are retried until
+ * the node has loaded those rates.
+ */
 import { api, ApiError, cutOffSince, type CachedResult, ok, type Schemas } from "../../api/client";
 import type { PreviewRow, RowError } from "../../import/reading";
 import { type Json, textAt } from "../../records/json";
@@ -9,7 +12,8 @@ const MAX_WAIT_MS = 600_000;
 const BUSY_CODES = ["rates-loading", "evaluation-running"];
 
 /**
- * Retries a request while the node is busy loading its rates, which happens after each start, or evaluating a model.
+ * Retries a request while the node is busy. The node is busy while it loads the rates of findings after a start, and
+ * while it evaluates a model.
  */
 export async function retryWhileBusy<T>(
   request: () => Promise<T>,
@@ -46,23 +50,26 @@ export interface Outcome extends CachedResult {
 
 /** Creates entries for declarations that do not come from a table. They are numbered by position. */
 export const entriesOf = (declarations: Json[]): Entry[] =>
-  declarations.map((declaration, at) => ({ declaration, lines: [at + 1], position: at + 1, errors: [] }));
+  declarations.map((declaration, index) => ({ declaration, lines: [index + 1], position: index + 1, errors: [] }));
 
-/** The limits of one request. The node takes 4 MiB, and a UTF-16 unit has at most three bytes in UTF-8. */
+/**
+ * The limits of one request. `characters` keeps the body below the node's limit of 4 MiB, because a UTF-16 code unit
+ * needs at most three bytes in UTF-8.
+ */
 const BATCH = { declarations: 1_000, characters: 1_300_000 };
 
 function batches(entries: Entry[], maxEntries = BATCH.declarations): Entry[][] {
-  const all: Entry[][] = [];
+  const result: Entry[][] = [];
   let characters = 0;
   for (const entry of entries) {
-    const last = all.at(-1);
+    const last = result.at(-1);
     const size = JSON.stringify(entry.declaration).length + 1;
     const fits = last && last.length < maxEntries && characters + size <= BATCH.characters;
     characters = fits ? characters + size : size;
     if (fits) last.push(entry);
-    else all.push([entry]);
+    else result.push([entry]);
   }
-  return all;
+  return result;
 }
 
 export interface ScoringProgress {
@@ -101,12 +108,12 @@ export async function scoreAll(
     // Each response warns only about its own batch, so the warnings of all batches are merged.
     Object.assign(outcome, { results, warnings: mergeWarnings(outcome.warnings, warnings) });
     outcome.cutOffSince ??= cutOffSince;
-    batch.forEach((entry, at) => {
-      const answer = scores[at];
+    batch.forEach((entry, index) => {
+      const answer = scores[index];
       if (typeof answer?.score === "number") outcome.scored.push({ ...entry, ...answer, score: answer.score });
       else {
-        const place = { line: entry.lines[0] ?? 0, position: entry.position, value: "", hint: "" };
-        const errors = (answer?.faults ?? []).map((it) => ({ ...place, field: it.pointer, reason: it.hint }));
+        const location = { line: entry.lines[0] ?? 0, position: entry.position, value: "", hint: "" };
+        const errors = (answer?.faults ?? []).map((it) => ({ ...location, field: it.pointer, reason: it.hint }));
         refused.push({ ...entry, reference: textAt(entry.declaration, "/reference"), errors });
       }
     });

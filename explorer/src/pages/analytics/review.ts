@@ -1,4 +1,7 @@
-/** The node's test of one or two models on a period of the member's own controls (node/analytics/src/review.rs). */
+/**
+ * The node's evaluation of one or two models, using the member's own controls from a chosen period
+ * (node/analytics/src/review.rs).
+ */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { api, ok } from "../../api/client";
 import type { Tone } from "../../ui/marks";
@@ -20,14 +23,14 @@ export interface Controls {
 export interface ModelReview {
   model: string;
   /**
-   * Whether the holdout model from the card's test was evaluated instead, because the model itself was trained on these
-   * cases.
+   * `true` if the model was trained on these cases, so that its holdout model was evaluated instead. The holdout model
+   * was trained without the card's test period.
    */
   holdout: boolean;
   verdict: string;
   /** The newest cases, on which the verdict is based. */
   recent: { from: string; random: boolean; cases: number; findings: number; metrics?: Metrics };
-  /** The hit rates, if they decide the verdict. */
+  /** The counts from which the hit rates are computed. Present only if the verdict is based on hit rates. */
   selections?: Record<"days" | "selected" | "hits" | "controls" | "findings", number>;
   evaluation?: Evaluation;
   threats: Record<string, ThreatHead["evaluation"]>;
@@ -49,7 +52,10 @@ export interface Review {
 
 const TONES: Record<string, Tone> = { works: "valid", "too-few-cases": "neutral", pending: "neutral" };
 
-/** Returns the tone of a verdict. An unlisted verdict comes with a warning, and so has the tone of warnings. */
+/**
+ * Returns the display tone of a verdict. Every verdict that is not in `TONES` comes with a warning, so it gets the
+ * warning tone.
+ */
 export const toneOf = (verdict: string): Tone => TONES[verdict] ?? "suspended";
 
 export function useReview(query: {

@@ -1,4 +1,7 @@
-/** Lays out the verifier's description of a file. The file may be of another network, so nothing links to this node. */
+/**
+ * Displays the verifier's description of a file. The file may come from another network, so the description has no
+ * links to this node's pages.
+ */
 import {
   type Asked,
   type Cell,
@@ -23,7 +26,7 @@ import { Hash, Status, useMembers, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import css from "./audit.module.css";
 
-const PAGE = 100;
+const PAGE_SIZE = 100;
 
 export function useWords(): Words {
   const { verifier } = useLoadedLanguage();
@@ -34,8 +37,8 @@ export function useWords(): Words {
 
 export function Description({ name, checked, trust }: { name: string; checked: Checked; trust: Trust }): ReactElement {
   const w = useWords();
-  const [asked, setAsked] = useState<Asked>({});
-  const content = describe(checked, trust, w, asked);
+  const [query, setQuery] = useState<Asked>({});
+  const content = describe(checked, trust, w, query);
   const head = checked.result === "verified" && (checked.proven ?? checked.list);
   const members = head ? [...new Set(head.signers.signers.map(({ member }) => member))] : [];
   return (
@@ -68,11 +71,11 @@ export function Description({ name, checked, trust }: { name: string; checked: C
           </small>
         )}
         {(content.asks.effectiveMs !== undefined || content.asksScope) && (
-          <QueryForm of={content} asked={asked} onChange={setAsked} />
+          <QueryForm of={content} asked={query} onChange={setQuery} />
         )}
       </Stack>
-      {content.sections.map((part, at) => (
-        <Content key={at} of={part} />
+      {content.sections.map((part, index) => (
+        <Content key={index} of={part} />
       ))}
       {head && (
         <Section title={w.t("limits")}>
@@ -88,33 +91,33 @@ export function Description({ name, checked, trust }: { name: string; checked: C
   );
 }
 
-function QueryForm(props: { of: FileDescription; asked: Asked; onChange: (asked: Asked) => void }): ReactElement {
+function QueryForm(props: { of: FileDescription; asked: Asked; onChange: (query: Asked) => void }): ReactElement {
   const w = useWords();
-  const { of, asked, onChange } = props;
+  const { of: description, asked: query, onChange } = props;
   function set(name: keyof Asked, value: unknown): void {
-    onChange(Object.fromEntries(Object.entries({ ...asked, [name]: value }).filter(([, it]) => it)));
+    onChange(Object.fromEntries(Object.entries({ ...query, [name]: value }).filter(([, it]) => it)));
   }
   const days = (["effective", "known"] as const).map((name) => {
-    const own = of.asks[`${name}Ms`];
-    if (own === undefined) return null;
+    const fileTimeMs = description.asks[`${name}Ms`];
+    if (fileTimeMs === undefined) return null;
     // A chosen day means the end of that day. If the user chooses the day that the file stores, the file's exact time
     // applies.
-    const end = (day: string) => day && day !== isoDay(Number(own)) && BigInt(Date.parse(day) + DAY_MS - 1);
-    const value = isoDay(Number(asked[`${name}Ms`] ?? own));
-    return <DayInput key={name} label={w.t(name)} value={value} onChange={(day) => set(`${name}Ms`, end(day))} />;
+    const endOfDay = (day: string) => day && day !== isoDay(Number(fileTimeMs)) && BigInt(Date.parse(day) + DAY_MS - 1);
+    const value = isoDay(Number(query[`${name}Ms`] ?? fileTimeMs));
+    return <DayInput key={name} label={w.t(name)} value={value} onChange={(day) => set(`${name}Ms`, endOfDay(day))} />;
   });
   return (
     <details className={css.ask}>
       <summary>{w.t("otherQuestion")}</summary>
       <Row>
         {days}
-        {(of.asksScope ? (["type", "role"] as const) : []).map((name) => (
+        {(description.asksScope ? (["type", "role"] as const) : []).map((name) => (
           <Select
             key={name}
             label={w.t(name)}
             blank={w.t("asInFile")}
             options={w.options(name)}
-            value={asked[name] ?? ""}
+            value={query[name] ?? ""}
             onChange={(value) => set(name, value)}
           />
         ))}
@@ -132,8 +135,8 @@ function Value({ of: { text, tone, detail, isCode }, whole }: { of: Cell; whole?
   );
 }
 
-const Values = ({ of }: { of: Fact[] }): ReactElement => (
-  <Facts items={of.map(([label, it]) => [label, it.text && <Value of={it} whole />])} />
+const Values = ({ of: facts }: { of: Fact[] }): ReactElement => (
+  <Facts items={facts.map(([label, it]) => [label, it.text && <Value of={it} whole />])} />
 );
 
 function Content({ of: { title, verdict, texts = [], facts, table } }: { of: Part }): ReactElement {
@@ -150,30 +153,33 @@ function Content({ of: { title, verdict, texts = [], facts, table } }: { of: Par
 }
 
 /** A paginated table. */
-function PagedTable({ label, of: { columns, rows: all, groups = [] } }: { label: string; of: Rows }): ReactElement {
+function PagedTable({ label, of: { columns, rows: allRows, groups = [] } }: { label: string; of: Rows }): ReactElement {
   const w = useWords();
   const [{ group, start }, setView] = useState({ group: "", start: 0 });
-  const rows = (group ? groups[Number(group)]?.rows : undefined) ?? all;
-  const shown = rows.slice(start, start + PAGE);
-  const range = { from: w.count(start + 1), to: w.count(start + shown.length), total: w.count(rows.length) };
+  const rows = (group ? groups[Number(group)]?.rows : undefined) ?? allRows;
+  const pageRows = rows.slice(start, start + PAGE_SIZE);
+  const range = { from: w.count(start + 1), to: w.count(start + pageRows.length), total: w.count(rows.length) };
   return (
     <>
       {groups.length > 0 && (
         <Select
           label={w.t("list.show")}
-          blank={`${w.t("list.all")} (${w.count(all.length)})`}
-          options={groups.map((it, at) => [`${at}`, `${it.label} (${w.count(it.rows.length)})`])}
+          blank={`${w.t("list.all")} (${w.count(allRows.length)})`}
+          options={groups.map((it, index) => [`${index}`, `${it.label} (${w.count(it.rows.length)})`])}
           value={group}
           onChange={(group) => setView({ group, start: 0 })}
         />
       )}
-      {(all.length > PAGE || start > 0) && rows.length > 0 && (
+      {(allRows.length > PAGE_SIZE || start > 0) && rows.length > 0 && (
         <>
           <Actions>
-            <Button disabled={start === 0} onClick={() => setView({ group, start: start - PAGE })}>
+            <Button disabled={start === 0} onClick={() => setView({ group, start: start - PAGE_SIZE })}>
               {w.t("list.previous")}
             </Button>
-            <Button disabled={start + PAGE >= rows.length} onClick={() => setView({ group, start: start + PAGE })}>
+            <Button
+              disabled={start + PAGE_SIZE >= rows.length}
+              onClick={() => setView({ group, start: start + PAGE_SIZE })}
+            >
               {w.t("list.next")}
             </Button>
           </Actions>
@@ -182,9 +188,12 @@ function PagedTable({ label, of: { columns, rows: all, groups = [] } }: { label:
       )}
       <Table
         label={`${columns[0]}: ${label}`}
-        rows={shown}
+        rows={pageRows}
         empty={w.t("list.empty")}
-        columns={columns.map((title, at) => ({ title, cell: (row: Cell[]) => row[at] && <Value of={row[at]} /> }))}
+        columns={columns.map((title, index) => ({
+          title,
+          cell: (row: Cell[]) => row[index] && <Value of={row[index]} />,
+        }))}
       />
     </>
   );

@@ -1,4 +1,4 @@
-/** The ledger's entries on the firms that a person's request has found. */
+/** Lists the ledger entries about the firms that were found in the search for a person's data. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";

@@ -1,4 +1,7 @@
-/** A person's request for access, correction or erasure. The searched text stays in the tab's memory. */
+/**
+ * The page that handles a person's request for access, correction or erasure. The search text is kept only in the tab's
+ * memory.
+ */
 import { useQuery } from "@tanstack/react-query";
 import { fieldPath } from "precinto";
 import { type ReactElement, type ReactNode, useState } from "react";
@@ -27,7 +30,7 @@ import { answerRows, findMentions, type SearchResult, LIMITS, type Mention, type
 const KEY = "mentions";
 const MAX_TEXT = 200;
 /** The number of rows that the table adds at a time. */
-const STEP = 50;
+const ROWS_PER_PAGE = 50;
 
 /** One search. The start time `at` gives each search its own query key, even for the same person. */
 type SearchRequest = { person: Person; at: number };
@@ -84,7 +87,7 @@ function Search({ request, onStart }: { request: SearchRequest; onStart: (person
   const [progress, setProgress] = useState({ pages: 0, count: 0 });
   const { data, error, isFetching } = useQuery({
     ...useListQuery([KEY, request]),
-    // Each page is retried separately.
+    // Do not retry the whole search: `findMentions` retries each page separately.
     retry: false,
     queryFn: ({ signal }) =>
       findMentions(request.person, { signal, tooLong: t("tooLong", LIMITS) }, (pages, count) =>
@@ -94,7 +97,7 @@ function Search({ request, onStart }: { request: SearchRequest; onStart: (person
   if (error && !isFetching) {
     const { field, cause } = error instanceof ApiError ? error.fieldError : {};
     if (field !== "identifier") return <ErrorNote error={error} retry={() => onStart(person)} />;
-    // The node would refuse the same identifiers again.
+    // Offer no retry, because the node would refuse the same identifiers again.
     if (cause !== "unknown-value") return <ErrorNote error={error} />;
     return (
       <div role="alert">
@@ -113,8 +116,8 @@ function Search({ request, onStart }: { request: SearchRequest; onStart: (person
       </Actions>
     );
   }
-  // An erasure can remove the record through which the node found an additional identifier, so the next search passes
-  // those identifiers explicitly.
+  // The node finds additional identifiers in records, and an erasure can remove those records. The search after an
+  // erasure therefore passes these identifiers explicitly.
   const afterErasure = { ...person, identifier: withIdentifiers(person.identifier, data.added.flat()) };
   return (
     <Stack>
@@ -151,8 +154,8 @@ function AddedIdentifiers({ firms, onExclude }: { firms: string[][]; onExclude: 
 type ResultProps = { found: SearchResult; person: Person; onStart: (person: Person) => void };
 
 /**
- * Checkboxes for the data that the answer to the person omits unless the supervisor includes it. Each change repeats
- * the search.
+ * Checkboxes that add optional data to the export for the person: partners' data, the reasons for selection, and the
+ * grounds of withholdings. Each change repeats the search.
  */
 function InclusionOptions({ found: { mentions, ledger }, person, onStart }: ResultProps): ReactElement {
   const t = useText("request");
@@ -164,13 +167,13 @@ function InclusionOptions({ found: { mentions, ledger }, person, onStart }: Resu
   const parts = [...mentions, ...ledger];
   const partners = [...new Set(parts.map((it) => it.member))].filter((it) => it !== member);
   function label(owner: string): string {
-    const own = mentions.filter((it) => it.member === owner);
-    if (own.length === 0) return t("includeEntries", { owner: members.name(owner) });
-    const rules = new Set(own.flatMap(({ answer }) => (answer.onward.length > 0 ? answer.onward : ["none"])));
+    const ownerMentions = mentions.filter((it) => it.member === owner);
+    if (ownerMentions.length === 0) return t("includeEntries", { owner: members.name(owner) });
+    const rules = new Set(ownerMentions.flatMap(({ answer }) => (answer.onward.length > 0 ? answer.onward : ["none"])));
     const rule = format.list([...rules].map((it) => sharing.code("onward", it)));
-    return t("includeOwner", { count: own.length, owner: members.name(owner), rule });
+    return t("includeOwner", { count: ownerMentions.length, owner: members.name(owner), rule });
   }
-  const choose = (owner: string, isChecked: boolean): string[] =>
+  const toggleOwner = (owner: string, isChecked: boolean): string[] =>
     isChecked ? [...owners, owner] : owners.filter((it) => it !== owner);
   return (
     <div className={css.lines}>
@@ -179,7 +182,7 @@ function InclusionOptions({ found: { mentions, ledger }, person, onStart }: Resu
           key={partner}
           label={label(partner)}
           checked={owners.includes(partner)}
-          onChange={(isChecked) => onStart({ ...person, owners: choose(partner, isChecked) })}
+          onChange={(isChecked) => onStart({ ...person, owners: toggleOwner(partner, isChecked) })}
         />
       ))}
       {(selection || parts.some((it) => it.answer.left_out === "selection")) && (
@@ -194,30 +197,30 @@ function InclusionOptions({ found: { mentions, ledger }, person, onStart }: Resu
 }
 
 function Result(props: ResultProps & { onErased: () => void; children: ReactNode }): ReactElement {
-  const { found, person, onErased, children } = props;
+  const { found: result, person, onErased, children } = props;
   const t = useText("request");
   const c = useText("common");
   const format = useFormat();
   const { can } = useSession();
-  const [shown, setShown] = useState(STEP);
-  const { mentions, damaged, recovering } = found;
+  const [rowLimit, setRowLimit] = useState(ROWS_PER_PAGE);
+  const { mentions, damaged, recovering } = result;
   const isComplete = damaged === 0 && !recovering;
   const counts = { count: mentions.length, records: new Set(mentions.map(recordOf)).size };
-  const searched = [person.text, person.identifier].flatMap((it) => it ?? []);
+  const searchTerms = [person.text, person.identifier].flatMap((it) => it ?? []);
   return (
     <>
-      <Verdict tone={isComplete ? "neutral" : "suspended"} then={!isComplete && t("incomplete")} of={found}>
+      <Verdict tone={isComplete ? "neutral" : "suspended"} then={!isComplete && t("incomplete")} of={result}>
         {t(
-          mentions.length > 0 ? "found" : isComplete && found.mappings.length === 0 ? "nothing" : "nothingYet",
+          mentions.length > 0 ? "found" : isComplete && result.mappings.length === 0 ? "nothing" : "nothingYet",
           counts,
         )}
       </Verdict>
-      <small className={css.value}>{t("searched", { text: format.list(searched) })}</small>
+      <small className={css.value}>{t("searched", { text: format.list(searchTerms) })}</small>
       {person.exclude && <small className={css.value}>{t("excluded", { text: person.exclude })}</small>}
       {children}
-      {found.mappings.length > 0 && (
+      {result.mappings.length > 0 && (
         <Note tone="suspended">
-          {t("mappings", { names: format.list(found.mappings.map((it) => `${it.name} (${it.kind})`)) })}
+          {t("mappings", { names: format.list(result.mappings.map((it) => `${it.name} (${it.kind})`)) })}
         </Note>
       )}
       {damaged > 0 && <Note tone="ended">{t("damaged", { count: damaged })}</Note>}
@@ -226,7 +229,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
         <div className={css.mentions}>
           <Table
             label={t("documents")}
-            rows={mentions.slice(0, shown)}
+            rows={mentions.slice(0, rowLimit)}
             empty=""
             columns={[
               { title: c("record"), cell: (it) => <Record of={it} /> },
@@ -238,16 +241,18 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
           />
         </div>
       )}
-      {found.ledger.length > 0 && <LedgerMentions rows={found.ledger} onErased={onErased} />}
-      {mentions.length + found.ledger.length > 0 && (
+      {result.ledger.length > 0 && <LedgerMentions rows={result.ledger} onErased={onErased} />}
+      {mentions.length + result.ledger.length > 0 && (
         <>
           {damaged === 0 && <Note tone="suspended">{t("others")}</Note>}
           <InclusionOptions {...props} />
           <Actions>
-            {shown < mentions.length && <Button onClick={() => setShown(shown + STEP)}>{c("more")}</Button>}
+            {rowLimit < mentions.length && (
+              <Button onClick={() => setRowLimit(rowLimit + ROWS_PER_PAGE)}>{c("more")}</Button>
+            )}
             {/* Damaged documents prevent the export, because the file would not show that it is incomplete. */}
             {damaged === 0 && (
-              <Export label={t("export")} name="access-request" rows={() => answerRows(found)} of={found} />
+              <Export label={t("export")} name="access-request" rows={() => answerRows(result)} of={result} />
             )}
           </Actions>
         </>
@@ -260,54 +265,56 @@ type MentionProps = { of: Mention };
 
 const referenceOf = (it: Mention): string => textAt(documentOf(it), "/reference") || textAt(documentOf(it), "/number");
 
-function Record({ of }: MentionProps): ReactElement {
+function Record({ of: mention }: MentionProps): ReactElement {
   const words = useText("ledger");
   const session = useSession();
-  const reference = referenceOf(of);
-  const href = of.newest_version ? recordPath(session, of) : undefined;
+  const reference = referenceOf(mention);
+  const href = mention.newest_version ? recordPath(session, mention) : undefined;
   return (
     <div className={css.lines}>
-      {!reference ? <Hash value={of.id} href={href} /> : href ? <Link href={href}>{reference}</Link> : reference}
-      <small>{words.code("record", of.type)}</small>
-      <Member id={of.member} />
+      {!reference ? <Hash value={mention.id} href={href} /> : href ? <Link href={href}>{reference}</Link> : reference}
+      <small>{words.code("record", mention.type)}</small>
+      <Member id={mention.member} />
     </div>
   );
 }
 
-function Version({ of }: MentionProps): ReactElement {
+function Version({ of: mention }: MentionProps): ReactElement {
   const t = useText("request");
   return (
     <div className={css.lines}>
       <span className={css.unbroken}>
-        {of.version && t("versionOf", { version: of.version, newest: of.newest_version ?? of.version })}
+        {mention.version &&
+          t("versionOf", { version: mention.version, newest: mention.newest_version ?? mention.version })}
       </span>
-      <small>{of.recorded_ms && <Day at={of.recorded_ms} />}</small>
-      <State of={of} />
+      <small>{mention.recorded_ms && <Day at={mention.recorded_ms} />}</small>
+      <State of={mention} />
     </div>
   );
 }
 
-function Matches({ of }: MentionProps): ReactElement {
+function Matches({ of: mention }: MentionProps): ReactElement {
   return (
     <div className={css.lines}>
-      {of.places.map((pointer) => (
+      {mention.places.map((pointer) => (
         <p key={pointer} className={css.entry}>
           <small>{fieldPath(pointer)}</small>
           <br />
-          <span dir="auto">{textAt(documentOf(of), pointer)}</span>
+          <span dir="auto">{textAt(documentOf(mention), pointer)}</span>
         </p>
       ))}
     </div>
   );
 }
 
-function Holders({ of }: MentionProps): ReactNode {
+function Holders({ of: mention }: MentionProps): ReactNode {
   const t = useText("request");
   const format = useFormat();
   const { member } = useSession();
-  if (of.holders.length === 0) return <small>{t(of.member === member ? "notDelivered" : "ownerKnows")}</small>;
-  return of.holders.map((holder, at) => (
-    <div key={at} className={css.lines}>
+  if (mention.holders.length === 0)
+    return <small>{t(mention.member === member ? "notDelivered" : "ownerKnows")}</small>;
+  return mention.holders.map((holder, index) => (
+    <div key={index} className={css.lines}>
       <span>
         <Member id={holder.member} />{" "}
         <small className={css.unbroken}>{t("delivered", { day: format.day(holder.given_ms) })}</small>
@@ -320,10 +327,10 @@ function Holders({ of }: MentionProps): ReactNode {
   ));
 }
 
-function Erase({ of, onErased }: MentionProps & { onErased: () => void }): ReactNode {
+function Erase({ of: mention, onErased }: MentionProps & { onErased: () => void }): ReactNode {
   const session = useSession();
-  const { type, id, member, state, newest_version } = of;
-  const props = { type, id, name: referenceOf(of), onErased };
+  const { type, id, member, state, newest_version } = mention;
+  const props = { type, id, name: referenceOf(mention), onErased };
   if (member !== session.member) return <EraseCopy {...props} member={member} />;
   return state === "replaced" && newest_version && <EraseReplaced {...props} newest={newest_version} />;
 }

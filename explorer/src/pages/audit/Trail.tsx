@@ -14,7 +14,7 @@ import css from "./audit.module.css";
 
 type Entry = Schemas["Entry"];
 
-/** The first pattern that matches an entry's method and path template names the action. */
+/** Maps each action to a pattern for an entry's HTTP method and path template. The first match wins. */
 const ACTION_PATTERNS = Object.entries({
   login: /^POST .*\/(session|sso)/,
   logout: /^DELETE .*\/session$/,
@@ -63,14 +63,18 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   const accounts = useQuery({ queryKey: ["trail-accounts"], queryFn: () => ok(api.GET("/v1/pseudonyms")) }).data;
   const [gaps, setGaps] = useState<Schemas["AuditGap"][]>([]);
   const format = useFormat();
-  const { from, until, ...others } = filters.value;
+  const { from, until, ...otherFilters } = filters.value;
   const lastDay = startOf(until);
-  const query = { ...others, from_ms: startOf(from), to_ms: lastDay === undefined ? undefined : lastDay + DAY_MS };
-  function action({ route, asked }: Entry): string {
+  const query = {
+    ...otherFilters,
+    from_ms: startOf(from),
+    to_ms: lastDay === undefined ? undefined : lastDay + DAY_MS,
+  };
+  function action({ route, asked: parameters }: Entry): string {
     if (route === "restore") return t("restored");
     // A single sign-on can also create the account or change its roles.
-    if (route.endsWith("/sso/finish") && asked.change)
-      return t(asked.change === "created" ? "act.newAccount" : "act.roles");
+    if (route.endsWith("/sso/finish") && parameters.change)
+      return t(parameters.change === "created" ? "act.newAccount" : "act.roles");
     const name = ACTION_PATTERNS.find(([, pattern]) => pattern.test(route))?.[0];
     return name ? t.code("act", name) : route;
   }
@@ -88,7 +92,7 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
         <DayInput label={l("from")} {...filters.bind("from")} />
         <DayInput label={l("until")} {...filters.bind("until")} />
       </FilterBar>
-      {others.subject && <small>{t("subjectHint")}</small>}
+      {otherFilters.subject && <small>{t("subjectHint")}</small>}
       {gaps.map((gap) => (
         <Note key={gap.seq} tone="suspended">
           {t("gap", {
@@ -147,8 +151,8 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
 
 const MAX_LISTED = 3;
 
-/** The parameters that say what a request concerned. The export has all of them. */
-function Details({ asked }: { asked: Record<string, unknown> }): ReactElement {
+/** Shows the main parameters of an audited request. The export contains all parameters. */
+function Details({ asked: parameters }: { asked: Record<string, unknown> }): ReactElement {
   const t = useText("auditTrail");
   const l = useText("ledger");
   const c = useText("common");
@@ -159,22 +163,22 @@ function Details({ asked }: { asked: Record<string, unknown> }): ReactElement {
     if (name === "roles") return c.code("accountRole", value);
     return /^[0-9a-f]{32,}$/.test(value) ? <Hash value={value} /> : value;
   }
-  const shown = Object.entries(asked)
+  const shownParameters = Object.entries(parameters)
     .map(([name, value]) => ({ name, values: [value ?? []].flat().map(String).filter(Boolean) }))
     .filter(({ name, values }) => t.has(`asked.${name}`) && values.length > 0);
   return (
     <>
-      {"refused" in asked && (
-        <span className={css.detail} title={String(asked.refused)}>
+      {"refused" in parameters && (
+        <span className={css.detail} title={String(parameters.refused)}>
           <Status tone="ended">{t("refused")}</Status>
         </span>
       )}
-      {shown.map(({ name, values }) => (
+      {shownParameters.map(({ name, values }) => (
         <span key={name} className={css.detail}>
           <small>{t.code("asked", name)}</small>{" "}
-          {values.slice(0, MAX_LISTED).map((value, at) => (
-            <span key={at}>
-              {at > 0 && ", "}
+          {values.slice(0, MAX_LISTED).map((value, index) => (
+            <span key={index}>
+              {index > 0 && ", "}
               {formatValue(name, value)}
             </span>
           ))}

@@ -27,8 +27,8 @@ interface Choice {
   file: File;
   serial: number;
 }
-let choices = 0;
-const choice = (file: File): Choice => ({ file, serial: ++choices });
+let lastSerial = 0;
+const choice = (file: File): Choice => ({ file, serial: ++lastSerial });
 
 async function readChosenTrust(file: File): Promise<Trust | Refused> {
   try {
@@ -69,13 +69,13 @@ export function Verify(): ReactElement {
   const draft = useDraft("scanned", { text: "" });
   const pinned = useTrust();
   const { can } = useSession();
-  const chosen = useQuery({
+  const chosenTrust = useQuery({
     queryKey: ["chosen-trust", trustFile?.serial],
     queryFn: () => (trustFile ? readChosenTrust(trustFile.file) : null),
     gcTime: 0,
   });
-  const read = trustFile ? chosen.data : pinned.data?.trust;
-  const trust = read instanceof Refused || !read ? undefined : read;
+  const trustOrRefusal = trustFile ? chosenTrust.data : pinned.data?.trust;
+  const trust = trustOrRefusal instanceof Refused || !trustOrRefusal ? undefined : trustOrRefusal;
   const differsFromPinned = trust && (!pinned.data || !matchesPinned(trust, pinned.data.trust));
   const signers = useMemo(() => [...new Set(trust && newestSigners(trust).signers.map((it) => it.member))], [trust]);
   const fingerprints = useFingerprints(trust);
@@ -122,12 +122,12 @@ export function Verify(): ReactElement {
             <TextArea label={t("scanned")} hint={t("scannedHint")} rows={3} required {...draft.bind("text")} />
           </Form>
         </details>
-        <Loaded<unknown> query={trustFile ? chosen : pinned}>{() => null}</Loaded>
-        {read instanceof Refused && (
+        <Loaded<unknown> query={trustFile ? chosenTrust : pinned}>{() => null}</Loaded>
+        {trustOrRefusal instanceof Refused && (
           <Note tone="ended">
             <p role="alert">{p("refused.trust")}</p>
             <p lang="en">
-              <small>{read.message}</small>
+              <small>{trustOrRefusal.message}</small>
             </p>
           </Note>
         )}
@@ -150,7 +150,7 @@ function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: 
   const onProgress = (done: number, total: number): void => setProgress({ done, total });
   const query = useQuery({
     queryKey: ["check", useId()],
-    // The signers may have changed since the page was opened.
+    // Load the pinned trust file again, because the signers may have changed since the page was opened.
     queryFn: async ({ signal }) =>
       checkFile(file, isPinned ? (await pinnedTrust()).trust : trust, { onProgress, signal }),
     structuralSharing: false,
@@ -182,23 +182,23 @@ function DropZone({
   const t = useText("audit");
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
-  const [over, setOver] = useState(false);
-  const take = (files: FileList | null): void => void (files?.[0] && onFile(files[0]));
+  const [isDragOver, setDragOver] = useState(false);
+  const acceptFiles = (files: FileList | null): void => void (files?.[0] && onFile(files[0]));
   return (
     <div
       className={css.drop}
       role="group"
       aria-labelledby={id}
-      data-over={over || undefined}
+      data-over={isDragOver || undefined}
       onDragOver={(event) => {
         event.preventDefault();
-        setOver(true);
+        setDragOver(true);
       }}
-      onDragLeave={() => setOver(false)}
+      onDragLeave={() => setDragOver(false)}
       onDrop={(event) => {
         event.preventDefault();
-        setOver(false);
-        take(event.dataTransfer.files);
+        setDragOver(false);
+        acceptFiles(event.dataTransfer.files);
       }}
     >
       <strong id={id}>{label}</strong>
@@ -209,8 +209,8 @@ function DropZone({
         type="file"
         hidden
         onChange={({ target }) => {
-          take(target.files);
-          // Otherwise choosing the same file again, after it was edited, would do nothing.
+          acceptFiles(target.files);
+          // Clear the input. Otherwise, choosing the same file again after editing it would fire no change event.
           target.value = "";
         }}
       />

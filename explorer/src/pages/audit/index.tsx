@@ -11,24 +11,24 @@ import { Verify } from "./Verify";
 
 export default function Audit(): ReactElement {
   const t = useText("audit");
-  const request = useText("request")("title");
+  const requestTitle = useText("request")("title");
   const { can } = useSession();
-  const auditor = can("auditor");
-  const hasRequests = can("auditor", "supervisor");
-  const trails = auditor ? (["reads", "accounts"] as const) : [];
-  const tabs = hasRequests && (
+  const isAuditor = can("auditor");
+  const canHandleRequests = can("auditor", "supervisor");
+  const trails = isAuditor ? (["reads", "accounts"] as const) : [];
+  const tabs = canHandleRequests && (
     <Tabs
       tabs={[
         ["/audit", t("verify")],
         ...trails.map((kind): [string, string] => [`/audit/${kind}`, t(kind)]),
-        ["/audit/request", request],
+        ["/audit/request", requestTitle],
       ]}
     />
   );
   return (
     <Switch>
       <Route path="/audit">
-        <Page title={t(hasRequests ? "title" : "verify")}>
+        <Page title={t(canHandleRequests ? "title" : "verify")}>
           {tabs}
           <Verify />
         </Page>
@@ -37,14 +37,14 @@ export default function Audit(): ReactElement {
         <Route key={kind} path={`/audit/${kind}`}>
           <Page title={t("title")}>
             {tabs}
-            {auditor ? <Trail kind={kind} /> : <ErrorNote error={new ApiError("role-required")} />}
+            {isAuditor ? <Trail kind={kind} /> : <ErrorNote error={new ApiError("role-required")} />}
           </Page>
         </Route>
       ))}
       <Route path="/audit/request">
         <Page title={t("title")}>
           {tabs}
-          {hasRequests ? <Request /> : <ErrorNote error={new ApiError("role-required")} />}
+          {canHandleRequests ? <Request /> : <ErrorNote error={new ApiError("role-required")} />}
         </Page>
       </Route>
       <Route component={NotFound} />

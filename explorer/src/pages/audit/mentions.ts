@@ -13,7 +13,7 @@ export interface SearchResult extends CachedResult {
   added: string[][];
   mappings: Schemas["MentioningMapping"][];
   ledger: Schemas["LedgerMention"][];
-  /** The headings of the answer. */
+  /** The column headings of the table that is exported for the person. */
   columns: string[];
   /** The number of documents that the node could not examine. */
   damaged: number;
@@ -31,13 +31,13 @@ const isRecovering = async (): Promise<boolean> => Boolean((await ok(api.GET("/v
 
 export const recordOf = (it: Mention): string => `${it.type}/${it.member}/${it.id}`;
 
-/** Reads all pages, and throws `tooLong` beyond the limits. */
+/** Reads all pages of a search. Throws an error with the message `tooLong` if the search exceeds {@link LIMITS}. */
 export async function findMentions(
   { owners, selection, ...person }: Person,
   { signal, tooLong }: { signal: AbortSignal; tooLong: string },
   onProgress: (pages: number, count: number) => void,
 ): Promise<SearchResult> {
-  const found: SearchResult = {
+  const result: SearchResult = {
     mentions: [],
     added: [],
     mappings: [],
@@ -49,23 +49,23 @@ export async function findMentions(
   async function load(cursor: string | undefined): Promise<{ rows: Mention[]; next?: string | null }> {
     const body = { ...person, include_owners: owners?.join(), include_selection: selection, cursor };
     const page = await ok(api.POST("/v1/mentions", { body, signal }));
-    found.mappings.push(...(page.mappings ?? []));
-    found.ledger.push(...(page.ledger ?? []));
-    found.columns = page.columns ?? [];
-    found.damaged += page.damaged;
-    found.added = page.added ?? [];
-    found.cutOffSince ??= cutOffSince;
+    result.mappings.push(...(page.mappings ?? []));
+    result.ledger.push(...(page.ledger ?? []));
+    result.columns = page.columns ?? [];
+    result.damaged += page.damaged;
+    result.added = page.added ?? [];
+    result.cutOffSince ??= cutOffSince;
     return { rows: page.mentions, next: page.next };
   }
   let pages = 0;
   for await (const rows of pagesOf(load, { maxPages: LIMITS.pages, tooLong, signal })) {
-    if (found.mentions.push(...rows) > LIMITS.documents) throw new Error(tooLong);
-    onProgress(++pages, found.mentions.length);
+    if (result.mentions.push(...rows) > LIMITS.documents) throw new Error(tooLong);
+    onProgress(++pages, result.mentions.length);
   }
-  found.recovering ||= await isRecovering();
+  result.recovering ||= await isRecovering();
   const rank = (it: Mention): number => it.version ?? Number.MAX_SAFE_INTEGER;
-  found.mentions.sort((a, b) => recordOf(a).localeCompare(recordOf(b)) || rank(b) - rank(a));
-  return found;
+  result.mentions.sort((a, b) => recordOf(a).localeCompare(recordOf(b)) || rank(b) - rank(a));
+  return result;
 }
 
 /** Returns the table for the access request: the headings, and then the rows without duplicates. */

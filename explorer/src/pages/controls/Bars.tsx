@@ -5,7 +5,7 @@ import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
 import { Table } from "../../ui/tables";
 
-/** `text` replaces the figure beside the bar. */
+/** One bar. Its label shows `count`, out of the total `of` if that is set. `text` replaces this label. */
 export type Bar = { name: string; count: number; of?: number; text?: string };
 
 const MAX_BARS = 8;
@@ -30,25 +30,25 @@ export function Bars({
   const t = useText("controls", "common");
   const format = useFormat();
   if (sum(bars) === 0) return null;
-  const shown = bars.slice(0, MAX_BARS);
-  const figure = ({ count, of, text }: Bar): string =>
-    text ?? (of ? t("outOf", { part: count, whole: of }) : format.number(count));
+  const shownBars = bars.slice(0, MAX_BARS);
+  const barLabel = ({ count, of: total, text }: Bar): string =>
+    text ?? (total ? t("outOf", { part: count, whole: total }) : format.number(count));
   return (
     <Chart
       title={title}
       note={note}
       options={{
-        height: shown.length * 28 + 8,
+        height: shownBars.length * 28 + 8,
         marginTop: 4,
         marginBottom: 4,
         marginLeft: 168,
         marginRight: 104,
         x: { axis: null },
-        y: { domain: shown.map((it) => it.name), padding: 0.35 },
+        y: { domain: shownBars.map((it) => it.name), padding: 0.35 },
         marks: [
           Plot.axisY({ label: null, tickSize: 0, lineWidth: 13, textOverflow: "ellipsis" }),
-          Plot.barX(shown, { x: "count", y: "name", fill: "var(--secondary)" }),
-          Plot.text(shown, { x: "count", y: "name", text: figure, textAnchor: "start", dx: 6 }),
+          Plot.barX(shownBars, { x: "count", y: "name", fill: "var(--secondary)" }),
+          Plot.text(shownBars, { x: "count", y: "name", text: barLabel, textAnchor: "start", dx: 6 }),
         ],
       }}
       table={
@@ -58,7 +58,7 @@ export function Bars({
           empty=""
           columns={[
             { title: column, text: (it) => it.name },
-            { title: measure ?? t("results"), text: figure, numeric: true },
+            { title: measure ?? t("results"), text: barLabel, numeric: true },
           ]}
         />
       }

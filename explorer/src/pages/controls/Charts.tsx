@@ -69,27 +69,27 @@ export default function Charts(): ReactElement {
   );
 }
 
-/** The share of inspections with a finding, by month. Random and targeted controls are never added up. */
+/** The share of inspections with a finding, by month. Random and targeted controls are always shown separately. */
 function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
   const t = useText("resultCharts", "common");
   const format = useFormat();
   const percent = (share: number): string => format.number(share, { style: "percent", maximumFractionDigits: 1 });
   const inspected = rows.filter((it) => it.finding !== "not-verified" && typeof it.random === "boolean");
   const months = [...new Set(inspected.map((it) => it.month))].sort();
-  const tally = (of: Summary["rows"]): { part: number; whole: number; rate: number } => {
-    const part = sum(of.filter((it) => it.finding !== "conforming"));
-    const whole = sum(of);
+  const tally = (group: Summary["rows"]): { part: number; whole: number; rate: number } => {
+    const part = sum(group.filter((it) => it.finding !== "conforming"));
+    const whole = sum(group);
     return { part, whole, rate: part / whole };
   };
   const series = (["targeted", "random"] as const)
     .map((name) => {
-      const own = inspected.filter((it) => it.random === (name === "random"));
+      const seriesRows = inspected.filter((it) => it.random === (name === "random"));
       const points = months.map((month) => ({
         month,
         x: new Date(month),
-        ...tally(own.filter((it) => it.month === month)),
+        ...tally(seriesRows.filter((it) => it.month === month)),
       }));
-      return { name, total: tally(own), points: points.filter((it) => it.whole > 0) };
+      return { name, total: tally(seriesRows), points: points.filter((it) => it.whole > 0) };
     })
     .filter((it) => it.points.length > 0);
   const [first, second] = series;
@@ -97,8 +97,8 @@ function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
   const title = second
     ? t("rates", { targeted: percent(first.total.rate), random: percent(second.total.rate) })
     : t(`rate.${first.name}`, { rate: percent(first.total.rate) });
-  const every = Math.ceil(months.length / 7);
-  const higher = series.toSorted((a, b) => (b.points.at(-1)?.rate ?? 0) - (a.points.at(-1)?.rate ?? 0))[0];
+  const tickStep = Math.ceil(months.length / 7);
+  const upperSeries = series.toSorted((a, b) => (b.points.at(-1)?.rate ?? 0) - (a.points.at(-1)?.rate ?? 0))[0];
   return (
     <Chart
       title={title}
@@ -110,28 +110,28 @@ function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
           type: "utc",
           label: null,
           inset: 16,
-          ticks: months.filter((_, at) => at % every === 0).map((it) => new Date(it)),
+          ticks: months.filter((_, index) => index % tickStep === 0).map((it) => new Date(it)),
           tickFormat: (date: Date) => format.month(date.toISOString()),
         },
         y: { label: null, grid: true, zero: true, nice: true, ticks: 5, tickFormat: percent },
         r: { range: [0, 6] },
         marks: series.flatMap((line) => {
-          const at = { x: "x", y: "rate" };
+          const position = { x: "x", y: "rate" };
           const colour = COLOURS[line.name];
           const label = {
             text: () => t(line.name),
             textAnchor: "start",
             dx: 12,
-            dy: line === higher ? -7 : 7,
+            dy: line === upperSeries ? -7 : 7,
           } as const;
           return [
             Plot.line(line.points, {
-              ...at,
+              ...position,
               stroke: colour,
               strokeDasharray: line.name === "random" ? "4 3" : undefined,
             }),
-            Plot.dot(line.points, { ...at, r: "whole", fill: colour }),
-            Plot.text(line.points.slice(-1), { ...at, ...label, fill: colour, fontWeight: 600 }),
+            Plot.dot(line.points, { ...position, r: "whole", fill: colour }),
+            Plot.text(line.points.slice(-1), { ...position, ...label, fill: colour, fontWeight: 600 }),
           ];
         }),
       }}
@@ -171,14 +171,14 @@ function Breakdowns({ summary }: { summary: Summary }): ReactElement {
   const goods = ranked(summary.chapters.map((it) => ({ name: chapter(it.chapter), count: it.findings, of: it.count })));
   const delays = summary.delays.map((it) => ({ name: t.code("delay", String(it.days ?? "more")), count: it.count }));
   const share = format.number(sum(summary.delays.filter((it) => it.days === 0)) / sum(delays), { style: "percent" });
-  const top = (bars: Bar[]): { name: string } => ({
+  const topNames = (bars: Bar[]): { name: string } => ({
     name: format.list(bars.filter((it) => it.count === bars[0]?.count).map((it) => it.name)),
   });
   return (
     <div className={css.charts}>
-      <Bars title={t("topOrigin", top(origins))} note={t("mixedNote")} column={t("field.origin")} bars={origins} />
-      <Bars title={t("topChapter", top(goods))} note={t("mixedNote")} column={t("field.lines")} bars={goods} />
-      <Bars title={t("topCategory", top(categories))} column={t("category")} bars={categories} />
+      <Bars title={t("topOrigin", topNames(origins))} note={t("mixedNote")} column={t("field.origin")} bars={origins} />
+      <Bars title={t("topChapter", topNames(goods))} note={t("mixedNote")} column={t("field.lines")} bars={goods} />
+      <Bars title={t("topCategory", topNames(categories))} column={t("category")} bars={categories} />
       <Bars title={t("prompt", { share })} column={t("delay")} bars={delays} />
     </div>
   );

@@ -30,15 +30,16 @@ export function Conflict({ id, edit: { began, follows, base } }: { id: string; e
       }),
     gcTime: 0,
   });
-  const shown = (of: JsonObject, pointer: string): string => words.value(pointer, get(of, pointer)) || "–";
+  const formatField = (source: JsonObject, pointer: string): string =>
+    words.value(pointer, get(source, pointer)) || "–";
   return (
     <div role="alert">
       <Note tone="suspended">
         <Stack>
           <p>{t("conflict", { version: follows })}</p>
           <Loaded query={versions}>
-            {(all) =>
-              all.map((version) => (
+            {(newerVersions) =>
+              newerVersions.map((version) => (
                 <div key={version.version}>
                   <strong>
                     {words.value("/author/pseudonym", get(version.author as Json, "/pseudonym"))},{" "}
@@ -51,7 +52,11 @@ export function Conflict({ id, edit: { began, follows, base } }: { id: string; e
           </Loaded>
           {clashes.map((pointer) => (
             <p key={pointer}>
-              {t("clash", { field: words.path(pointer), mine: shown(document, pointer), theirs: shown(base, pointer) })}{" "}
+              {t("clash", {
+                field: words.path(pointer),
+                mine: formatField(document, pointer),
+                theirs: formatField(base, pointer),
+              })}{" "}
               <Button kind="link" onClick={() => change(pointer, get(base, pointer))}>
                 {t("takeTheirs")}
               </Button>

@@ -1,4 +1,4 @@
-/** The content of a control result, in words. */
+/** Displays the fields of a control result as readable text. */
 import type { ReactElement, ReactNode } from "react";
 import { get, type JsonObject, listAt } from "../../records/json";
 import { fieldsOf } from "../../records/schema";
@@ -19,13 +19,13 @@ const CONSIGNMENT = pointers(
 export function useGroups(document: JsonObject): { title: string; fields: string[] }[] {
   const t = useText("controls", "common");
   const { label } = useWords();
-  const group = (at: string): { title: string; fields: string[] } => ({
-    title: label(at),
-    fields: fieldsOf(at).flatMap((it) => (it.endsWith("/drug") ? fieldsOf(it) : it)),
+  const group = (pointer: string): { title: string; fields: string[] } => ({
+    title: label(pointer),
+    fields: fieldsOf(pointer).flatMap((it) => (it.endsWith("/drug") ? fieldsOf(it) : it)),
   });
   const entries = (list: string): ReturnType<typeof group>[] => {
-    const present = listAt(document, list).map((_, at) => group(`${list}/${at}`));
-    return present.length > 0 ? present : [{ title: label(list), fields: [list] }];
+    const entryGroups = listAt(document, list).map((_, index) => group(`${list}/${index}`));
+    return entryGroups.length > 0 ? entryGroups : [{ title: label(list), fields: [list] }];
   };
   return [
     ...entries("/irregularities"),
@@ -37,7 +37,7 @@ export function useGroups(document: JsonObject): { title: string; fields: string
   ];
 }
 
-/** `member` owns the result, and is by default this node's member. */
+/** Shows a result's photos and non-empty fields. `member` is the result's owner, and defaults to this node's member. */
 export function Content({ document, id, member }: { document: JsonObject; id: string; member?: string }): ReactElement {
   const words = useWords();
   function show(pointer: string): ReactNode {

@@ -1,4 +1,4 @@
-/** The form that files a new control result, or a correction of one. */
+/** The form for entering a new control result or correcting an existing one. */
 import { type KeyboardEvent, type ReactElement, useRef, useState } from "react";
 import { flushSync } from "react-dom";
 import { useLocation } from "wouter";
@@ -38,7 +38,8 @@ export function FollowUp(id: Id): ReactElement {
 
 export function NewResult({ name = "control", start }: { name?: string; start?: JsonObject }): ReactElement {
   const t = useText("resultEntry");
-  // An inspector's next result usually has the same place and kind of traffic.
+  // Start from the previous result's values, because an inspector usually stays at the same place with the same kind of
+  // traffic.
   const defaults = useDraft<JsonObject>("control-defaults", { hs_edition: ruleAt("/hs_edition").examples?.[0] });
   function remember({ office, place, direction, transport_mode, hs_edition }: JsonObject): void {
     flushSync(() => defaults.set({ office, place, direction, transport_mode, hs_edition }));
@@ -120,35 +121,36 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
     setFaults(faults.filter((it) => !isWithin(it.pointer, pointer) && !isWithin(pointer, it.pointer)));
   }
 
-  function showErrors(sent: JsonObject, found: Fault[]): void {
+  function showErrors(sentDocument: JsonObject, errors: Fault[]): void {
     flushSync(() => {
-      // The pointers of the validation errors refer to the sent document, which has no blank entries, so the form must
-      // show that document.
-      draft.set({ ...edit, document: withRows(sent) });
-      setFaults(found);
+      // Show the document as it was sent, without its blank entries, because the JSON pointers in the validation errors
+      // refer to that document.
+      draft.set({ ...edit, document: withRows(sentDocument) });
+      setFaults(errors);
     });
-    const first = "[aria-invalid=true], [data-invalid=true] :is(input, select, button)";
-    const target = frame.current?.querySelector<HTMLElement>(first) ?? frame.current;
+    const invalidSelector = "[aria-invalid=true], [data-invalid=true] :is(input, select, button)";
+    const target = frame.current?.querySelector<HTMLElement>(invalidSelector) ?? frame.current;
     target?.focus();
     target?.scrollIntoView({ block: target === frame.current ? "start" : "center" });
   }
 
   async function submit(): Promise<void> {
-    const sent = withoutBlanks(document);
-    const refuseReference = (code: string): void => showErrors(sent, [{ pointer: "/reference", code, hint: "" }]);
-    if (corrects && isEqual(sent, withoutBlanks(initial))) throw new Error(t("unchanged"));
+    const sentDocument = withoutBlanks(document);
+    const refuseReference = (code: string): void =>
+      showErrors(sentDocument, [{ pointer: "/reference", code, hint: "" }]);
+    if (corrects && isEqual(sentDocument, withoutBlanks(initial))) throw new Error(t("unchanged"));
     // An operator without a scheme is still unresolved text. The user must see which firm the node finds for it before
     // filing.
     const isUnresolved = (operator: Json): boolean =>
       Boolean(textAt(operator, "/value")) && !textAt(operator, "/scheme");
-    if (listAt(sent, "/operators").some(isUnresolved)) throw new Error(t("firmOpen"));
-    if (!corrects && (await isProposed(type, textAt(sent, "/reference")))) return refuseReference("proposed");
+    if (listAt(sentDocument, "/operators").some(isUnresolved)) throw new Error(t("firmOpen"));
+    if (!corrects && (await isProposed(type, textAt(sentDocument, "/reference")))) return refuseReference("proposed");
     // The node fills in the time of entry and the author's pseudonym.
-    const record = put(put(sent, "/entered", undefined), "/author/pseudonym", undefined);
+    const record = put(put(sentDocument, "/entered", undefined), "/author/pseudonym", undefined);
     const params = { path: { type }, query: { ...WAIT.query, complete: true } };
     const body = { records: [record], follows: [follows] };
     const [answer] = (await ok(api.POST("/v1/records/{type}", { params, body }))).results;
-    if (answer?.faults?.length) return showErrors(sent, answer.faults);
+    if (answer?.faults?.length) return showErrors(sentDocument, answer.faults);
     if (answer?.error?.code === "not-newest" || answer?.error?.code === "record-withdrawn") {
       if (!readNewest) return refuseReference("exists");
       if ((await readNewest()) > follows) {
@@ -157,7 +159,7 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
       }
     }
     const { outcome, id } = requireFiled(answer);
-    onFiled?.(sent);
+    onFiled?.(sentDocument);
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "filed"));
     flushSync(() => navigate(outcome === "proposed" || !id ? "/controls/approvals" : pathOf({ member, id })));

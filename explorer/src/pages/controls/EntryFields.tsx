@@ -1,4 +1,4 @@
-/** The fields of the entry form, in the order in which an inspector knows them. */
+/** The fields of the entry form, in the order in which an inspector learns the facts during a control. */
 import { Fragment, type ReactElement } from "react";
 import { textAt } from "../../records/json";
 import { categoryOf, fieldsOf } from "../../records/schema";
@@ -10,8 +10,9 @@ import { OperatorField } from "./OperatorField";
 import { PhotoFields } from "./Photos";
 import { Prompt } from "./Prompt";
 
-const below = (at: string, names: string): string[] => names.split(" ").map((name) => `${at}/${name}`);
-const items = (at: string, names: string): ReactElement[] => below(at, names).map((it) => <Item key={it} at={it} />);
+const childPointers = (path: string, names: string): string[] => names.split(" ").map((name) => `${path}/${name}`);
+const items = (path: string, names: string): ReactElement[] =>
+  childPointers(path, names).map((it) => <Item key={it} at={it} />);
 
 export function EntryFields({ correcting }: { correcting: boolean }): ReactElement {
   const t = useText("controls", "resultEntry", "common");
@@ -33,24 +34,24 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
           <Item at="/place" optional />
         </Grid>
         <Entries at="/identifiers">
-          {(at) => (
+          {(path) => (
             <Grid>
-              <Item at={`${at}/scheme`} />
-              <Item at={`${at}/value`} wide />
+              <Item at={`${path}/scheme`} />
+              <Item at={`${path}/value`} wide />
             </Grid>
           )}
         </Entries>
-        <Entries at="/lines">{(at) => <Line at={at} />}</Entries>
-        <More title={t("moreConsignment")} fields={below("", "office hs_edition route operators")}>
+        <Entries at="/lines">{(path) => <Line at={path} />}</Entries>
+        <More title={t("moreConsignment")} fields={childPointers("", "office hs_edition route operators")}>
           <Grid>{items("", "office route/departure route/destination hs_edition")}</Grid>
           <Entries at="/route/via">
-            {(at) => (
+            {(path) => (
               <Grid>
-                <Item at={at} />
+                <Item at={path} />
               </Grid>
             )}
           </Entries>
-          <Entries at="/operators">{(at) => <OperatorField at={at} />}</Entries>
+          <Entries at="/operators">{(path) => <OperatorField at={path} />}</Entries>
         </More>
       </Section>
       <Section title={t("control")}>
@@ -76,12 +77,12 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
           <Item at="/author/method" required />
           <Item at="/seals" optional />
         </Grid>
-        <Entries at="/irregularities">{(at) => <Irregularity at={at} />}</Entries>
+        <Entries at="/irregularities">{(path) => <Irregularity at={path} />}</Entries>
         <Item at="/author/remarks" hint={t("noNames")} optional />
         <PhotoFields />
         <More
           title={t("moreOutcome")}
-          fields={below("", `measures recovered author/confidence${dismissal ? "" : " selection/suspicions"}`)}
+          fields={childPointers("", `measures recovered author/confidence${dismissal ? "" : " selection/suspicions"}`)}
         >
           <Choices at="/measures" />
           <Grid>{items("", "recovered/amount recovered/currency author/confidence")}</Grid>
@@ -95,37 +96,37 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
 function Suspicions(): ReactElement {
   return (
     <Entries at="/selection/suspicions">
-      {(at) => (
+      {(path) => (
         <Grid>
-          <Item at={`${at}/type`} wide />
-          {items(at, "verdict line")}
+          <Item at={`${path}/type`} wide />
+          {items(path, "verdict line")}
         </Grid>
       )}
     </Entries>
   );
 }
 
-function Line({ at }: { at: string }): ReactElement {
+function Line({ at: path }: { at: string }): ReactElement {
   const t = useText("resultFields", "resultEntry");
   const { document } = useEditor();
   const { label } = useWords();
   return (
     <Stack>
       <Grid>
-        <Item at={`${at}/hs`} />
-        <Item at={`${at}/description`} wide />
-        <Item at={`${at}/origin`} />
+        <Item at={`${path}/hs`} />
+        <Item at={`${path}/description`} wide />
+        <Item at={`${path}/origin`} />
       </Grid>
-      <More title={t("details")} fields={below(at, "line national_code net_mass quantity value checked")}>
+      <More title={t("details")} fields={childPointers(path, "line national_code net_mass quantity value checked")}>
         <Grid>
-          {items(at, "line national_code quantity/amount quantity/unit net_mass value/amount value/currency")}
+          {items(path, "line national_code quantity/amount quantity/unit net_mass value/amount value/currency")}
         </Grid>
         <fieldset>
           <legend>
             <h3>{t("field.checked")}</h3>
           </legend>
           <Grid>
-            {fieldsOf(`${at}/checked`).map((pointer) => (
+            {fieldsOf(`${path}/checked`).map((pointer) => (
               <Fragment key={pointer}>
                 <Item at={`${pointer}/verdict`} label={label(pointer)} />
                 <Item at={`${pointer}/found`} when={textAt(document, `${pointer}/verdict`) === "wrong"} />
@@ -138,26 +139,26 @@ function Line({ at }: { at: string }): ReactElement {
   );
 }
 
-function Irregularity({ at }: { at: string }): ReactElement {
+function Irregularity({ at: path }: { at: string }): ReactElement {
   const t = useText("resultEntry");
   const { document } = useEditor();
-  const narcotics = categoryOf(textAt(document, `${at}/type`)) === "narcotics";
+  const narcotics = categoryOf(textAt(document, `${path}/type`)) === "narcotics";
   return (
     <Stack>
       <Grid>
-        <Item at={`${at}/type`} wide />
-        <Item at={`${at}/severity`} />
-        <Item at={`${at}/concealment`} optional />
-        <Item at={`${at}/goods`} wide optional />
-        <Item at={`${at}/quantity/amount`} optional />
-        <Item at={`${at}/quantity/unit`} />
-        {fieldsOf(`${at}/drug`).map((it) => (
+        <Item at={`${path}/type`} wide />
+        <Item at={`${path}/severity`} />
+        <Item at={`${path}/concealment`} optional />
+        <Item at={`${path}/goods`} wide optional />
+        <Item at={`${path}/quantity/amount`} optional />
+        <Item at={`${path}/quantity/unit`} />
+        {fieldsOf(`${path}/drug`).map((it) => (
           <Item key={it} at={it} when={narcotics} />
         ))}
       </Grid>
-      <More title={t("details")} fields={below(at, "line hs national_code note")}>
-        <Grid>{items(at, "line hs national_code")}</Grid>
-        <Item at={`${at}/note`} hint={t("noNames")} />
+      <More title={t("details")} fields={childPointers(path, "line hs national_code note")}>
+        <Grid>{items(path, "line hs national_code")}</Grid>
+        <Item at={`${path}/note`} hint={t("noNames")} />
       </More>
     </Stack>
   );

@@ -1,4 +1,4 @@
-/** One field for an operator's name, tax number or authorization number, with the firm that the node finds. */
+/** An input that accepts an operator's name, tax number or authorization number, and shows the matching firm. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
@@ -23,7 +23,7 @@ const identifierOf = (it: Holder): Identifier => it.identifier ?? { scheme: "aeo
  * Returns the identifier to record. For a branch, the node returns the head office's identifier, so the typed text is
  * recorded instead.
  */
-function toRecord({ evidence, read_as, authorization }: LookupResult, text: string): Identifier | undefined {
+function identifierToRecord({ evidence, read_as, authorization }: LookupResult, text: string): Identifier | undefined {
   if (!evidence?.includes("branch")) return read_as ?? (authorization ? identifierOf(authorization) : undefined);
   const value = text.replace(/[\s./-]/g, "");
   return read_as?.value.length === value.length ? { scheme: read_as.scheme, value } : undefined;
@@ -36,15 +36,15 @@ async function find(entry: string, scheme: string, signal: AbortSignal): Promise
   return rows[0] ? { ...rows[0], readsNames: names } : null;
 }
 
-export function OperatorField({ at }: { at: string }): ReactElement {
+export function OperatorField({ at: pointer }: { at: string }): ReactElement {
   const t = useText("resultEntry");
   const faultText = useFaultText();
   const { document, faults, change } = useEditor();
   const [isFocused, setFocused] = useState(false);
-  const scheme = textAt(document, `${at}/scheme`);
-  const value = textAt(document, `${at}/value`);
+  const scheme = textAt(document, `${pointer}/scheme`);
+  const value = textAt(document, `${pointer}/value`);
   const {
-    data: found,
+    data: lookup,
     error,
     isPlaceholderData,
   } = useQuery({
@@ -55,63 +55,63 @@ export function OperatorField({ at }: { at: string }): ReactElement {
     placeholderData: keepPreviousData,
     queryFn: ({ signal }) => find(value, scheme, signal),
   });
-  function record(identifier: Partial<Identifier>): void {
-    const entry = get(document, at) as JsonObject;
-    change(at, { ...entry, scheme: identifier.scheme ?? "", value: identifier.value ?? "" });
+  function setIdentifier(identifier: Partial<Identifier>): void {
+    const entry = get(document, pointer) as JsonObject;
+    change(pointer, { ...entry, scheme: identifier.scheme ?? "", value: identifier.value ?? "" });
   }
-  // The text is replaced only after the user has left the field.
-  const proposed = found ? toRecord(found, value) : undefined;
+  // Replace the typed text with the matching identifier, but only after the user has left the field.
+  const proposed = lookup ? identifierToRecord(lookup, value) : undefined;
   const resolved = !scheme && !isFocused && !isPlaceholderData ? proposed : undefined;
   useEffect(() => {
-    if (resolved) record(resolved);
+    if (resolved) setIdentifier(resolved);
   });
-  const fault = faults.find((it) => it.pointer === `${at}/value`);
-  const needsRegister = Boolean(error ?? (found && value && !(found.authorization && (scheme || proposed))));
+  const fault = faults.find((it) => it.pointer === `${pointer}/value`);
+  const needsScheme = Boolean(error ?? (lookup && value && !(lookup.authorization && (scheme || proposed))));
   return (
     <Grid>
-      <Item at={`${at}/role`} />
+      <Item at={`${pointer}/role`} />
       <div className={css.wide}>
         <Input
           label={t("firm")}
           hint={fault?.hint ?? t("firmHint")}
           error={fault && faultText(fault)}
           value={value}
-          onChange={(text) => record({ value: text })}
+          onChange={(text) => setIdentifier({ value: text })}
           onFocus={() => setFocused(true)}
           onBlur={() => setFocused(false)}
         />
         <div role="status">
-          {found && value && <Firm of={found} scheme={scheme || (proposed?.scheme ?? "")} onChoose={record} />}
+          {lookup && value && <Firm of={lookup} scheme={scheme || (proposed?.scheme ?? "")} onChoose={setIdentifier} />}
         </div>
         {error && <ErrorNote error={error} />}
       </div>
-      {(needsRegister || faults.some((it) => it.pointer === `${at}/scheme`)) && <Item at={`${at}/scheme`} />}
+      {(needsScheme || faults.some((it) => it.pointer === `${pointer}/scheme`)) && <Item at={`${pointer}/scheme`} />}
     </Grid>
   );
 }
 
 function Firm(props: { of: LookupResult; scheme: string; onChoose: (identifier: Identifier) => void }): ReactElement {
-  const { of, scheme, onChoose } = props;
+  const { of: lookup, scheme, onChoose } = props;
   const t = useText("resultEntry");
   const format = useFormat();
   const nameOf = (it: Holder): string => [it.name, it.number].filter(Boolean).join(", ");
-  if (of.authorization) {
+  if (lookup.authorization) {
     return (
       <p>
-        <b dir="auto">{nameOf(of.authorization)}</b> <Member id={of.authorization.member} />{" "}
+        <b dir="auto">{nameOf(lookup.authorization)}</b> <Member id={lookup.authorization.member} />{" "}
         {scheme && <small>{t("recordedAs", { register: format.scheme(scheme) })}</small>}
       </p>
     );
   }
-  if (of.others.length === 0) {
-    const isName = !of.readsNames && !of.read_as;
+  if (lookup.others.length === 0) {
+    const isName = !lookup.readsNames && !lookup.read_as;
     const cause = scheme === "aeo" ? "firmNoNumber" : isName ? "firmNoNames" : "firmUnknown";
-    return <p>{t(of.match === "invalid" ? "firmInvalid" : cause)}</p>;
+    return <p>{t(lookup.match === "invalid" ? "firmInvalid" : cause)}</p>;
   }
   return (
     <>
       <p>{t("firmCandidates")}</p>
-      {of.others.map((candidate) => (
+      {lookup.others.map((candidate) => (
         <p key={`${candidate.member}/${candidate.number}`}>
           <Button kind="link" onClick={() => onChoose(identifierOf(candidate))}>
             {nameOf(candidate)}

@@ -15,7 +15,7 @@ import { Actions } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { useGroups } from "./Content";
 
-/** `current` says whether the page shows the newest version. */
+/** The owner's buttons. `current` is `true` if the page shows the newest version. */
 export function OwnerActions({ result, current }: { result: Result; current: boolean }): ReactElement {
   const t = useText("controls");
   const { can } = useSession();

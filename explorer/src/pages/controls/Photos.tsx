@@ -13,12 +13,12 @@ import { Section } from "../../ui/layout";
 import css from "./controls.module.css";
 import { Item, useEditor } from "./inputs";
 
-/** The limits of the schema. */
+/** These two limits match the schema of a control result. */
 const MAX_PHOTOS = 20;
 const MAX_MIB = 32;
 
 const PREVIEW_WIDTH = "640";
-/** The first two bytes of each format. */
+/** Maps a file's first two bytes to its image format. */
 const FORMATS: Record<number, string> = { 0xffd8: "jpeg", 0x8950: "png" };
 
 interface RecordId {
@@ -27,15 +27,15 @@ interface RecordId {
 }
 
 /** The photos on a result's page. Showing a photo counts as a read, which is reported to the owner. */
-export function Photos({ document, ...of }: RecordId & { document: JsonObject }): ReactElement | false {
+export function Photos({ document, ...recordId }: RecordId & { document: JsonObject }): ReactElement | false {
   const t = useText("resultFields");
   const photos = listAt(document, "/photos").filter((it) => /^[0-9a-f]{64}$/.test(textAt(it, "/sha256")));
   return (
     photos.length > 0 && (
       <Section title={t("field.photos")}>
         <div className={css.photos}>
-          {photos.map((it, at) => (
-            <Photo key={textAt(it, "/sha256") + at} photo={it} number={at + 1} {...of} />
+          {photos.map((it, index) => (
+            <Photo key={textAt(it, "/sha256") + index} photo={it} number={index + 1} {...recordId} />
           ))}
         </div>
       </Section>
@@ -46,7 +46,7 @@ export function Photos({ document, ...of }: RecordId & { document: JsonObject })
 function Photo({ photo, number, id, member }: RecordId & { photo: Json; number: number }): ReactElement {
   const t = useText("resultFields", "resultEntry", "common");
   const [hasFailed, setFailed] = useState(false);
-  const address = (query: Record<string, string>): string =>
+  const photoUrl = (query: Record<string, string>): string =>
     `${baseUrl}/v1/records/${type}/${id}/files/${textAt(photo, "/sha256")}?${new URLSearchParams({ ...(member && { member }), ...query })}`;
   const name = textAt(photo, "/caption") || t("entry.photos", { n: number });
   const file = `${id}-${number}.${textAt(photo, "/format") === "png" ? "png" : "jpeg"}`;
@@ -55,12 +55,12 @@ function Photo({ photo, number, id, member }: RecordId & { photo: Json; number: 
       {hasFailed ? (
         <p>{t("noPhoto")}</p>
       ) : (
-        <img loading="lazy" alt={name} src={address({ width: PREVIEW_WIDTH })} onError={() => setFailed(true)} />
+        <img loading="lazy" alt={name} src={photoUrl({ width: PREVIEW_WIDTH })} onError={() => setFailed(true)} />
       )}
       <figcaption>
         {name}{" "}
         {!hasFailed && (
-          <a href={address({})} download={file} aria-label={`${t("download")}: ${name}`}>
+          <a href={photoUrl({})} download={file} aria-label={`${t("download")}: ${name}`}>
             {t("download")}
           </a>
         )}
@@ -73,8 +73,8 @@ export function PhotoFields(): ReactElement {
   const t = useText("resultEntry", "resultFields", "common");
   const editor = useEditor();
   // The user may continue typing during an upload, so the upload must update the latest state of the editor.
-  const latest = useRef(editor);
-  useEffect(() => void (latest.current = editor));
+  const latestEditor = useRef(editor);
+  useEffect(() => void (latestEditor.current = editor));
   const photos = listAt(editor.document, "/photos");
   async function send(file: File): Promise<JsonObject> {
     const format = file.size >= 2 && FORMATS[new DataView(await file.slice(0, 2).arrayBuffer()).getUint16(0)];
@@ -86,22 +86,22 @@ export function PhotoFields(): ReactElement {
   const { mutate, isPending, error } = useMutation({
     async mutationFn(files: File[]) {
       if (photos.length + files.length > MAX_PHOTOS) throw new Error(t("tooManyPhotos", { count: MAX_PHOTOS }));
-      const sent: Json[] = [];
-      for (const file of files) sent.push(await send(file));
-      const all = [...listAt(latest.current.document, "/photos"), ...sent];
-      const digests = all.map((it) => textAt(it, "/sha256"));
-      latest.current.change(
+      const uploadedPhotos: Json[] = [];
+      for (const file of files) uploadedPhotos.push(await send(file));
+      const allPhotos = [...listAt(latestEditor.current.document, "/photos"), ...uploadedPhotos];
+      const digests = allPhotos.map((it) => textAt(it, "/sha256"));
+      latestEditor.current.change(
         "/photos",
-        all.filter((it, at) => digests.indexOf(textAt(it, "/sha256")) === at),
+        allPhotos.filter((it, index) => digests.indexOf(textAt(it, "/sha256")) === index),
       );
     },
   });
   return (
     <div className={css.entries}>
-      {photos.map((photo, at) => (
-        <fieldset key={textAt(photo, "/sha256")} aria-label={t("entry.photos", { n: at + 1 })}>
-          <Item at={`/photos/${at}/caption`} label={t("captionOf", { n: at + 1 })} optional />
-          <Button kind="link" onClick={() => editor.change("/photos", photos.toSpliced(at, 1))}>
+      {photos.map((photo, index) => (
+        <fieldset key={textAt(photo, "/sha256")} aria-label={t("entry.photos", { n: index + 1 })}>
+          <Item at={`/photos/${index}/caption`} label={t("captionOf", { n: index + 1 })} optional />
+          <Button kind="link" onClick={() => editor.change("/photos", photos.toSpliced(index, 1))}>
             {t("remove")}
           </Button>
         </fieldset>

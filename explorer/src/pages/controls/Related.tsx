@@ -16,23 +16,23 @@ import { Day, Member, Status } from "../../ui/marks";
 import { List } from "../../ui/tables";
 
 /**
- * The operator roles that relate two results. Carriers and declarants serve many firms, and would link unrelated
- * results.
+ * Two results are related if they share an operator in one of these roles. Carriers and declarants are excluded,
+ * because they serve many unrelated firms.
  */
 const TRADERS = ["exporter", "importer", "seller", "buyer"];
 
 /**
- * The number of recent results to show for each firm. Each partner's result that is shown is reported to its owner as a
- * read.
+ * The number of recent results to show for each firm. Showing a partner's result counts as a read, which is reported to
+ * that partner.
  */
-const PER_FIRM = 10;
+const RESULTS_PER_FIRM = 10;
 
 async function find(query: { identifier?: string; prompted_by?: string; limit?: number }): Promise<Result[]> {
   const params = { path: { type }, query: { ...query, outline: true, withdrawn: false } };
   return (await ok(api.GET("/v1/records/{type}", { params }))).records;
 }
 
-export function Related({ of, document }: { of: Id; document: JsonObject }): ReactElement {
+export function Related({ of: resultId, document }: { of: Id; document: JsonObject }): ReactElement {
   const t = useText("resultLinks", "controls", "codes");
   const c = useText("common");
   const format = useFormat();
@@ -50,21 +50,21 @@ export function Related({ of, document }: { of: Id; document: JsonObject }): Rea
   const firms = [...new Map(traders.map((it) => [`${it.scheme} ${it.value}`, format.identifier(it)]))];
 
   async function load(): Promise<{ rows: Row[] }> {
-    const sharing = (shared: string) => (rows: Result[]) => rows.map((it): Row => ({ ...it, shared }));
+    const withRelation = (shared: string) => (rows: Result[]) => rows.map((it): Row => ({ ...it, shared }));
     const lists = await Promise.all([
-      of.member === member ? find({ prompted_by: of.id }).then(sharing(t("prompted"))) : [],
+      resultId.member === member ? find({ prompted_by: resultId.id }).then(withRelation(t("prompted"))) : [],
       findByConsignment(consignment).then((rows) => rows.filter((it) => !it.withdrawn)),
-      ...firms.map(([identifier, name]) => find({ identifier, limit: PER_FIRM + 1 }).then(sharing(name))),
+      ...firms.map(([identifier, name]) => find({ identifier, limit: RESULTS_PER_FIRM + 1 }).then(withRelation(name))),
     ]);
     const rows = new Map<string, Row>();
     for (const it of lists.flat()) {
-      const before = rows.get(pathOf(it));
-      rows.set(pathOf(it), before ? { ...before, ...it, shared: `${before.shared}; ${it.shared}` } : it);
+      const existing = rows.get(pathOf(it));
+      rows.set(pathOf(it), existing ? { ...existing, ...it, shared: `${existing.shared}; ${it.shared}` } : it);
     }
-    rows.delete(pathOf(of));
+    rows.delete(pathOf(resultId));
     return { rows: [...rows.values()] };
   }
-  const found = (row: Row): string =>
+  const findingText = (row: Row): string =>
     row.subject
       ? outline.found(row.subject)
       : factsOf(row)
@@ -74,7 +74,7 @@ export function Related({ of, document }: { of: Id; document: JsonObject }): Rea
     <Section title={t("related")} screenOnly>
       <List<Row>
         label={t("related")}
-        queryKey={["controls", "related", pathOf(of), consignment, firms]}
+        queryKey={["controls", "related", pathOf(resultId), consignment, firms]}
         load={load}
         empty={t("noneLinked")}
         columns={[
@@ -86,7 +86,7 @@ export function Related({ of, document }: { of: Id; document: JsonObject }): Rea
             cell: (row) => (
               <>
                 <Status tone={toneOf(row)}>{t.code("finding", factsOf(row).finding)}</Status>
-                <div>{found(row)}</div>
+                <div>{findingText(row)}</div>
               </>
             ),
           },
@@ -94,7 +94,7 @@ export function Related({ of, document }: { of: Id; document: JsonObject }): Rea
         ]}
       />
       <small>
-        {t("relatedHint", { days: CONTAINER_DAYS, count: PER_FIRM })}{" "}
+        {t("relatedHint", { days: CONTAINER_DAYS, count: RESULTS_PER_FIRM })}{" "}
         {firms.length > 0 && (
           <Link href={`/controls?${new URLSearchParams({ operator: firms.map(([it]) => it).join(",") })}`}>
             {t("allOfFirms")}

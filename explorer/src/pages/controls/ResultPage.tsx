@@ -29,12 +29,12 @@ export function ResultPage(id: Id): ReactElement {
   const query = useResult(id, version, true);
   const document = query.data && documentOf(query.data);
   const reference = textAt(document, "/reference") || (query.data?.reference ?? "");
-  const controlled = textAt(document, "/controlled");
-  const when = query.data && (controlled ? format.day(controlled) : format.month(factsOf(query.data).month));
+  const controlledAt = textAt(document, "/controlled");
+  const dateText = query.data && (controlledAt ? format.day(controlledAt) : format.month(factsOf(query.data).month));
   return (
     <Page
       title={reference || t("oneResult")}
-      lead={[reference && t("oneResult"), when, textAt(document, "/place")].filter(Boolean).join(" · ")}
+      lead={[reference && t("oneResult"), dateText, textAt(document, "/place")].filter(Boolean).join(" · ")}
     >
       <Loaded query={query}>
         {(result) => (
@@ -76,11 +76,11 @@ function ResultVerdict({ result }: { result: Result }): ReactElement {
   const types = listAt(documentOf(result), "/irregularities")
     .map((it) => textAt(it, "/type"))
     .filter(Boolean);
-  const found =
+  const findings =
     types.length > 0
       ? [...new Set(types)].map((it) => words.value("/irregularities/0/type", it))
       : categories.map((it) => t.code("category", it));
-  const details = result.withdrawn ? [t.code("withdrawal", result.withdrawn)] : found;
+  const details = result.withdrawn ? [t.code("withdrawal", result.withdrawn)] : findings;
   const values = { owner: members.name(result.member), day: format.day(result.recorded_ms) };
   return (
     <Verdict tone={toneOf(result)} then={details.map((it) => `${it}.`).join(" ")}>

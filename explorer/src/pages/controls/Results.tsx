@@ -43,7 +43,10 @@ const FILTERS = [
   "withdrawn",
 ] as const;
 
-/** Adds the scheme that an identifier's shape implies. */
+/**
+ * Prefixes a typed identifier with its scheme, which is guessed from the identifier's format. The default scheme is
+ * `ucr`.
+ */
 function withScheme(typed: string): string {
   if (/^(container|mrn|ucr|parcel)[ :]/i.test(typed)) return typed;
   const value = typed.replace(/[\s./-]/g, "").toUpperCase();
@@ -66,24 +69,27 @@ export function Results(): ReactElement {
   const countries = useCountries();
   const filters = useFilters(...FILTERS, "subjects");
   const schemes = useSchemeOptions();
-  const { identifier, operator, hs, withdrawn, subjects, ...others } = filters.value;
-  // Only a list that is filtered by findings can hide withdrawn results. Other lists always include them.
-  const hasFindingFilter = Boolean(others.finding ?? others.category ?? others.drug ?? others.concealment);
+  const { identifier, operator, hs, withdrawn, subjects, ...otherFilters } = filters.value;
+  // Withdrawn results are hidden only when the list is filtered by findings, so only then is there an option to include
+  // them.
+  const hasFindingFilter = Boolean(
+    otherFilters.finding ?? otherFilters.category ?? otherFilters.drug ?? otherFilters.concealment,
+  );
   const query = {
-    ...others,
+    ...otherFilters,
     identifier: operator ?? (identifier && withScheme(identifier)),
     withdrawn: (hasFindingFilter && withdrawn === "true") || undefined,
     subjects: subjects === "true" || undefined,
     hs: hs?.replace(/[\s.]/g, ""),
   };
-  const filtered = FILTERS.some((it) => it in filters.value);
+  const isFiltered = FILTERS.some((it) => it in filters.value);
   const hasPrivateFilter = PRIVATE_FILTERS.some((it) => it in filters.value);
   const select = (
     name: (typeof PRIVATE_FILTERS)[number],
     label: string,
     options: Options = countries,
   ): ReactElement => <Select label={label} blank={c("all")} options={options} {...filters.bind(name)} />;
-  const codes = (name: (typeof PRIVATE_FILTERS)[number], pointer: string): ReactElement =>
+  const codeSelect = (name: (typeof PRIVATE_FILTERS)[number], pointer: string): ReactElement =>
     select(name, words.label(pointer), words.options(pointer));
   const options = (prefix: string, values: readonly string[]): Options => values.map((it) => [it, t.code(prefix, it)]);
 
@@ -126,14 +132,14 @@ export function Results(): ReactElement {
               {select("destination", t("field.destination"))}
               {select("origin", t("field.origin"))}
               <TextFilter label={t("field.place")} placeholder="UYMVD" {...filters.bind("place")} />
-              {codes("transport_mode", "/transport_mode")}
-              {codes("drug", "/irregularities/0/drug/type")}
-              {codes("concealment", "/irregularities/0/concealment")}
+              {codeSelect("transport_mode", "/transport_mode")}
+              {codeSelect("drug", "/irregularities/0/drug/type")}
+              {codeSelect("concealment", "/irregularities/0/concealment")}
             </div>
           </div>
         </details>
       </div>
-      {filtered && (
+      {isFiltered && (
         <Actions>
           {hasFindingFilter && (
             <Check
@@ -147,7 +153,7 @@ export function Results(): ReactElement {
           </Button>
         </Actions>
       )}
-      {!operator && !others.text && !hasPrivateFilter && (
+      {!operator && !otherFilters.text && !hasPrivateFilter && (
         <Check
           label={l("withSubjects")}
           checked={subjects === "true"}
@@ -169,7 +175,7 @@ export function Results(): ReactElement {
           <Link href={`/search?${new URLSearchParams({ q: operator })}`}>{l("searchAll")}</Link>
         </Note>
       ) : (
-        <ResultList query={query} empty={t(filtered ? "noMatches" : "noResults")} />
+        <ResultList query={query} empty={t(isFiltered ? "noMatches" : "noResults")} />
       )}
       {operator && <small>{l("anyRole")}</small>}
     </>

@@ -20,40 +20,44 @@ export function Seized({ summary }: { summary: Schemas["ControlSummary"] }): Rea
   const t = useText("resultCharts", "resultFields");
   const words = useOutlineWords();
   const filters = useFilters("goods");
-  const { seized_by_route: routes = [], seized_by_concealment: methods = [], seized_unknown: unknown = 0 } = summary;
-  const results = (kind: Quantity): number => sum(routes.filter((it) => kindOf(it) === kindOf(kind)));
+  const {
+    seized_by_route: routes = [],
+    seized_by_concealment: methods = [],
+    seized_unknown: unknownCount = 0,
+  } = summary;
+  const countResults = (kind: Quantity): number => sum(routes.filter((it) => kindOf(it) === kindOf(kind)));
   const largestFirst = routes.toSorted((a, b) => Number(b.amount) - Number(a.amount));
   const kinds = [...new Map(largestFirst.map((it) => [kindOf(it), it])).values()].sort(
-    (a, b) => results(b) - results(a),
+    (a, b) => countResults(b) - countResults(a),
   );
-  const chosen = kinds.find((it) => kindOf(it) === filters.value.goods) ?? kinds[0];
-  const bars = (rows: Quantity[], name: (of: Quantity) => string): Bar[] =>
+  const chosenKind = kinds.find((it) => kindOf(it) === filters.value.goods) ?? kinds[0];
+  const bars = (rows: Quantity[], name: (quantity: Quantity) => string): Bar[] =>
     rows
-      .filter((it) => chosen && kindOf(it) === kindOf(chosen))
+      .filter((it) => chosenKind && kindOf(it) === kindOf(chosenKind))
       .map((it) => ({ name: name(it) || t("notStated"), count: Number(it.amount), text: words.quantity(it) }))
       .sort((a, b) => b.count - a.count);
   return (
     <Section title={t("seized")}>
-      {chosen ? (
+      {chosenKind ? (
         <>
           <Row>
             <Select
               label={t("seizedGoods")}
               blank={false}
               options={kinds.map((it) => [kindOf(it), `${words.goods(it)} (${words.unit(it.unit)})`])}
-              value={kindOf(chosen)}
+              value={kindOf(chosenKind)}
               onChange={(goods) => filters.set({ goods })}
             />
           </Row>
           <div className={css.charts}>
             <Bars
-              title={t("byRoute", { goods: words.goods(chosen) })}
+              title={t("byRoute", { goods: words.goods(chosenKind) })}
               column={t("field.route")}
               measure={t("field.quantity")}
               bars={bars(routes, words.route)}
             />
             <Bars
-              title={t("byConcealment", { goods: words.goods(chosen) })}
+              title={t("byConcealment", { goods: words.goods(chosenKind) })}
               column={t("field.concealment")}
               measure={t("field.quantity")}
               bars={bars(methods, (it) => words.concealment(it.concealment ?? ""))}
@@ -64,7 +68,7 @@ export function Seized({ summary }: { summary: Schemas["ControlSummary"] }): Rea
         <Empty>{t("noneSeized")}</Empty>
       )}
       <small>
-        {t("seizedNote")} {unknown > 0 && t("seizedUnknown", { count: unknown })}
+        {t("seizedNote")} {unknownCount > 0 && t("seizedUnknown", { count: unknownCount })}
       </small>
     </Section>
   );

@@ -19,8 +19,8 @@ const Charts = lazy(() => import("./Charts"));
 export default function Controls(): ReactElement {
   const t = useText("controls");
   const { can, member } = useSession();
-  const author = can("inspector", "officer");
-  const refused = (
+  const isAuthor = can("inspector", "officer");
+  const accessDenied = (
     <Page title={t("title")}>
       <ErrorNote error={new ApiError("role-required")} />
     </Page>
@@ -45,12 +45,12 @@ export default function Controls(): ReactElement {
       <Route path="/controls/import">
         <Import kind="control-result" />
       </Route>
-      <Route path="/controls/new">{author ? <NewResult /> : refused}</Route>
+      <Route path="/controls/new">{isAuthor ? <NewResult /> : accessDenied}</Route>
       <Route path={`/controls/${member}/:id/correct`}>
-        {({ id = "" }) => (author ? <Correction member={member} id={id} /> : refused)}
+        {({ id = "" }) => (isAuthor ? <Correction member={member} id={id} /> : accessDenied)}
       </Route>
       <Route path="/controls/:member/:id/answer">
-        {(id) => (author ? <FollowUp member={id.member} id={id.id} /> : refused)}
+        {(id) => (isAuthor ? <FollowUp member={id.member} id={id.id} /> : accessDenied)}
       </Route>
       <Route path="/controls/:member/:id">{(id) => <ResultPage member={id.member} id={id.id} />}</Route>
       <Route component={NotFound} />
@@ -67,7 +67,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
     ["/controls/charts", t("charts")],
   ];
   if (useHasProposals(RESULTS) || path === "/controls/approvals") tabs.push(["/controls/approvals", t("approvals")]);
-  const enter = (
+  const entryButtons = (
     <>
       <ImportLink kind="control-result" />
       <LinkButton kind="primary" href="/controls/new">
@@ -76,7 +76,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
     </>
   );
   return (
-    <Page title={t("title")} actions={can("inspector", "officer") && enter}>
+    <Page title={t("title")} actions={can("inspector", "officer") && entryButtons}>
       <Tabs tabs={tabs} />
       <Suspense fallback={<Loading />}>{children}</Suspense>
     </Page>

@@ -63,7 +63,13 @@ interface ItemProps {
   autoFocus?: boolean;
 }
 
-export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): ReactElement | null {
+export function Item({
+  at: fieldPointer,
+  when: applies = true,
+  wide,
+  readOnly,
+  ...props
+}: ItemProps): ReactElement | null {
   const { document, faults, clashes, change } = useEditor();
   const words = useWords();
   const format = useFormat();
@@ -71,20 +77,22 @@ export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): 
   const t = useText("resultEntry");
   const language = useLanguage();
   const [focused, setFocused] = useState(false);
-  const value = textAt(document, at);
-  const { kind = "", examples } = ruleAt(at);
-  const options = words.options(at);
+  const value = textAt(document, fieldPointer);
+  const { kind = "", examples } = ruleAt(fieldPointer);
+  const options = words.options(fieldPointer);
   // A validation error on a whole object, such as a missing drug, appears at the object's required fields.
-  const fault = faults.find(({ pointer }) => pointer === at || (pointer === parentOf(at) && isRequired(at)));
-  if (!when && !value && !fault && !focused) return null;
+  const fault = faults.find(
+    ({ pointer }) => pointer === fieldPointer || (pointer === parentOf(fieldPointer) && isRequired(fieldPointer)),
+  );
+  if (!applies && !value && !fault && !focused) return null;
   const field = {
     ...props,
-    label: props.label ?? words.label(at),
-    error: fault ? faultText(fault) : clashes.some((it) => isWithin(at, it)) ? t("bothChanged") : undefined,
-    // The node's hint for a missing field only repeats the title.
+    label: props.label ?? words.label(fieldPointer),
+    error: fault ? faultText(fault) : clashes.some((it) => isWithin(fieldPointer, it)) ? t("bothChanged") : undefined,
+    // For a missing field, ignore the node's hint, because it only repeats the field's title.
     hint: (fault?.code !== "missing" && fault?.hint) || props.hint,
     value,
-    onChange: (text: string) => change(at, normalize(kind, text)),
+    onChange: (text: string) => change(fieldPointer, normalize(kind, text)),
   };
   function control(): ReactElement {
     if (options) return <Select {...field} options={options} />;
@@ -106,7 +114,7 @@ export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): 
           max="9999-12-31T23:59"
           hint={field.hint ?? `UTC${value.slice(19).replace("Z", "")}`}
           value={value.slice(0, 16)}
-          onChange={(local) => change(at, local && `${local}:00${zone(local)}`)}
+          onChange={(local) => change(fieldPointer, local && `${local}:00${zone(local)}`)}
         />
       );
     }
@@ -128,10 +136,10 @@ function UnitSelect(
   field: Pick<ComponentProps<typeof Input>, "label" | "hint" | "error" | "value" | "onChange">,
 ): ReactElement {
   const t = useText("resultFields", "resultEntry");
-  const [chosen, setChosen] = useState(false);
-  const isOther = chosen || (field.value !== "" && !t.has(`units.${field.value}`));
+  const [hasChosenOther, setHasChosenOther] = useState(false);
+  const isOther = hasChosenOther || (field.value !== "" && !t.has(`units.${field.value}`));
   function change(code: string, other: boolean): void {
-    setChosen(other);
+    setHasChosenOther(other);
     field.onChange(code.toUpperCase().replaceAll(" ", ""));
   }
   return (
@@ -149,11 +157,11 @@ function UnitSelect(
 
 export const Grid = ({ children }: { children: ReactNode }): ReactElement => <div className={css.grid}>{children}</div>;
 
-function Faults({ of }: { of: Fault[] }): ReactElement {
+function Faults({ of: faults }: { of: Fault[] }): ReactElement {
   const faultText = useFaultText();
   return (
     <>
-      {of.map((fault) => (
+      {faults.map((fault) => (
         <p key={fault.pointer} className={css.fault}>
           <strong>{faultText(fault)}</strong> <small lang="en">{fault.hint}</small>
         </p>
@@ -163,53 +171,59 @@ function Faults({ of }: { of: Fault[] }): ReactElement {
 }
 
 /** A list of codes, as check boxes. */
-export function Choices({ at }: { at: string }): ReactElement {
+export function Choices({ at: fieldPointer }: { at: string }): ReactElement {
   const { document, faults, change } = useEditor();
   const words = useWords();
-  const own = faults.filter((it) => isWithin(it.pointer, at));
+  const listErrors = faults.filter((it) => isWithin(it.pointer, fieldPointer));
   return (
-    <div data-invalid={own.length > 0}>
+    <div data-invalid={listErrors.length > 0}>
       <Checks
-        label={words.label(at)}
-        options={words.options(`${at}/0`) ?? []}
-        value={listAt(document, at).map(String)}
-        onChange={(codes) => change(at, codes)}
+        label={words.label(fieldPointer)}
+        options={words.options(`${fieldPointer}/0`) ?? []}
+        value={listAt(document, fieldPointer).map(String)}
+        onChange={(codes) => change(fieldPointer, codes)}
       />
-      <Faults of={own} />
+      <Faults of={listErrors} />
     </div>
   );
 }
 
 /** A list whose entries can be added and removed. `children` returns the fields of one entry. */
-export function Entries({ at, children }: { at: string; children: (entry: string) => ReactNode }): ReactElement {
+export function Entries({
+  at: fieldPointer,
+  children,
+}: {
+  at: string;
+  children: (entry: string) => ReactNode;
+}): ReactElement {
   const t = useText("resultEntry", "common");
   const { document, faults, change } = useEditor();
   const words = useWords();
   const frame = useRef<HTMLDivElement>(null);
-  const add = useRef<HTMLButtonElement>(null);
-  const entries = listAt(document, at);
-  const own = faults.filter((it) => it.pointer === at);
+  const addButton = useRef<HTMLButtonElement>(null);
+  const entries = listAt(document, fieldPointer);
+  const listErrors = faults.filter((it) => it.pointer === fieldPointer);
   function append(): void {
-    flushSync(() => change(at, [...entries, newEntry(nameOf(at), entries)]));
+    flushSync(() => change(fieldPointer, [...entries, newEntry(nameOf(fieldPointer), entries)]));
     frame.current?.querySelector<HTMLElement>(":scope > fieldset:last-of-type :is(input, select)")?.focus();
   }
   function remove(index: number): void {
-    change(at, entries.toSpliced(index, 1));
-    add.current?.focus();
+    change(fieldPointer, entries.toSpliced(index, 1));
+    addButton.current?.focus();
   }
   return (
-    <div ref={frame} className={css.entries} data-invalid={own.length > 0}>
+    <div ref={frame} className={css.entries} data-invalid={listErrors.length > 0}>
       {entries.map((_, index) => (
-        <fieldset key={index} aria-label={words.label(`${at}/${index}`)}>
-          <div>{children(`${at}/${index}`)}</div>
+        <fieldset key={index} aria-label={words.label(`${fieldPointer}/${index}`)}>
+          <div>{children(`${fieldPointer}/${index}`)}</div>
           <Button kind="link" onClick={() => remove(index)}>
             {t("remove")}
           </Button>
         </fieldset>
       ))}
-      <Faults of={own} />
-      <Button ref={add} kind="link" onClick={append}>
-        {t.code("add", nameOf(at))}
+      <Faults of={listErrors} />
+      <Button ref={addButton} kind="link" onClick={append}>
+        {t.code("add", nameOf(fieldPointer))}
       </Button>
     </div>
   );

@@ -22,7 +22,7 @@ export function Issue({ onClose }: { onClose: () => void }): ReactElement {
     items: "",
   });
   const { file, kind, from, until, items } = draft.value;
-  const carnet = kind === "ata-carnet";
+  const isCarnet = kind === "ata-carnet";
   async function submit(): Promise<void> {
     if (!file) throw new Error(t("chooseFile"));
     const body = {
@@ -30,7 +30,7 @@ export function Issue({ onClose }: { onClose: () => void }): ReactElement {
       kind,
       valid_from: from,
       valid_until: until || undefined,
-      items: carnet ? items.match(/\d+/g)?.map(Number) : undefined,
+      items: isCarnet ? items.match(/\d+/g)?.map(Number) : undefined,
     };
     requireCommitted(await ok(api.POST("/v1/documents", { params: WAIT, body })));
     draft.clear();
@@ -42,7 +42,7 @@ export function Issue({ onClose }: { onClose: () => void }): ReactElement {
       <FileDigest label={t("file")} {...draft.bind("file")} />
       <Select label={t("kind")} options={t.options("kind")} required {...draft.bind("kind")} />
       {kind === "bill-of-lading" && <Note tone="suspended">{t("noHolder")}</Note>}
-      {carnet && (
+      {isCarnet && (
         <Input
           label={t("pieces")}
           hint={t("piecesHint")}
@@ -56,8 +56,8 @@ export function Issue({ onClose }: { onClose: () => void }): ReactElement {
         <Input
           type="date"
           label={t("validUntil")}
-          optional={!carnet}
-          required={carnet}
+          optional={!isCarnet}
+          required={isCarnet}
           min={from}
           {...draft.bind("until")}
         />

@@ -39,14 +39,14 @@ export function Document({ digest }: { digest: string }): ReactElement {
       actions={<LinkButton href="/documents">{t("checkAnother")}</LinkButton>}
     >
       <Loaded query={query}>
-        {(found) => (
-          <Columns margin={<Provenance digest={digest} found={found} />}>
-            {found ? (
+        {(view) => (
+          <Columns margin={<Provenance digest={digest} found={view} />}>
+            {view ? (
               <>
-                <DocumentVerdict found={found} checked={Boolean(file)} />
-                <Details found={found} />
-                {found.goods && <Goods goods={found.goods} />}
-                {found.movements && <Movements movements={found.movements} />}
+                <DocumentVerdict found={view} checked={Boolean(file)} />
+                <Details found={view} />
+                {view.goods && <Goods goods={view.goods} />}
+                {view.movements && <Movements movements={view.movements} />}
               </>
             ) : (
               <Stack>
@@ -61,41 +61,41 @@ export function Document({ digest }: { digest: string }): ReactElement {
   );
 }
 
-/** The statuses in which a document can still be revoked. They depend only on its dates of validity. */
+/** The statuses in which a document can still be revoked. */
 const REVOCABLE = ["valid", "not-yet-valid", "expired"];
 
 /** The document's verdict. `checked` says whether this browser computed the digest from a file. */
-function DocumentVerdict({ found, checked }: { found: View; checked: boolean }): ReactElement {
+function DocumentVerdict({ found: view, checked }: { found: View; checked: boolean }): ReactElement {
   const t = useText("documents", "common");
   const format = useFormat();
   const members = useMembers();
   const { member, can } = useSession();
   const [revoking, setRevoking] = useState(false);
   const values = {
-    issuer: members.name(found.issuer),
-    issued: format.day(found.issued_ms),
-    day: found.issuer_left_ms ? format.day(found.issuer_left_ms) : "",
-    from: format.day(found.valid_from),
-    until: found.valid_until ? format.day(found.valid_until) : "",
+    issuer: members.name(view.issuer),
+    issued: format.day(view.issued_ms),
+    day: view.issuer_left_ms ? format.day(view.issuer_left_ms) : "",
+    from: format.day(view.valid_from),
+    until: view.valid_until ? format.day(view.valid_until) : "",
   };
   return (
     <Stack>
-      <Verdict tone={toneOf(found.standing)} then={checked && found.standing === "valid" && t("unchanged")}>
-        {t(`verdict.${found.standing}` as "verdict.valid", values)}
+      <Verdict tone={toneOf(view.standing)} then={checked && view.standing === "valid" && t("unchanged")}>
+        {t(`verdict.${view.standing}` as "verdict.valid", values)}
       </Verdict>
-      {can("officer") && found.issuer === member && REVOCABLE.includes(found.standing) && (
+      {can("officer") && view.issuer === member && REVOCABLE.includes(view.standing) && (
         <Actions>
           <Button onClick={() => setRevoking(true)}>{t("revoke")}</Button>
         </Actions>
       )}
-      {revoking && <Revoke digest={found.document} onClose={() => setRevoking(false)} />}
+      {revoking && <Revoke digest={view.document} onClose={() => setRevoking(false)} />}
     </Stack>
   );
 }
 
-function Details({ found }: { found: View }): ReactElement {
+function Details({ found: view }: { found: View }): ReactElement {
   const t = useText("documents", "common");
-  const { title, reason, replaces, replaced_by } = found;
+  const { title, reason, replaces, replaced_by } = view;
   const link = (digest: string): ReactElement => <Link href={`/documents/${digest}`}>{t("openOther")}</Link>;
   return (
     <Section title={t("details")}>
@@ -103,8 +103,8 @@ function Details({ found }: { found: View }): ReactElement {
         items={[
           [t("reason"), reason && t.code("reason", reason)],
           [t("replacedBy"), replaced_by && link(replaced_by)],
-          [t("validFrom"), <Day at={found.valid_from} />],
-          [t("validUntil"), found.valid_until ? <Day at={found.valid_until} /> : t("noEnd")],
+          [t("validFrom"), <Day at={view.valid_from} />],
+          [t("validUntil"), view.valid_until ? <Day at={view.valid_until} /> : t("noEnd")],
           [t(title?.holder ? "heldSince" : "surrenderedAt"), title && <Time at={title.since_ms} />],
           [t("transfers"), title?.number],
           [t("replaces"), replaces && link(replaces)],
@@ -114,7 +114,9 @@ function Details({ found }: { found: View }): ReactElement {
   );
 }
 
-/** The pieces of each item of an ATA carnet, by place. */
+/**
+ * A table of the goods under an ATA carnet. It shows how many pieces of each item are in each territory or in transit.
+ */
 function Goods({ goods }: { goods: Schemas["GoodsView"][] }): ReactElement {
   const t = useText("documents");
   const format = useFormat();
@@ -143,11 +145,11 @@ function Goods({ goods }: { goods: Schemas["GoodsView"][] }): ReactElement {
  * exists.
  */
 function supports(proof: Proven, digest: string, shown: View | null): boolean {
-  const listed = proof.claims
+  const listing = proof.claims
     .map((it) => (it.kind === "listing" ? it.documents : null))
     .find((it) => it?.digest === digest);
-  const proven = listed?.found[0];
-  if (!proven || !shown?.as_of) return listed?.found.length === 0 && shown === null;
+  const proven = listing?.found[0];
+  if (!proven || !shown?.as_of) return listing?.found.length === 0 && shown === null;
   if (proven.kind === "ata-carnet" && !provesMovements(proof, digest, shown.movements ?? [])) return false;
   const day = (days: number | null): string | null => (days === null ? null : isoDay(days * DAY_MS));
   const pairs = [
@@ -170,47 +172,47 @@ function supports(proof: Proven, digest: string, shown: View | null): boolean {
   return pairs.every(([inProof, onPage]) => (inProof ?? null) === (onPage ?? null));
 }
 
-function Provenance({ digest, found }: { digest: string; found: View | null }): ReactElement {
+function Provenance({ digest, found: view }: { digest: string; found: View | null }): ReactElement {
   const t = useText("documents");
   const c = useText("common");
   const members = useMembers();
-  const at = found?.as_of ? String(found.as_of.time_ms) : undefined;
+  const at = view?.as_of ? String(view.as_of.time_ms) : undefined;
   const params = { path: { document: digest }, query: { at } };
   return (
     <>
       <Seal
         queryKey={[
           digest,
-          found?.standing,
-          found?.issuer_left_ms,
-          found?.title?.number,
-          found?.replaced_by,
-          found?.movements,
+          view?.standing,
+          view?.issuer_left_ms,
+          view?.title?.number,
+          view?.replaced_by,
+          view?.movements,
         ]}
         name={`document-${digest.slice(0, 8)}`}
-        limits={found?.goods && t("proofLimits")}
+        limits={view?.goods && t("proofLimits")}
         load={() => ok(api.GET("/v1/documents/{document}/proof", { params, parseAs: "arrayBuffer" }))}
-        supports={(proven) => supports(proven, digest, found)}
+        supports={(proven) => supports(proven, digest, view)}
       />
-      {found && (
+      {view && (
         <Facts
           items={[
             [
               t("issuer"),
               <>
-                <Issuer id={found.issuer} />
-                <div>{members.find(found.issuer)?.name}</div>
+                <Issuer id={view.issuer} />
+                <div>{members.find(view.issuer)?.name}</div>
               </>,
             ],
-            [c("recorded"), <Time at={found.issued_ms} />],
+            [c("recorded"), <Time at={view.issued_ms} />],
           ]}
         />
       )}
       <TechnicalDetails
         items={[
           [c("digest"), <Hash value={digest} whole />],
-          [t("holder"), found?.title?.holder && <Hash value={found.title.holder} whole />],
-          [c("transaction"), found && <TransactionId id={found.transaction} />],
+          [t("holder"), view?.title?.holder && <Hash value={view.title.holder} whole />],
+          [c("transaction"), view && <TransactionId id={view.transaction} />],
         ]}
       />
     </>

@@ -18,7 +18,7 @@ export function IssuedDocuments(): ReactElement {
   const members = useMembers();
   const { member, can } = useSession();
   const filters = useFilters("issuer", "kind", "standing", "from", "until", "text");
-  // Only a search by text can cover all issuers.
+  // The issuer defaults to this member, except in a text search. Only a text search can cover all issuers.
   const { text, issuer = text ? undefined : member } = filters.value;
   const query = { ...filters.value, issuer };
   return (

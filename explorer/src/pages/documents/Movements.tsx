@@ -34,10 +34,10 @@ export function Movements({ movements }: { movements: Movement[] }): ReactElemen
   );
 }
 
-/** Whether the proof has exactly the movements that the page shows. */
+/** Whether the proof contains exactly the movements that the page shows. */
 export function provesMovements({ claims }: Proven, digest: string, shown: Movement[]): boolean {
-  const listed = claims.map((it) => (it.kind === "listing" ? it.movements : null)).find((it) => it?.digest === digest);
-  const proven = listed?.found.map((movement) => ({
+  const listing = claims.map((it) => (it.kind === "listing" ? it.movements : null)).find((it) => it?.digest === digest);
+  const proven = listing?.found.map((movement) => ({
     ...movement,
     day: isoDay(movement.day * DAY_MS),
     voucher: movement.voucher ?? undefined,

@@ -29,13 +29,13 @@ function Overview(): ReactElement {
   const { can } = useSession();
   const openFile = useOpenFile();
   const [issuing, setIssuing] = useState(false);
-  const issue = (
+  const issueButton = (
     <Button kind="primary" onClick={() => setIssuing(true)}>
       {t("issue")}
     </Button>
   );
   return (
-    <Page title={t("title")} actions={can("officer") && issue}>
+    <Page title={t("title")} actions={can("officer") && issueButton}>
       <Section title={t("check")}>
         <div className={css.check}>
           <FileDigest label={t("file")} onChange={openFile} />
@@ -54,21 +54,21 @@ function ByDigest(): ReactElement {
   const t = useText("documents");
   const [, navigate] = useLocation();
   const draft = useDraft("check-document", { digest: "" });
-  const [tried, setTried] = useState(false);
+  const [wasSubmitted, setWasSubmitted] = useState(false);
   const digest = draft.value.digest.replace(/\s/g, "");
   return (
     <form
       className={css.inline}
       onSubmit={(event) => {
         event.preventDefault();
-        if (!isDigest(digest)) return setTried(true);
+        if (!isDigest(digest)) return setWasSubmitted(true);
         draft.clear();
         navigate(`/documents/${digest.toLowerCase()}`);
       }}
     >
       <Input
         label={t("byDigest")}
-        error={tried && !isDigest(digest) ? t("digestRule") : undefined}
+        error={wasSubmitted && !isDigest(digest) ? t("digestRule") : undefined}
         spellCheck={false}
         {...draft.bind("digest")}
       />

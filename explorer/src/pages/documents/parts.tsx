@@ -1,4 +1,4 @@
-/** Pieces of a document that the list and the document's page show. */
+/** Helpers that the document list and the document page share. */
 import type { ReactElement } from "react";
 import { useLocation } from "wouter";
 import { useText } from "../../text";
@@ -14,13 +14,16 @@ export function Standing({ standing }: { standing: string }): ReactElement {
   return <Status tone={toneOf(standing)}>{useText("documents").code("standing", standing)}</Status>;
 }
 
-/** Opens the page of a file. The file's name stays in the browser's history, out of the address and the node's logs. */
+/**
+ * Returns a function that opens the document page for a file. The file's name is passed in the browser's history state,
+ * so it appears neither in the URL nor in the node's logs.
+ */
 export function useOpenFile(): (file: HashedFile) => void {
   const [, navigate] = useLocation();
   return (file) => navigate(`/documents/${file.digest}`, { state: { file } });
 }
 
-/** The file with which the user opened the page of this digest, if any. */
+/** Returns the file that was passed to {@link useOpenFile}'s function, if its digest matches. */
 export function openedFile(digest: string): HashedFile | undefined {
   const file = (history.state as { file?: HashedFile } | null)?.file;
   return file?.digest === digest ? file : undefined;

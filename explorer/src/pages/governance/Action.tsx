@@ -21,7 +21,10 @@ const KINDS = [
   "cancel-proposal",
 ] as const;
 
-/** The form input for one action. `target` names the parameter, `contract.method`, node, member or proposal. */
+/**
+ * The form input for one action. Depending on `kind`, `target` is a parameter, a `contract.method`, a node, a member or
+ * a proposal.
+ */
 export interface ActionDraft {
   kind?: (typeof KINDS)[number];
   target?: string;
@@ -41,7 +44,7 @@ export async function loadChoices(): Promise<Omit<Choices, "governance">> {
   return { nodes: nodes.filter((it) => !it.retired_ms), contracts, pending: await PENDING.queryFn() };
 }
 
-/** Converts an action whose fields the browser has validated. */
+/** Converts a drafted action to its request format. The browser has already validated the fields. */
 export function actionBody(
   { kind, target = "", value = "" }: ActionDraft,
   { governance }: Choices,
@@ -75,9 +78,9 @@ interface Props {
 
 export function ActionFields({ action, choices, onChange }: Props): ReactElement {
   const t = useText("governance");
-  const { protocol_version: active, newest_protocol_version: newest } = choices.governance;
+  const { protocol_version: activeVersion, newest_protocol_version: newestVersion } = choices.governance;
   // Under protocol version 1, a proposal can only activate version 2.
-  const kinds = KINDS.filter((it) => (it === "activate-protocol" ? active < newest : active > 1));
+  const kinds = KINDS.filter((it) => (it === "activate-protocol" ? activeVersion < newestVersion : activeVersion > 1));
   const kind = kinds.find((it) => it === action.kind);
   return (
     <>
@@ -106,7 +109,7 @@ function Fields({ action, choices: { governance, nodes, contracts, pending }, on
     value: action.value ?? "",
     onChange: (value: string) => onChange({ ...action, value }),
   };
-  const choose = (label: string, options: Options, hint?: string): ReactElement => (
+  const targetSelect = (label: string, options: Options, hint?: string): ReactElement => (
     <Select required {...{ label, options, hint }} value={target} onChange={(target) => onChange({ kind, target })} />
   );
   const nodeOptions: Options = nodes.map(({ id, member, role }) => [
@@ -121,7 +124,7 @@ function Fields({ action, choices: { governance, nodes, contracts, pending }, on
       const range = target.startsWith("quorum-") ? { min: 51, max: 100 } : { min: 0, max: Number.MAX_SAFE_INTEGER };
       return (
         <>
-          {choose(t("parameter"), [...t.options("parameter"), ...quorums])}
+          {targetSelect(t("parameter"), [...t.options("parameter"), ...quorums])}
           {target && <Input type="number" label={t("newValue")} hint={hint} {...range} {...value} />}
         </>
       );
@@ -133,7 +136,7 @@ function Fields({ action, choices: { governance, nodes, contracts, pending }, on
       const hint = `${t("current", { value: policies.get(target) ?? "" })} ${t("policyHint")}`;
       return (
         <>
-          {choose(
+          {targetSelect(
             l("method"),
             [...policies.keys()].map((it) => [it, it]),
           )}
@@ -144,7 +147,7 @@ function Fields({ action, choices: { governance, nodes, contracts, pending }, on
     case "set-role":
       return (
         <Row>
-          {choose(l("node"), nodeOptions)}
+          {targetSelect(l("node"), nodeOptions)}
           <Select
             label={t("newRole")}
             options={["voter", "learner"].map((it) => [it, l.code("node", it)])}
@@ -153,13 +156,13 @@ function Fields({ action, choices: { governance, nodes, contracts, pending }, on
         </Row>
       );
     case "retire-node":
-      return choose(l("node"), nodeOptions, t("retireHint"));
+      return targetSelect(l("node"), nodeOptions, t("retireHint"));
     case "remove-member":
-      return choose(c("administration"), members.options, t("removeHint"));
+      return targetSelect(c("administration"), members.options, t("removeHint"));
     case "activate-protocol":
       return <p>{t("protocolHint", { version: governance.protocol_version + 1 })}</p>;
     case "cancel-proposal":
-      return choose(
+      return targetSelect(
         c("proposal"),
         pending.map((it) => [String(it.id), `${it.id} · ${summary(it.changes)}`]),
         t("cancelHint"),

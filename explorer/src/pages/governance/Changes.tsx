@@ -1,4 +1,4 @@
-/** The effect of a proposal: in one line, and as a table of values before and after. */
+/** Shows the effect of a proposal as a table of old and new values. */
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
 import { type Change, proposalPath } from "../../shared/governance";
@@ -49,7 +49,10 @@ function Subject({ of: { subject, name } }: { of: Change }): ReactElement {
   );
 }
 
-/** The ledger stores each value as text (`governance::Change`). Text of an unknown form is shown as it is. */
+/**
+ * Formats an old or new value, which the ledger stores as text (`governance::Change`). Text in an unknown format is
+ * shown unchanged.
+ */
 function Value({ subject, value }: { subject: string; value: string | null | undefined }): ReactNode {
   const t = useText("governance", "common");
   const l = useText("ledger", "common");

@@ -1,4 +1,4 @@
-/** One proposal: its status, its effect, the ballots and the installations. */
+/** The page of one proposal: its status, its effect, the ballots, and which nodes have installed its contracts. */
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { ApiError, channel, CLI_PREFIX } from "../../api/client";
@@ -27,7 +27,10 @@ import { Timeline } from "./Timeline";
 
 type Props = { of: Proposal };
 
-/** Warnings depend on the connections between nodes, which change without an event. */
+/**
+ * The page polls a pending proposal, because its warnings depend on the connections between nodes. Those change without
+ * a ledger event.
+ */
 const POLL_MS = 5_000;
 
 export function ProposalPage({ id }: { id: number }): ReactElement {
@@ -38,14 +41,14 @@ export function ProposalPage({ id }: { id: number }): ReactElement {
     queryFn: () => loadProposal(id),
     refetchInterval: ({ state }) => (state.data && isPending(state.data) ? POLL_MS : false),
   });
-  const unknown = query.error instanceof ApiError && query.error.code === "unknown-proposal";
+  const isUnknown = query.error instanceof ApiError && query.error.code === "unknown-proposal";
   return (
     <Page
       title={t("proposalTitle", { id })}
       lead={query.data && summary(query.data.changes)}
       actions={<LinkButton href="/governance">{t("allProposals")}</LinkButton>}
     >
-      {unknown ? (
+      {isUnknown ? (
         <Empty>{t("unknown")}</Empty>
       ) : (
         <Loaded query={query}>{(proposal) => <Content of={proposal} />}</Loaded>
@@ -54,96 +57,96 @@ export function ProposalPage({ id }: { id: number }): ReactElement {
   );
 }
 
-function Content({ of }: Props): ReactElement {
+function Content({ of: proposal }: Props): ReactElement {
   const t = useText("governance", "common");
   const format = useFormat();
   const margin = (
     <>
       <Facts
         items={[
-          [t("proposedBy"), <Member id={of.proposer} />],
-          [t("notBefore"), of.not_before_ms ? <Time at={of.not_before_ms} /> : null],
-          [t("notBeforeHeight"), of.not_before_height ? format.number(of.not_before_height) : null],
-          [t("expires"), isPending(of) && <Time at={of.expires_ms} />],
+          [t("proposedBy"), <Member id={proposal.proposer} />],
+          [t("notBefore"), proposal.not_before_ms ? <Time at={proposal.not_before_ms} /> : null],
+          [t("notBeforeHeight"), proposal.not_before_height ? format.number(proposal.not_before_height) : null],
+          [t("expires"), isPending(proposal) && <Time at={proposal.expires_ms} />],
         ]}
       />
-      <Timeline of={of} />
+      <Timeline of={proposal} />
     </>
   );
   return (
     <Columns margin={margin}>
       <Stack>
-        <ProposalVerdict of={of} />
-        <Warnings warnings={[...of.warnings, ...of.cautions]} />
-        <Steps of={of} />
+        <ProposalVerdict of={proposal} />
+        <Warnings warnings={[...proposal.warnings, ...proposal.cautions]} />
+        <Steps of={proposal} />
       </Stack>
       <Section title={t("reason")}>
-        <p className={css.reason}>{of.reason}</p>
+        <p className={css.reason}>{proposal.reason}</p>
       </Section>
       <Section title={t("changes")}>
-        <Changes changes={of.changes} />
+        <Changes changes={proposal.changes} />
       </Section>
-      {of.new_keys.length + of.new_addresses.length > 0 && <NewKeysAndAddresses of={of} />}
-      {of.modules.length > 0 && <Modules of={of} />}
-      <Ballots of={of} />
-      <Installs of={of} />
+      {proposal.new_keys.length + proposal.new_addresses.length > 0 && <NewKeysAndAddresses of={proposal} />}
+      {proposal.modules.length > 0 && <Modules of={proposal} />}
+      <Ballots of={proposal} />
+      <Installs of={proposal} />
     </Columns>
   );
 }
 
-function ProposalVerdict({ of }: Props): ReactElement {
+function ProposalVerdict({ of: proposal }: Props): ReactElement {
   const t = useText("governance");
   const format = useFormat();
   const members = useMembers();
   const { member } = useSession();
-  const verdict = `verdict.${outcomeOf(of)}`;
+  const verdict = `verdict.${outcomeOf(proposal)}`;
   const values = {
-    count: Math.max(0, of.needed - of.yes),
-    time: format.time(of.closed_ms ?? of.not_before_ms ?? 0),
-    height: of.not_before_height ?? 0,
+    count: Math.max(0, proposal.needed - proposal.yes),
+    time: format.time(proposal.closed_ms ?? proposal.not_before_ms ?? 0),
+    height: proposal.not_before_height ?? 0,
   };
-  const waiting = `waiting.${of.waiting}`;
-  const awaited = of.required.filter((it) => !ballotOf(of, it));
+  const waitingKey = `waiting.${proposal.waiting}`;
+  const awaitedMembers = proposal.required.filter((it) => !ballotOf(proposal, it));
   return (
     <>
       <Verdict
-        tone={toneOf(of)}
+        tone={toneOf(proposal)}
         then={
-          needsBallot(of, member)
+          needsBallot(proposal, member)
             ? t("yourBallot")
-            : of.status === "accepted" && t.has(waiting) && t(waiting as "waiting.time", values)
+            : proposal.status === "accepted" && t.has(waitingKey) && t(waitingKey as "waiting.time", values)
         }
       >
-        {t.has(verdict) ? t(verdict as "verdict.open", values) : of.status}
+        {t.has(verdict) ? t(verdict as "verdict.open", values) : proposal.status}
       </Verdict>
-      {of.status === "open" && awaited.length > 0 && (
-        <p>{t("required", { list: format.list(awaited.map(members.name)) })}</p>
+      {proposal.status === "open" && awaitedMembers.length > 0 && (
+        <p>{t("required", { list: format.list(awaitedMembers.map(members.name)) })}</p>
       )}
-      {isPending(of) && !of.electorate.includes(member) && <p>{t("notEntitled")}</p>}
-      {of.failure && (
+      {isPending(proposal) && !proposal.electorate.includes(member) && <p>{t("notEntitled")}</p>}
+      {proposal.failure && (
         <Note tone="ended">
-          <p lang="en">{of.failure}</p>
+          <p lang="en">{proposal.failure}</p>
         </Note>
       )}
     </>
   );
 }
 
-function NewKeysAndAddresses({ of }: Props): ReactElement {
+function NewKeysAndAddresses({ of: proposal }: Props): ReactElement {
   const t = useText("governance");
   const members = useMembers();
   const holder = (member: string, node?: number | null): string =>
     node ? t("nodeOf", { node, member: members.name(member) }) : members.name(member);
   return (
     <Section title={t("newcomers")}>
-      {isPending(of) && <p>{t("newcomersHint")}</p>}
+      {isPending(proposal) && <p>{t("newcomersHint")}</p>}
       <Facts
         items={[
-          ...of.new_keys.map(({ member, node, purpose, key_id }): [string, ReactNode] => [
+          ...proposal.new_keys.map(({ member, node, purpose, key_id }): [string, ReactNode] => [
             `${holder(member, node)} · ${t.code("key", purpose)}`,
             <Hash value={key_id} whole />,
           ]),
-          ...of.new_addresses.map(({ node, addresses }): [string, ReactNode] => [
+          ...proposal.new_addresses.map(({ node, addresses }): [string, ReactNode] => [
             t("addressesOf", { node }),
             <code>{addresses.join(", ")}</code>,
           ]),
@@ -153,20 +156,20 @@ function NewKeysAndAddresses({ of }: Props): ReactElement {
   );
 }
 
-function Modules({ of }: Props): ReactElement {
+function Modules({ of: proposal }: Props): ReactElement {
   const t = useText("governance");
   return (
     <Section title={t("modules")}>
-      <Facts items={of.modules.map((it) => [it.contract, <Hash value={it.code_hash} whole />])} />
+      <Facts items={proposal.modules.map((it) => [it.contract, <Hash value={it.code_hash} whole />])} />
       <p>{t("rebuild")}</p>
       <Command>
-        {channel && `PRECINTO_CHANNEL=${channel} `}make verify-proposal PROPOSAL={of.id}
+        {channel && `PRECINTO_CHANNEL=${channel} `}make verify-proposal PROPOSAL={proposal.id}
       </Command>
-      {isPending(of) && (
+      {isPending(proposal) && (
         <>
           <p>{t("dryRun")}</p>
           <Command>
-            {CLI_PREFIX} contract dry-run {of.id} --audit DIR
+            {CLI_PREFIX} contract dry-run {proposal.id} --audit DIR
           </Command>
         </>
       )}
@@ -174,16 +177,16 @@ function Modules({ of }: Props): ReactElement {
   );
 }
 
-function Ballots({ of }: Props): ReactElement {
+function Ballots({ of: proposal }: Props): ReactElement {
   const t = useText("governance");
   const c = useText("common");
-  const { yes, no, needed, electorate } = of;
+  const { yes, no, needed, electorate } = proposal;
   function ballot(member: string): ReactElement {
-    const cast = ballotOf(of, member);
-    if (!cast) return <Status tone="neutral">{t(isPending(of) ? "notVotedYet" : "notVoted")}</Status>;
+    const castBallot = ballotOf(proposal, member);
+    if (!castBallot) return <Status tone="neutral">{t(isPending(proposal) ? "notVotedYet" : "notVoted")}</Status>;
     return (
       <>
-        <Status tone={cast.approve ? "valid" : "ended"}>{c(cast.approve ? "yes" : "no")}</Status>{" "}
+        <Status tone={castBallot.approve ? "valid" : "ended"}>{c(castBallot.approve ? "yes" : "no")}</Status>{" "}
         {!electorate.includes(member) && <small>{t("notCounted")}</small>}
       </>
     );
@@ -195,14 +198,14 @@ function Ballots({ of }: Props): ReactElement {
       </p>
       <Table
         label={t("ballotsByMember")}
-        rows={[...new Set([...electorate, ...of.ballots.map((it) => it.member)])]}
+        rows={[...new Set([...electorate, ...proposal.ballots.map((it) => it.member)])]}
         empty=""
         columns={[
           {
             title: c("administration"),
             cell: (member) => (
               <>
-                <Member id={member} /> {of.required.includes(member) && <small>{t("mustApprove")}</small>}
+                <Member id={member} /> {proposal.required.includes(member) && <small>{t("mustApprove")}</small>}
               </>
             ),
           },
@@ -210,8 +213,8 @@ function Ballots({ of }: Props): ReactElement {
           {
             title: c("recorded"),
             cell(member) {
-              const cast = ballotOf(of, member);
-              return cast && <Time at={cast.time_ms} />;
+              const castBallot = ballotOf(proposal, member);
+              return castBallot && <Time at={castBallot.time_ms} />;
             },
           },
         ]}

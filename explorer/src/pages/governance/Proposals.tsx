@@ -1,4 +1,4 @@
-/** The undecided proposals, and the history of the others. */
+/** Lists the pending proposals, followed by the closed ones. */
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
@@ -60,14 +60,16 @@ export function Proposals(): ReactElement {
     <>
       <Loaded query={query}>
         {(pending) => {
-          const due = pending.filter((it) => needsBallot(it, member));
+          const awaitingBallot = pending.filter((it) => needsBallot(it, member));
           return (
             <>
-              <Verdict tone={due.length > 0 ? "neutral" : "valid"}>{t("due", { count: due.length })}</Verdict>
+              <Verdict tone={awaitingBallot.length > 0 ? "neutral" : "valid"}>
+                {t("due", { count: awaitingBallot.length })}
+              </Verdict>
               <Section title={t("pending")}>
                 <Table
                   label={t("pendingProposals")}
-                  rows={[...due, ...pending.filter((it) => !due.includes(it))]}
+                  rows={[...awaitingBallot, ...pending.filter((it) => !awaitingBallot.includes(it))]}
                   rowKey={rowKey}
                   empty={t("nonePending")}
                   columns={[...columns, { title: t("expires"), cell: (it) => <Day at={it.expires_ms} /> }]}

@@ -58,16 +58,16 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
   const [, navigate] = useLocation();
   const [previewed, setPreviewed] = useState<ProposalPreview>();
   const { cancel } = useFilters("cancel").value;
-  const first: ActionDraft = cancel ? { kind: "cancel-proposal", target: cancel } : {};
+  const firstAction: ActionDraft = cancel ? { kind: "cancel-proposal", target: cancel } : {};
   const draft = useDraft(`proposal${cancel ?? ""}`, {
-    actions: [first],
+    actions: [firstAction],
     reason: "",
     days: "30",
     notBefore: "",
     height: "",
   });
   const { actions, reason, days, notBefore, height } = draft.value;
-  const tooLong = new TextEncoder().encode(reason).length > MAX_REASON_BYTES ? t("reasonTooLong") : "";
+  const reasonError = new TextEncoder().encode(reason).length > MAX_REASON_BYTES ? t("reasonTooLong") : "";
   async function preview(): Promise<void> {
     const body: ProposalForm = {
       reason,
@@ -88,17 +88,17 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
   return (
     <>
       <Form submit={t("preview")} draft={draft} onSubmit={preview} onCancel={() => navigate("/governance")}>
-        {actions.map((action, at) => (
-          <div key={at} className={css.action} role="group" aria-label={t("action", { number: at + 1 })}>
-            <h2>{t("action", { number: at + 1 })}</h2>
+        {actions.map((action, index) => (
+          <div key={index} className={css.action} role="group" aria-label={t("action", { number: index + 1 })}>
+            <h2>{t("action", { number: index + 1 })}</h2>
             <ActionFields
               action={action}
               choices={choices}
-              onChange={(changed) => draft.set({ actions: actions.with(at, changed) })}
+              onChange={(changed) => draft.set({ actions: actions.with(index, changed) })}
             />
             {actions.length > 1 && (
               <Actions>
-                <Button kind="link" onClick={() => draft.set({ actions: actions.toSpliced(at, 1) })}>
+                <Button kind="link" onClick={() => draft.set({ actions: actions.toSpliced(index, 1) })}>
                   {t("removeAction")}
                 </Button>
               </Actions>
@@ -111,10 +111,10 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
           </Actions>
         )}
         <TextArea
-          ref={(it) => it?.setCustomValidity(tooLong)}
+          ref={(it) => it?.setCustomValidity(reasonError)}
           label={t("reason")}
           hint={t("reasonHint")}
-          error={tooLong}
+          error={reasonError}
           rows={3}
           required
           {...draft.bind("reason")}

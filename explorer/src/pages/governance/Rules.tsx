@@ -9,27 +9,32 @@ import { Table } from "../../ui/tables";
 import { Parameter } from "./Changes";
 import css from "./governance.module.css";
 
-export function Rules({ of }: { of: Governance }): ReactElement {
+export function Rules({ of: governance }: { of: Governance }): ReactElement {
   const t = useText("governance");
   const c = useText("common");
   const format = useFormat();
-  // The other sections show the quorums and the protocol version.
-  const parameters = of.parameters.filter(({ name }) => name !== "protocol-version" && !name.startsWith("quorum-"));
+  // Omit the quorums and the protocol version, which are shown separately on this page.
+  const parameters = governance.parameters.filter(
+    ({ name }) => name !== "protocol-version" && !name.startsWith("quorum-"),
+  );
   return (
     <div className={css.rules}>
       <Facts
         items={[
-          [t("members"), of.members],
-          [t("subject.protocol"), t("protocols", { active: of.protocol_version, newest: of.newest_protocol_version })],
-          [t("epoch"), t("epochValue", { epoch: of.epoch })],
+          [t("members"), governance.members],
+          [
+            t("subject.protocol"),
+            t("protocols", { active: governance.protocol_version, newest: governance.newest_protocol_version }),
+          ],
+          [t("epoch"), t("epochValue", { epoch: governance.epoch })],
         ]}
       />
-      {of.enabled && (
+      {governance.enabled && (
         <Section title={t("quorums")}>
           <p>{t("quorumsLead")}</p>
           <Table
             label={t("decision")}
-            rows={of.quorums}
+            rows={governance.quorums}
             empty=""
             columns={[
               { title: t("decision"), text: (it) => t.code("quorum", it.name) },
@@ -40,7 +45,7 @@ export function Rules({ of }: { of: Governance }): ReactElement {
               {
                 title: t("members"),
                 numeric: true,
-                text: (it) => t("ofMembers", { needed: it.needed, total: of.members }),
+                text: (it) => t("ofMembers", { needed: it.needed, total: governance.members }),
               },
             ]}
           />
@@ -56,7 +61,7 @@ export function Rules({ of }: { of: Governance }): ReactElement {
             {
               title: c("value"),
               numeric: true,
-              // JSON numbers above 2^53 arrive rounded.
+              // Mark numbers above 2^53 as approximate, because JSON parsing rounds them.
               text: ({ value }) => `${Number.isSafeInteger(value) ? "" : "≈ "}${format.number(value)}`,
             },
           ]}
@@ -65,7 +70,7 @@ export function Rules({ of }: { of: Governance }): ReactElement {
       <Section title={t("former")}>
         <Table
           label={c("administration")}
-          rows={of.former_members}
+          rows={governance.former_members}
           empty={t("noFormer")}
           columns={[
             { title: c("administration"), text: (it) => `${it.name} (${format.country(it.country)})` },
@@ -74,12 +79,12 @@ export function Rules({ of }: { of: Governance }): ReactElement {
           ]}
         />
       </Section>
-      <RootStatements of={of} />
+      <RootStatements of={governance} />
     </div>
   );
 }
 
-function RootStatements({ of }: { of: Governance }): ReactElement {
+function RootStatements({ of: governance }: { of: Governance }): ReactElement {
   const t = useText("governance");
   const c = useText("common");
   const format = useFormat();
@@ -89,7 +94,7 @@ function RootStatements({ of }: { of: Governance }): ReactElement {
       <p>{t("statementsLead")}</p>
       <Table
         label={t("statement")}
-        rows={of.root_statements}
+        rows={governance.root_statements}
         empty={t("noStatements")}
         columns={[
           {

@@ -1,4 +1,7 @@
-/** An administrator's ballot, and the withdrawal of a proposal. Both are final, so both need a confirmation. */
+/**
+ * The buttons with which an administrator votes on a proposal or withdraws it. Both actions are final, so both need a
+ * confirmation.
+ */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ok } from "../../api/client";
 import { refresh } from "../../api/live";
@@ -15,36 +18,44 @@ import { Override, Warnings } from "./parts";
 
 type Step = "yes" | "no" | "withdraw";
 
-export function Steps({ of }: { of: Proposal }): ReactNode {
+export function Steps({ of: proposal }: { of: Proposal }): ReactNode {
   const t = useText("governance");
   const { member, can } = useSession();
-  const [open, setOpen] = useState<Step>();
-  if (!can("admin")) return needsBallot(of, member) && <p>{t("adminVotes")}</p>;
-  const steps: Step[] = mayVote(of, member) ? ["yes", "no"] : [];
-  if (of.status === "open" && of.proposer === member) steps.push("withdraw");
-  if (steps.length === 0 && of.status !== "accepted" && !open) return null;
+  const [openStep, setOpenStep] = useState<Step>();
+  if (!can("admin")) return needsBallot(proposal, member) && <p>{t("adminVotes")}</p>;
+  const steps: Step[] = mayVote(proposal, member) ? ["yes", "no"] : [];
+  if (proposal.status === "open" && proposal.proposer === member) steps.push("withdraw");
+  if (steps.length === 0 && proposal.status !== "accepted" && !openStep) return null;
   return (
     <Actions>
       {steps.map((step) => (
-        <Button key={step} onClick={() => setOpen(step)}>
+        <Button key={step} onClick={() => setOpenStep(step)}>
           {t(`do.${step}`)}
         </Button>
       ))}
-      {of.status === "accepted" && (
-        <LinkButton href={`/governance/propose?cancel=${of.id}`}>{t("do.cancel")}</LinkButton>
+      {proposal.status === "accepted" && (
+        <LinkButton href={`/governance/propose?cancel=${proposal.id}`}>{t("do.cancel")}</LinkButton>
       )}
-      {open && <Confirmation of={of} step={open} onClose={() => setOpen(undefined)} />}
+      {openStep && <Confirmation of={proposal} step={openStep} onClose={() => setOpenStep(undefined)} />}
     </Actions>
   );
 }
 
-function Confirmation({ of, step, onClose }: { of: Proposal; step: Step; onClose: () => void }): ReactElement {
+function Confirmation({
+  of: proposal,
+  step,
+  onClose,
+}: {
+  of: Proposal;
+  step: Step;
+  onClose: () => void;
+}): ReactElement {
   const t = useText("governance");
   const { member } = useSession();
   const members = useMembers();
   const [force, setForce] = useState(false);
   async function submit(): Promise<void> {
-    const params = { path: { id: of.id } };
+    const params = { path: { id: proposal.id } };
     try {
       if (step === "withdraw") await ok(api.POST("/v1/proposals/{id}/withdraw", { params }));
       else await ok(api.POST("/v1/proposals/{id}/ballot", { params, body: { approve: step === "yes", force } }));
@@ -56,16 +67,16 @@ function Confirmation({ of, step, onClose }: { of: Proposal; step: Step; onClose
   }
   return (
     <FormDialog
-      title={t("proposalTitle", { id: of.id })}
+      title={t("proposalTitle", { id: proposal.id })}
       submit={t(`do.${step}`)}
       danger={step !== "yes"}
       onSubmit={submit}
       onClose={onClose}
     >
       <p>{t(`confirm.${step}`, { member: members.name(member) })}</p>
-      <Changes changes={of.changes} />
-      {step === "yes" && <Warnings warnings={of.cautions} />}
-      {step === "yes" && <Override warnings={of.warnings} checked={force} onChange={setForce} />}
+      <Changes changes={proposal.changes} />
+      {step === "yes" && <Warnings warnings={proposal.cautions} />}
+      {step === "yes" && <Override warnings={proposal.warnings} checked={force} onChange={setForce} />}
     </FormDialog>
   );
 }

@@ -6,19 +6,19 @@ import { Section } from "../../ui/layout";
 import { Time, useMembers } from "../../ui/marks";
 import css from "./governance.module.css";
 
-export function Timeline({ of }: { of: Proposal }): ReactElement {
+export function Timeline({ of: proposal }: { of: Proposal }): ReactElement {
   const t = useText("governance");
   const { name } = useMembers();
   const steps = [
-    { at: of.created_ms, text: t("step.proposed", { member: name(of.proposer) }) },
-    ...of.ballots.map(({ member, approve, time_ms }) => ({
+    { at: proposal.created_ms, text: t("step.proposed", { member: name(proposal.proposer) }) },
+    ...proposal.ballots.map(({ member, approve, time_ms }) => ({
       at: time_ms,
       text: t(approve ? "step.yes" : "step.no", { member: name(member) }),
     })),
-    ...(of.installs?.nodes ?? []).flatMap(({ node, status, time_ms }) =>
+    ...(proposal.installs?.nodes ?? []).flatMap(({ node, status, time_ms }) =>
       time_ms ? { at: time_ms, text: t(status === "failed" ? "step.failed" : "step.installed", { node }) } : [],
     ),
-    ...(of.closed_ms ? [{ at: of.closed_ms, text: t.code("status", outcomeOf(of)) }] : []),
+    ...(proposal.closed_ms ? [{ at: proposal.closed_ms, text: t.code("status", outcomeOf(proposal)) }] : []),
   ].sort((a, b) => a.at - b.at);
   return (
     <Section title={t("timeline")}>

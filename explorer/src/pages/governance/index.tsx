@@ -35,13 +35,13 @@ function Tab({ content }: { content: (overview: Overview) => ReactNode }): React
   const t = useText("governance");
   const { can } = useSession();
   const query = useQuery(GOVERNANCE);
-  const propose = (
+  const proposeButton = (
     <LinkButton kind="primary" href="/governance/propose">
       {t("propose")}
     </LinkButton>
   );
   return (
-    <Page title={t("title")} actions={can("admin") && query.data?.enabled && propose}>
+    <Page title={t("title")} actions={can("admin") && query.data?.enabled && proposeButton}>
       <Tabs
         tabs={[
           ["/governance", t("proposals")],

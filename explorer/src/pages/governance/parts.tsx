@@ -1,4 +1,4 @@
-/** Pieces that several governance pages show. */
+/** Components that the governance pages share. */
 import type { ReactElement, ReactNode } from "react";
 import { CLI_PREFIX } from "../../api/client";
 import type { Governance } from "../../api/governance";
@@ -13,11 +13,11 @@ export const Command = ({ children }: { children: ReactNode }): ReactElement => 
 );
 
 /** Explains why the channel accepts no proposals, or only certain kinds. */
-export function Notices({ of }: { of: Governance }): ReactElement {
+export function Notices({ of: governance }: { of: Governance }): ReactElement {
   const t = useText("governance");
   return (
     <>
-      {!of.enabled && (
+      {!governance.enabled && (
         <Note tone="suspended">
           <p>
             <strong>{t("notEnabled")}</strong> {t("notEnabledHint")}
@@ -25,8 +25,8 @@ export function Notices({ of }: { of: Governance }): ReactElement {
           <Command>{CLI_PREFIX} root enable --install governance.wasm --output FILE</Command>
         </Note>
       )}
-      {of.enabled && of.protocol_version === 1 && <Note tone="suspended">{t("firstProtocol")}</Note>}
-      {of.recovery_pending && <Note tone="ended">{t("recoveryPending")}</Note>}
+      {governance.enabled && governance.protocol_version === 1 && <Note tone="suspended">{t("firstProtocol")}</Note>}
+      {governance.recovery_pending && <Note tone="ended">{t("recoveryPending")}</Note>}
     </>
   );
 }
@@ -36,8 +36,8 @@ type WarningProps = { warnings: Proposal["warnings"] };
 /** The results of this node's pre-flight check. */
 export function Warnings({ warnings }: WarningProps): ReactNode {
   const t = useText("governance");
-  return warnings.map(({ code, message }, at) => (
-    <Note key={at} tone="suspended">
+  return warnings.map(({ code, message }, index) => (
+    <Note key={index} tone="suspended">
       {t.has(`warning.${code}`) && <p>{t.code("warning", code)}</p>}
       <p lang="en">
         <small>
@@ -48,7 +48,7 @@ export function Warnings({ warnings }: WarningProps): ReactNode {
   ));
 }
 
-/** The warnings in a form, which cannot be submitted until the user overrides them. */
+/** Shows warnings with a required checkbox. The user must tick it to override the warnings and submit the form. */
 export function Override(props: WarningProps & { checked: boolean; onChange: (checked: boolean) => void }): ReactNode {
   const t = useText("governance");
   const { warnings, ...check } = props;

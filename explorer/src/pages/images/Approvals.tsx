@@ -43,17 +43,21 @@ function ProposedScan({ id, document }: { id: string; document: JsonObject }): R
   const types = useText("codes");
   const { member } = useSession();
   const threats = listAt(document, "/goods/irregularities").map((it) => types.code("irregularity-types", String(it)));
-  const all = listAt(document, "/annotations");
-  // An adjudicator's final shapes repeat the annotations that they accept.
-  const final = get(document, "/adjudication") ? all.filter((it) => textAt(it, "/id").startsWith(FINAL_ID_PREFIX)) : [];
-  const annotations = final.length > 0 ? final : all.filter((it) => textAt(it, "/review") !== "rejected");
-  const authors = new Set(all.map((it) => textAt(it, "/author")));
-  const sawNothing = listAt(document, "/answers").filter((it) => !authors.has(textAt(it, "/author"))).length;
+  const allAnnotations = listAt(document, "/annotations");
+  // If the scan is adjudicated, show only the final shapes. They are copies of the accepted annotations, which would
+  // otherwise appear twice.
+  const finalShapes = get(document, "/adjudication")
+    ? allAnnotations.filter((it) => textAt(it, "/id").startsWith(FINAL_ID_PREFIX))
+    : [];
+  const annotations =
+    finalShapes.length > 0 ? finalShapes : allAnnotations.filter((it) => textAt(it, "/review") !== "rejected");
+  const authors = new Set(allAnnotations.map((it) => textAt(it, "/author")));
+  const emptyAnswerCount = listAt(document, "/answers").filter((it) => !authors.has(textAt(it, "/author"))).length;
   const labels = annotations.map((it) => textAt(it, "/label"));
   return (
     <>
-      {listAt(document, "/images").map((image, at) => (
-        <div key={at} className={css.proposed} data-light-table>
+      {listAt(document, "/images").map((image, index) => (
+        <div key={index} className={css.proposed} data-light-table>
           <Preview
             member={member}
             id={id}
@@ -62,7 +66,7 @@ function ProposedScan({ id, document }: { id: string; document: JsonObject }): R
           >
             <svg viewBox={`0 0 ${textAt(image, "/width")} ${textAt(image, "/height")}`} aria-hidden>
               {annotations
-                .filter((it) => textAt(it, "/image") === `${at}`)
+                .filter((it) => textAt(it, "/image") === `${index}`)
                 .map((entry) => (
                   <polygon key={textAt(entry, "/id")} points={pointsOf(entry)}>
                     <title>{textAt(entry, "/label")}</title>
@@ -88,7 +92,7 @@ function ProposedScan({ id, document }: { id: string; document: JsonObject }): R
             t("annotations"),
             [...new Set(labels)].map((label) => `${label} (${labels.filter((it) => it === label).length})`).join(", "),
           ],
-          [t("emptyAnswers"), sawNothing > 0 && sawNothing],
+          [t("emptyAnswers"), emptyAnswerCount > 0 && emptyAnswerCount],
           [t("nature"), t.code("nature", textAt(document, "/nature"))],
           [t("licence"), t.code("licence", textAt(document, "/licence/use"))],
           [t("personsInImages"), t.code("anonymization", textAt(document, "/anonymization/images"))],

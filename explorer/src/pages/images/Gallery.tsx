@@ -33,7 +33,7 @@ import {
 import { Preview } from "./Preview";
 import { listedPath } from "./queue";
 
-const PAGE = 50;
+const PAGE_SIZE = 50;
 const PREVIEW_WIDTH = 320;
 
 export function Gallery(): ReactElement {
@@ -44,15 +44,17 @@ export function Gallery(): ReactElement {
   const queryKey = ["library", "scans", filters.value];
   const query = useQuery({
     ...useListQuery(queryKey),
-    // The filter values come from the URL, and the node validates them.
+    // The filter values come from the URL unchecked. The cast is safe, because the node validates them.
     queryFn: () =>
       ok(
-        api.GET("/v1/library/scans", { params: { query: { ...(queryOf(selection) as object), cursor, limit: PAGE } } }),
+        api.GET("/v1/library/scans", {
+          params: { query: { ...(queryOf(selection) as object), cursor, limit: PAGE_SIZE } },
+        }),
       ),
     refetchInterval: whileIndexing,
   });
   useEffect(() => void (isReturning() || scrollTo(0, 0)), [cursor]);
-  const filtered = Object.keys(selection).length > 0;
+  const isFiltered = Object.keys(selection).length > 0;
   return (
     <Stack>
       {(history.state as { ended?: boolean } | null)?.ended && (
@@ -71,14 +73,14 @@ export function Gallery(): ReactElement {
         </p>
         {"answered" in queryOf(selection) && can(...SCANS.authors) && <p>{t("ownOmitted")}</p>}
         <small>{t("viewsReported")}</small>
-        {filtered && <Link href="/images">{t("clearFilters")}</Link>}
+        {isFiltered && <Link href="/images">{t("clearFilters")}</Link>}
       </Actions>
       <Outdated list={queryKey} />
       <Loaded query={query}>
         {({ scans, indexing }) => (
           <>
             {indexing && <Note tone="suspended">{t("indexing")}</Note>}
-            {scans.length === 0 && !indexing && <Empty>{t(filtered || cursor ? "noMatches" : "noScans")}</Empty>}
+            {scans.length === 0 && !indexing && <Empty>{t(isFiltered || cursor ? "noMatches" : "noScans")}</Empty>}
             {scans.length > 0 && (
               <ul className={css.table} aria-label={t("scans")} data-light-table>
                 {scans.map((it) => (
@@ -99,7 +101,7 @@ export function Gallery(): ReactElement {
 const threatsOf = ({ threats, clean }: Schemas["ScanOutline"]): string[] =>
   threats.length > 0 ? threats : [clean ? "none" : "unknown"];
 
-/** Exports the facts of the list, without images. */
+/** Exports the metadata of the listed scans, without their images. */
 function ExportScans({ selection }: { selection: Selection }): ReactElement {
   const t = useText("images", "codes");
   const c = useText("common");
@@ -151,24 +153,30 @@ function Filters({
   const tables = useLabelTables().data?.tables.filter((it) => it.owner === member || it.owner === COMMON) ?? [];
   // If several tables describe a label, the first table wins. The report adds the other labels, such as those of a
   // partner's table.
-  const described = new Map([
+  const descriptions = new Map([
     ...tables.toReversed().flatMap((it) => it.labels.map((code) => [code, it.descriptions[code]] as const)),
     ...(report?.labels ?? []).map((it) => [it.label, it.description] as const),
   ]);
-  const labels: Options = [...described.keys()]
+  const labels: Options = [...descriptions.keys()]
     .sort()
-    .map((it) => [it, [it, described.get(it)].filter(Boolean).join(": ")]);
-  const plain = (names: string[] = []): Options =>
+    .map((it) => [it, [it, descriptions.get(it)].filter(Boolean).join(": ")]);
+  const optionsFrom = (names: string[] = []): Options =>
     [...new Set(names)]
       .filter(Boolean)
       .sort()
       .map((it) => [it, it]);
   function select(name: keyof Selection, label: string, options: Options): ReactElement {
     const value = selection[name] ?? "";
-    // A filter in the address applies even if it is not among the choices.
-    const all = !value || options.some(([it]) => it === value) ? options : [...options, [value, value] as const];
+    // A filter value from the URL applies even if it is not among the options, so add it to them.
+    const allOptions = !value || options.some(([it]) => it === value) ? options : [...options, [value, value] as const];
     return (
-      <Select label={label} blank={c("all")} options={all} value={value} onChange={(it) => onChange({ [name]: it })} />
+      <Select
+        label={label}
+        blank={c("all")}
+        options={allOptions}
+        value={value}
+        onChange={(it) => onChange({ [name]: it })}
+      />
     );
   }
   return (
@@ -182,7 +190,7 @@ function Filters({
         {select("member", c("administration"), members.filterOptions)}
         {select("threat", c("threat"), t.options("category"))}
         {select("label", c("label"), labels)}
-        {select("scanner", t("scanner"), plain(report?.scanners.map((it) => it.name)))}
+        {select("scanner", t("scanner"), optionsFrom(report?.scanners.map((it) => it.name)))}
         {select("nature", t("nature"), t.options("nature"))}
         {select("review", t("review"), t.options("review"))}
       </FilterBar>
@@ -240,19 +248,19 @@ function Pages({
   next?: string | null;
 }): ReactElement {
   const t = useText("images");
-  const before = (history.state as { before?: string[] } | null)?.before ?? [];
+  const earlierPages = (history.state as { before?: string[] } | null)?.before ?? [];
   const path = (cursor?: string): string => galleryPath({ ...selection, ...(cursor && { cursor }) });
-  const previous = before.at(-1);
+  const previous = earlierPages.at(-1);
   return (
     <Actions>
       {cursor && <Link href={path()}>{t("firstPage")}</Link>}
       {previous && (
-        <Link href={previous} state={{ before: before.slice(0, -1) }}>
+        <Link href={previous} state={{ before: earlierPages.slice(0, -1) }}>
           {t("previousPage")}
         </Link>
       )}
       {next && (
-        <Link href={path(next)} state={{ before: [...before, path(cursor)] }}>
+        <Link href={path(next)} state={{ before: [...earlierPages, path(cursor)] }}>
           {t("nextPage")}
         </Link>
       )}

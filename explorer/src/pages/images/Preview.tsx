@@ -1,4 +1,4 @@
-/** The node's preview of one image, or the reason why there is none. Loading a preview is a read of the file. */
+/** Shows the preview of one image, or the reason why there is none. Loading a preview counts as a read of the file. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ApiError, baseUrl, ok } from "../../api/client";
@@ -19,7 +19,7 @@ interface Props {
 export function Preview({ member, id, image: { sha256, format }, width, children }: Props): ReactElement {
   const t = useText("images");
   const [failures, setFailures] = useState(0);
-  // An image element does not say why it failed, so the request is repeated.
+  // An `<img>` element does not report why it failed. After a failure, repeat the request here to get the error code.
   const { error, isPending } = useQuery({
     queryKey: ["preview", member, id, sha256, width],
     enabled: failures > 0,

@@ -84,7 +84,7 @@ function useUnanimousColumn(): Column<{ objects: number; unanimous: number }> {
   };
 }
 
-function Labels({ report: { labels, member: own } }: { report: Library }): ReactElement {
+function Labels({ report: { labels, member: ownMember } }: { report: Library }): ReactElement {
   const t = useText("images");
   const c = useText("common");
   const members = useMembers();
@@ -92,7 +92,7 @@ function Labels({ report: { labels, member: own } }: { report: Library }): React
   const rows = labels
     .map((it) => ({ ...it, theirs: it.partners.reduce((sum, { images }) => sum + images, 0) }))
     .sort((a, b) => a.own - b.own || b.theirs - a.theirs);
-  const real = (count: number): ReactElement => <small>{t("realCount", { count })}</small>;
+  const realCount = (count: number): ReactElement => <small>{t("realCount", { count })}</small>;
   return (
     <Section title={c("labels")}>
       <Table
@@ -113,7 +113,8 @@ function Labels({ report: { labels, member: own } }: { report: Library }): React
             title: t("ownImages"),
             cell: (row) => (
               <span className={css.holder}>
-                <CountLink count={row.own} selection={{ label: row.label, member: own }} /> {real(row.own_real)}
+                <CountLink count={row.own} selection={{ label: row.label, member: ownMember }} />{" "}
+                {realCount(row.own_real)}
               </span>
             ),
           },
@@ -125,7 +126,8 @@ function Labels({ report: { labels, member: own } }: { report: Library }): React
               ) : (
                 partners.map(({ member, ...it }) => (
                   <span key={member} className={css.holder}>
-                    <CountLink count={it.images} selection={{ label, member }} /> {members.name(member)} {real(it.real)}
+                    <CountLink count={it.images} selection={{ label, member }} /> {members.name(member)}{" "}
+                    {realCount(it.real)}
                   </span>
                 ))
               ),
@@ -138,19 +140,19 @@ function Labels({ report: { labels, member: own } }: { report: Library }): React
   );
 }
 
-function UnsharedScans({ of }: { of: Library["unshared"] }): ReactElement | false {
+function UnsharedScans({ of: rows }: { of: Library["unshared"] }): ReactElement | false {
   const t = useText("images", "codes");
   const c = useText("common");
   const format = useFormat();
   return (
-    of.length > 0 && (
+    rows.length > 0 && (
       <Section title={t("unshared")}>
         <p>
           {t("unsharedHint")} <Link href="/sharing">{t("seeSharing")}</Link>
         </p>
         <Table
           label={c("threat")}
-          rows={of}
+          rows={rows}
           empty=""
           columns={[
             { title: c("administration"), cell: (it) => <Member id={it.member} /> },
@@ -171,7 +173,7 @@ function Counts(props: {
 }): ReactElement {
   const t = useText("images", "common");
   const format = useFormat();
-  const figure = (title: string, key: Exclude<keyof Count, "name">): Column<Count> => ({
+  const countColumn = (title: string, key: Exclude<keyof Count, "name">): Column<Count> => ({
     title,
     numeric: true,
     text: (it) => format.number(it[key]),
@@ -188,17 +190,17 @@ function Counts(props: {
           numeric: true,
           cell: ({ name, scans }) => <CountLink count={scans} selection={name ? { [props.by]: name } : undefined} />,
         },
-        figure(t("images"), "images"),
-        figure(t("own"), "own"),
-        figure(t("nature.real"), "real"),
-        figure(t("nature.staged"), "staged"),
-        figure(t("nature.synthetic"), "synthetic"),
+        countColumn(t("images"), "images"),
+        countColumn(t("own"), "own"),
+        countColumn(t("nature.real"), "real"),
+        countColumn(t("nature.staged"), "staged"),
+        countColumn(t("nature.synthetic"), "synthetic"),
       ]}
     />
   );
 }
 
-function Agreement({ of }: { of: Library["agreement"] }): ReactElement {
+function Agreement({ of: rows }: { of: Library["agreement"] }): ReactElement {
   const t = useText("images");
   const c = useText("common");
   const format = useFormat();
@@ -208,7 +210,7 @@ function Agreement({ of }: { of: Library["agreement"] }): ReactElement {
     <Section title={t("agreement")}>
       <Table
         label={t("unanimous")}
-        rows={of}
+        rows={rows}
         empty={t("noAgreement")}
         columns={[
           { title: c("administration"), cell: (it) => <Member id={it.member} /> },

@@ -63,7 +63,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
     ["/images/report", t("report")],
   ];
   if (useHasProposals(SCANS) || path === "/images/approvals") tabs.push(["/images/approvals", t("approvals")]);
-  const upload = (
+  const uploadButtons = (
     <>
       <LinkButton href="/images/batch">{t("uploadMany")}</LinkButton>
       <LinkButton kind="primary" href="/images/new">
@@ -72,7 +72,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
     </>
   );
   return (
-    <Page title={t("title")} actions={can(...SCANS.authors) && upload}>
+    <Page title={t("title")} actions={can(...SCANS.authors) && uploadButtons}>
       <Tabs tabs={tabs} />
       <Suspense fallback={<Loading />}>{children}</Suspense>
     </Page>

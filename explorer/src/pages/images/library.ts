@@ -3,7 +3,7 @@ import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { api, ok, type Schemas } from "../../api/client";
 import type { Tone } from "../../ui/marks";
 
-/** The owner of a table that belongs to all members. */
+/** The `owner` value of a common table, which belongs to all members. */
 export const COMMON = "common";
 
 export const FILTERS = ["reference", "member", "threat", "label", "scanner", "nature", "review"] as const;
@@ -25,7 +25,7 @@ export const hasPreview = (format: string): boolean => ["png", "jpeg", "tiff"].i
 const TONES: Record<string, Tone> = { contested: "suspended", reviewed: "valid", adjudicated: "valid" };
 export const toneOf = (review: string): Tone => TONES[review] ?? "neutral";
 
-/** Repeats a query while the node builds its index. */
+/** A `refetchInterval` function that polls every second while the node builds its index. */
 export const whileIndexing = ({ state }: { state: { data?: { indexing: boolean } } }): number | false =>
   state.data?.indexing ? 1_000 : false;
 

@@ -1,5 +1,6 @@
 /**
- * The gallery's list as an annotator's work queue. A scan's address holds the list's filters in the parameter `list`.
+ * Lets an annotator work through the gallery's list, one scan after another. The list's filters are stored in the
+ * `list` parameter of the scan's URL.
  */
 import { useLocation, useSearchParams } from "wouter";
 import { allPending } from "../../records/proposals";
@@ -16,24 +17,26 @@ type Scan = { member: string; id: string };
  * Returns the URL of a scan that is opened from a list. The parameter `list` starts with "?", so that it is not empty
  * even if the list has no filters.
  */
-export const listedPath = (scan: Scan, selection: Selection, more = {}): string =>
-  `${scanPath(scan)}?${new URLSearchParams({ list: `?${new URLSearchParams(selection)}`, ...more })}`;
+export const listedPath = (scan: Scan, selection: Selection, extraParams = {}): string =>
+  `${scanPath(scan)}?${new URLSearchParams({ list: `?${new URLSearchParams(selection)}`, ...extraParams })}`;
 
 /**
- * Returns the member's scans that come after a scan in the list, except those with a change that awaits approval. The
- * cursor has the format of the node's `ScanKey`, so it works even after a save has removed the scan from the list.
+ * Returns the next scans of the same member in the list. Scans with a change that awaits approval are skipped.
+ *
+ * The cursor is built from the current scan, in the format of the node's `ScanKey`. It therefore works even if saving
+ * has removed that scan from the list.
  */
 async function scansAfter({ member, id }: Scan, captured: string, filters: object): Promise<Scan[]> {
-  const waiting = new Set((await allPending(type)).map((it) => it.id));
+  const pendingIds = new Set((await allPending(type)).map((it) => it.id));
   return allPages(async (cursor = `${Date.parse(captured)}.${id}.${member}`) => {
     const page = await scansOf({ ...filters, member, cursor });
-    const rows = page.rows.filter((it) => !waiting.has(it.id));
+    const rows = page.rows.filter((it) => !pendingIds.has(it.id));
     return { rows, next: rows.length > 0 ? undefined : page.next };
   });
 }
 
 export interface Queue {
-  /** The address of the list. */
+  /** The URL path of the list. */
   path: string;
   /**
    * Opens the next scan, or returns to the list if none is left. `contended` says whether a colleague has just worked
@@ -59,12 +62,12 @@ export function useQueue(scan: Scan, captured: string | undefined, task: Task): 
     path,
     async advance(contended, signal) {
       const scans = await scansAfter(scan, captured, query);
-      // Two people who work through the same review state would collide at every scan, so this user skips ahead. In
-      // other lists, each person handles every scan.
-      const at = contended && query.review ? Math.floor(scans.length / 2) : 0;
-      const next = scans[at];
+      // Two people who filter by the same review state would collide at every scan, so after a collision this user
+      // skips ahead. Without a review filter, each person handles every scan.
+      const skipCount = contended && query.review ? Math.floor(scans.length / 2) : 0;
+      const next = scans[skipCount];
       if (signal.aborted) return;
-      if (at > 0) announce(t("movedAhead", { count: at }));
+      if (skipCount > 0) announce(t("movedAhead", { count: skipCount }));
       if (next) navigate(listedPath(next, selection, { mode: task }));
       else navigate(path, { state: { ended: true } });
       scrollTo(0, 0);

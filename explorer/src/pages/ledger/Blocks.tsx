@@ -13,17 +13,17 @@ import { useColumns } from "./Transactions";
 
 type Summary = Schemas["BlockAnswer"];
 
-const PAGE = 50;
+const PAGE_SIZE = 50;
 
 /**
  * Loads a page of blocks, newest first, although the API lists them oldest first. The page contains the blocks below
  * the height `cursor`.
  */
 async function loadBlocks(cursor: string | undefined): Promise<Rows<Summary>> {
-  const below = cursor ? Number(cursor) : Infinity;
-  const from = cursor ? Math.max(1, below - PAGE) : undefined;
-  const { blocks } = await ok(api.GET("/v1/blocks", { params: { query: { from, limit: PAGE } } }));
-  const rows = blocks.filter((it) => it.height < below).reverse();
+  const endHeight = cursor ? Number(cursor) : Infinity;
+  const from = cursor ? Math.max(1, endHeight - PAGE_SIZE) : undefined;
+  const { blocks } = await ok(api.GET("/v1/blocks", { params: { query: { from, limit: PAGE_SIZE } } }));
+  const rows = blocks.filter((it) => it.height < endHeight).reverse();
   const oldest = rows.at(-1)?.height ?? 1;
   return { rows, next: oldest > 1 ? String(oldest) : undefined };
 }
@@ -90,8 +90,8 @@ export function Block({ height }: { height: number }): ReactElement {
 }
 
 /**
- * Lists a block's transactions. The block's response has neither their authors nor their calls, so this queries the
- * transactions by the block's time.
+ * Lists a block's transactions. They are queried separately, by the block's time, because the API's block response
+ * omits their authors and calls.
  */
 function Content({ of: { height, time_ms } }: { of: Summary }): ReactElement {
   const t = useText("ledger");

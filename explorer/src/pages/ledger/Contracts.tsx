@@ -15,7 +15,7 @@ export const useContracts = (): UseQueryResult<Schemas["ContractsAnswer"]> =>
 
 export function Contracts(): ReactElement {
   const t = useText("ledger", "common");
-  const predicate = useCallText();
+  const describeCall = useCallText();
   const policy = usePolicy();
   return (
     <Loaded query={useContracts()}>
@@ -32,7 +32,7 @@ export function Contracts(): ReactElement {
                 rows={methods}
                 empty=""
                 columns={[
-                  { title: t("memberDoes"), text: (it) => predicate({ contract: name, method: it.name }) },
+                  { title: t("memberDoes"), text: (it) => describeCall({ contract: name, method: it.name }) },
                   { title: t("policy"), text: (it) => policy(it.policy) },
                   { title: t("method"), cell: (it) => <code>{it.name}</code> },
                 ]}

@@ -32,33 +32,34 @@ export function Events({ events }: { events: Event[] }): ReactElement {
   );
 }
 
-function Subject({ of }: { of: Event }): ReactNode {
+function Subject({ of: event }: { of: Event }): ReactNode {
   const t = useText("ledger");
   const aeo = useText("operators");
   const session = useSession();
   const decisionText = useDecisionText();
-  const authorization = of.transition?.authorization ?? of.pending;
+  const authorization = event.transition?.authorization ?? event.pending;
   if (authorization) {
-    const change = of.transition ?? of.pending;
-    const why = [change?.class && aeo.code("class", change.class), change?.reference].filter(Boolean).join(", ");
+    const change = event.transition ?? event.pending;
+    const reason = [change?.class && aeo.code("class", change.class), change?.reference].filter(Boolean).join(", ");
     return (
       <>
-        <OperatorLink of={authorization} /> {why && `(${why})`}
+        <OperatorLink of={authorization} /> {reason && `(${reason})`}
       </>
     );
   }
-  if (of.withholding)
+  if (event.withholding)
     return (
       <>
-        <WithheldOperator operator={of.withholding.operator} /> {decisionText(of.withholding)}{" "}
-        <ResultLink of={of.withholding} />
+        <WithheldOperator operator={event.withholding.operator} /> {decisionText(event.withholding)}{" "}
+        <ResultLink of={event.withholding} />
       </>
     );
-  if (of.mra) return <Link href="/operators/arrangements">{of.mra.id}</Link>;
-  if (of.alias) return of.alias.identifier ? identifierText(of.alias.identifier) : <Hash value={of.alias.alias} />;
-  if (of.record) {
-    const { type, id, version } = of.record;
-    const href = recordPath(session, of.record);
+  if (event.mra) return <Link href="/operators/arrangements">{event.mra.id}</Link>;
+  if (event.alias)
+    return event.alias.identifier ? identifierText(event.alias.identifier) : <Hash value={event.alias.alias} />;
+  if (event.record) {
+    const { type, id, version } = event.record;
+    const href = recordPath(session, event.record);
     const text = t("recordVersion", { type: t.code("record", type), version });
     return (
       <>
@@ -66,10 +67,13 @@ function Subject({ of }: { of: Event }): ReactNode {
       </>
     );
   }
-  return fromPayload(of) ?? t.code("contract", of.contract);
+  return fromPayload(event) ?? t.code("contract", event.contract);
 }
 
-/** A withholding's event has only the operator's lookup tag. */
+/**
+ * Links to the operator whose benefits are withheld. The event contains only a lookup tag, so the authorization is
+ * queried separately.
+ */
 function WithheldOperator({ operator }: { operator: string }): ReactElement {
   const authorization = useWithholdings({ operator, lifted: true }).data?.[0]?.authorizations[0];
   return authorization ? <OperatorLink of={authorization} /> : <Hash value={operator} />;

@@ -9,7 +9,7 @@ import { Loaded } from "../../ui/feedback";
 import { Member, Time, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 
-const file = (number: number): Promise<unknown> =>
+const loadEvidenceFile = (number: number): Promise<unknown> =>
   ok(api.GET("/v1/evidence/{number}", { params: { path: { number } }, parseAs: "arrayBuffer" }));
 
 export function Evidence(): ReactElement {
@@ -44,7 +44,11 @@ export function Evidence(): ReactElement {
                   {
                     title: c("actions"),
                     cell: ({ number }) => (
-                      <Download label={c("download")} name={`evidence-${number}.precinto`} load={() => file(number)} />
+                      <Download
+                        label={c("download")}
+                        name={`evidence-${number}.precinto`}
+                        load={() => loadEvidenceFile(number)}
+                      />
                     ),
                   },
                 ]}

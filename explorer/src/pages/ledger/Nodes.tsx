@@ -63,7 +63,7 @@ export function Nodes(): ReactElement {
 function HealthSummary({ nodes, status, problems }: Network): ReactElement {
   const t = useText("ledger");
   const active = nodes.filter((it) => !it.retired_ms);
-  const count = active.filter((it) => !it.this && !it.connected).length;
+  const offlineCount = active.filter((it) => !it.this && !it.connected).length;
   const isReady = !problems.some((it) => it.stops_service);
   const gaps = Object.entries({
     history: active.every((it) => it.history_from),
@@ -72,20 +72,22 @@ function HealthSummary({ nodes, status, problems }: Network): ReactElement {
   return (
     <>
       <Verdict
-        tone={count === 0 && problems.length + gaps.length === 0 ? "valid" : "suspended"}
+        tone={offlineCount === 0 && problems.length + gaps.length === 0 ? "valid" : "suspended"}
         then={t(isReady ? "writable" : "notReady")}
       >
-        {t(count === 0 ? "allConnected" : "someOffline", { count, total: active.length })}
+        {t(offlineCount === 0 ? "allConnected" : "someOffline", { count: offlineCount, total: active.length })}
       </Verdict>
-      {problems.map(({ code, severity, channel, detail, action, commands }, at) => (
-        <Note key={at} tone={severity === "critical" ? "ended" : "suspended"}>
+      {problems.map(({ code, severity, channel, detail, action, commands }, index) => (
+        <Note key={index} tone={severity === "critical" ? "ended" : "suspended"}>
           <p>
             <strong>{t.code("problem", code)}</strong> {channel && t("problemChannel", { channel })}
           </p>
           <p lang="en">
             <Hint>{detail.charAt(0).toUpperCase() + detail.slice(1)}</Hint>.{" "}
-            {action.split("`").map((it, at) => (at % 2 ? <code key={at}>{it}</code> : <Hint key={at}>{it}</Hint>))}.{" "}
-            <small>[{code}]</small>
+            {action
+              .split("`")
+              .map((it, index) => (index % 2 ? <code key={index}>{it}</code> : <Hint key={index}>{it}</Hint>))}
+            . <small>[{code}]</small>
           </p>
           {commands.map((command) => (
             <p key={command}>
@@ -145,8 +147,8 @@ function NodeTable({ nodes, status, checkpoints }: Network): ReactElement {
         {
           title: t("lastSigned"),
           cell(node) {
-            const signed = checkpoints.find((it) => it.node === node.id);
-            return signed && <Time at={signed.time_s * 1000} />;
+            const checkpoint = checkpoints.find((it) => it.node === node.id);
+            return checkpoint && <Time at={checkpoint.time_s * 1000} />;
           },
         },
         { title: t("address"), cell: (it) => <code>{it.addresses.join(", ")}</code> },

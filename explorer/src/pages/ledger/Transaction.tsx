@@ -14,34 +14,34 @@ import { Events } from "./Events";
 
 type TransactionDetails = Schemas["ShownTransaction"];
 
-const PENDING_MS = 2_000;
+const PENDING_POLL_MS = 2_000;
 
 export function Transaction({ id }: { id: string }): ReactElement {
   const c = useText("common");
   const members = useMembers();
-  const predicate = useCallText();
+  const describeCall = useCallText();
   const query = useQuery({
     queryKey: ["transaction", id],
     queryFn: () =>
       ok(
         api.GET("/v1/transactions/{id}", { params: { path: { id }, query: { events: true } } }),
       ) as Promise<TransactionDetails>,
-    refetchInterval: ({ state }) => state.data?.status === "pending" && PENDING_MS,
+    refetchInterval: ({ state }) => state.data?.status === "pending" && PENDING_POLL_MS,
   });
   const { member, call } = query.data ?? {};
   return (
-    <Page title={member && call ? `${members.name(member)} ${predicate(call)}` : c("transaction")}>
+    <Page title={member && call ? `${members.name(member)} ${describeCall(call)}` : c("transaction")}>
       <Loaded query={query}>
-        {(shown) =>
-          shown.height ? (
-            <Columns margin={<Provenance of={shown} height={shown.height} />}>
-              <TransactionVerdict of={shown} />
-              {shown.status === "committed" && shown.events && <Events events={shown.events} />}
-              <Details of={shown} />
+        {(transaction) =>
+          transaction.height ? (
+            <Columns margin={<Provenance of={transaction} height={transaction.height} />}>
+              <TransactionVerdict of={transaction} />
+              {transaction.status === "committed" && transaction.events && <Events events={transaction.events} />}
+              <Details of={transaction} />
             </Columns>
           ) : (
             <>
-              <TransactionVerdict of={shown} />
+              <TransactionVerdict of={transaction} />
               <Hash value={id} whole />
             </>
           )
@@ -95,18 +95,18 @@ function Details({ of: { id, call, author, fuel } }: { of: TransactionDetails })
   );
 }
 
-/** Whether the proof has this transaction with the author, call and outcome that the page shows. */
-function supports({ claims }: Proven, shown: TransactionDetails): boolean {
-  const { call } = shown;
+/** Whether the proof contains this transaction, with the same author, call and outcome as on the page. */
+function supports({ claims }: Proven, transaction: TransactionDetails): boolean {
+  const { call } = transaction;
   return claims.some(
     (claim) =>
       claim.kind === "transaction" &&
-      claim.transaction === shown.id &&
-      claim.member === shown.member &&
-      (claim.rejected === null ? "committed" : "rejected") === shown.status &&
-      claim.rejected === (shown.code ?? null) &&
-      Number(claim.height) === shown.height &&
-      Number(claim.timeMs) === shown.time_ms &&
+      claim.transaction === transaction.id &&
+      claim.member === transaction.member &&
+      (claim.rejected === null ? "committed" : "rejected") === transaction.status &&
+      claim.rejected === (transaction.code ?? null) &&
+      Number(claim.height) === transaction.height &&
+      Number(claim.timeMs) === transaction.time_ms &&
       (!call ||
         (claim.contract === call.contract &&
           claim.method === call.method &&
@@ -115,35 +115,35 @@ function supports({ claims }: Proven, shown: TransactionDetails): boolean {
   );
 }
 
-function Provenance({ of, height }: { of: TransactionDetails; height: number }): ReactElement {
+function Provenance({ of: transaction, height }: { of: TransactionDetails; height: number }): ReactElement {
   const t = useText("ledger");
   const c = useText("common");
   const person = usePerson();
-  const path = { id: of.id };
-  const actor = of.call?.on_behalf;
+  const path = { id: transaction.id };
+  const actor = transaction.call?.on_behalf;
   const withholding = useText("withholding");
-  const hasGrounds = of.events?.some((it) => it.withholding && !it.withholding.grounds);
+  const hasGrounds = transaction.events?.some((it) => it.withholding && !it.withholding.grounds);
   return (
     <>
       <Seal
-        queryKey={[of.id]}
-        name={`transaction-${of.id.slice(0, 8)}`}
+        queryKey={[transaction.id]}
+        name={`transaction-${transaction.id.slice(0, 8)}`}
         limits={t("proofLimits")}
         load={() => ok(api.GET("/v1/transactions/{id}/proof", { params: { path }, parseAs: "arrayBuffer" }))}
-        supports={(proven) => supports(proven, of)}
+        supports={(proven) => supports(proven, transaction)}
       />
       {hasGrounds && <Note tone="suspended">{withholding("proofDiscloses")}</Note>}
       <Facts
         items={[
-          [c("administration"), of.member && <Member id={of.member} />],
+          [c("administration"), transaction.member && <Member id={transaction.member} />],
           [t("by"), actor && [person(actor.pseudonym), c.code("accountRole", actor.role)].filter(Boolean).join(", ")],
           [c("block"), <BlockLink height={height} />],
         ]}
       />
-      {of.status === "committed" && (
+      {transaction.status === "committed" && (
         <Download
           label={t("receipt")}
-          name={`transaction-${of.id.slice(0, 8)}.cose`}
+          name={`transaction-${transaction.id.slice(0, 8)}.cose`}
           load={() => ok(api.GET("/v1/transactions/{id}/receipts", { params: { path }, parseAs: "arrayBuffer" }))}
         />
       )}

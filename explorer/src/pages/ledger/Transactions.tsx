@@ -33,13 +33,13 @@ export function Transactions(): ReactElement {
   const members = useMembers();
   const columns = useColumns();
   const filters = useFilters("member", "contract", "status", "from", "until");
-  const [heldFrom, setHeldFrom] = useState(0);
+  const [historyStart, setHistoryStart] = useState(0);
   const contracts = useContracts().data?.contracts.map(({ name }) => [name, t.code("contract", name)] as const) ?? [];
   const statuses = ["committed", "rejected"].map((it) => [it, t.code("status", it)] as const);
-  const { from, until, ...others } = filters.value;
+  const { from, until, ...otherFilters } = filters.value;
   const lastDay = startOf(until);
   const query = {
-    ...others,
+    ...otherFilters,
     from_ms: startOf(from),
     until_ms: lastDay === undefined ? undefined : lastDay + DAY_MS - 1,
   };
@@ -57,7 +57,7 @@ export function Transactions(): ReactElement {
         <DayInput label={t("from")} {...filters.bind("from")} />
         <DayInput label={t("until")} {...filters.bind("until")} />
       </FilterBar>
-      {heldFrom > 0 && <Note tone="suspended">{t("history.partial", { height: heldFrom })}</Note>}
+      {historyStart > 0 && <Note tone="suspended">{t("history.partial", { height: historyStart })}</Note>}
       <List<ListedTransaction>
         label={t("transactions")}
         queryKey={["transactions", query]}
@@ -66,10 +66,11 @@ export function Transactions(): ReactElement {
         exportHint={useText("operators")("namesReported")}
         initialSort="-recorded"
         load={async (cursor, limit, _, purpose) => {
-          // Reading a name is reported to its owner, so requests that only count or sort the rows omit the names.
+          // Omit operators' names when the rows are only counted or sorted. Each read of a name is reported to the
+          // member that owns the record.
           const names = !purpose || purpose === "export";
           const page = await ok(api.GET("/v1/transactions", { params: { query: { ...query, cursor, limit, names } } }));
-          setHeldFrom(page.history_from ?? 0);
+          setHistoryStart(page.history_from ?? 0);
           return { rows: page.transactions, next: page.next };
         }}
         columns={[

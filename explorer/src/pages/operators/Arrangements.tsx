@@ -37,11 +37,11 @@ export function Arrangements(): ReactElement {
   const c = useText("common");
   const { member, can } = useSession();
   const { covers, period } = useWords();
-  const [open, setOpen] = useState<{ mra: Mra; step: Step }>();
+  const [dialog, setDialog] = useState<{ mra: Mra; step: Step }>();
   const query = useQuery(ARRANGEMENTS);
   const action = (mra: Mra): ReactElement | undefined => {
     const step = nextStep(mra, member);
-    return step && <Button onClick={() => setOpen({ mra, step })}>{t(`mra.${step}`)}</Button>;
+    return step && <Button onClick={() => setDialog({ mra, step })}>{t(`mra.${step}`)}</Button>;
   };
   return (
     <>
@@ -62,7 +62,7 @@ export function Arrangements(): ReactElement {
           />
         )}
       </Loaded>
-      {open && <TakeStep {...open} onClose={() => setOpen(undefined)} />}
+      {dialog && <StepDialog {...dialog} onClose={() => setDialog(undefined)} />}
     </>
   );
 }
@@ -72,16 +72,16 @@ function Parties({ mra }: { mra: Mra }): ReactElement[] {
   const format = useFormat();
   const members = useMembers();
   return mra.parties.map((member) => {
-    const left = mra.departures.find((it) => it.member === member);
-    const removed = members.left(member);
+    const departure = mra.departures.find((it) => it.member === member);
+    const removalText = members.left(member);
     const accepted = nextStep(mra, member) === "leave";
     return (
       <div key={member}>
         <Member id={member} />{" "}
-        <Status tone={removed || left ? "ended" : accepted ? "valid" : "neutral"}>
-          {removed ??
-            (left
-              ? t("party.left", { day: format.day(left.effective_ms) })
+        <Status tone={removalText || departure ? "ended" : accepted ? "valid" : "neutral"}>
+          {removalText ??
+            (departure
+              ? t("party.left", { day: format.day(departure.effective_ms) })
               : t(accepted ? "party.accepted" : "party.awaited"))}
         </Status>
       </div>
@@ -89,7 +89,7 @@ function Parties({ mra }: { mra: Mra }): ReactElement[] {
   });
 }
 
-function TakeStep({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () => void }): ReactElement {
+function StepDialog({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () => void }): ReactElement {
   const t = useText("operators", "common");
   const { covers, period } = useWords();
   async function submit(): Promise<void> {

@@ -1,4 +1,4 @@
-/** The issuer's changes of an authorization's status. */
+/** The buttons and forms with which the issuer changes an authorization's status. */
 import { type ReactElement, useState } from "react";
 import { api, ok, type Schemas, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
@@ -36,24 +36,26 @@ export function Changes({
   authorization: Schemas["StandingAnswer"];
   versions: Version[];
   name: string;
-  /** The private record: null if there is none, and undefined until that is known. */
+  /** The operator's private record; null if there is none, and undefined while it is loading. */
   details: DetailsRecord | null | undefined;
   others: OtherAuthorization[];
 }): ReactElement | null {
   const t = useText("operators");
   const { can } = useSession();
   // A link with `?do=suspend` opens that dialog, if the status allows the change.
-  const linked = useFilters("do");
-  const [open, setOpen] = useState(CHANGES_BY_STATUS[authorization.standing]?.find((it) => it === linked.value.do));
-  const company = useText("company");
+  const urlParams = useFilters("do");
+  const [openChange, setOpenChange] = useState(
+    CHANGES_BY_STATUS[authorization.standing]?.find((it) => it === urlParams.value.do),
+  );
+  const companyText = useText("company");
   const [form, setForm] = useState<"renew" | "correct" | PeriodChange>();
   function close(): void {
-    setOpen(undefined);
-    if (linked.value.do) linked.set({ do: "" });
+    setOpenChange(undefined);
+    if (urlParams.value.do) urlParams.set({ do: "" });
   }
   if (!can("officer")) return null;
-  const isOpen = CHANGES_BY_STATUS[authorization.standing]?.includes("amend");
-  const isRenewable = isOpen || authorization.standing === "expired";
+  const isAmendable = CHANGES_BY_STATUS[authorization.standing]?.includes("amend");
+  const isRenewable = isAmendable || authorization.standing === "expired";
   function renew(): void {
     // A renewal copies the private record. Refetch the record, so that the copy includes any correction made since the
     // page was opened.
@@ -62,35 +64,35 @@ export function Changes({
   }
   function extend(): void {
     setForm(undefined);
-    setOpen("amend");
+    setOpenChange("amend");
   }
   return (
     <Actions>
-      {details !== undefined && (!isOpen || authorization.valid_until) && (
-        <Button onClick={renew}>{company("renew")}</Button>
+      {details !== undefined && (!isAmendable || authorization.valid_until) && (
+        <Button onClick={renew}>{companyText("renew")}</Button>
       )}
       {CHANGES_BY_STATUS[authorization.standing]?.map((change) => (
         <Button
           key={change}
           kind={change === "withdraw" || change === "annul" ? "link" : undefined}
-          onClick={() => setOpen(change)}
+          onClick={() => setOpenChange(change)}
         >
           {t(`do.${change}`)}
         </Button>
       ))}
       {details && (
         <Button kind="link" onClick={() => setForm("correct")}>
-          {company("correct")}
+          {companyText("correct")}
         </Button>
       )}
       {isRenewable && (
         <Button kind="link" onClick={() => setForm("firstDay")}>
-          {company("change.firstDay")}
+          {companyText("change.firstDay")}
         </Button>
       )}
-      {!isOpen && authorization.consent && (
+      {!isAmendable && authorization.consent && (
         <Button kind="link" onClick={() => setForm("consent")}>
-          {company("change.consent")}
+          {companyText("change.consent")}
         </Button>
       )}
       {form && form !== "renew" && form !== "correct" && (
@@ -108,9 +110,17 @@ export function Changes({
       {form === "correct" && details && (
         <Correct number={authorization.number} record={details} onClose={() => setForm(undefined)} />
       )}
-      {open === "amend" && <Amend versions={versions} authorization={authorization} name={name} onClose={close} />}
-      {open && open !== "amend" && (
-        <ChangeStatus versions={versions} change={open} number={authorization.number} name={name} onClose={close} />
+      {openChange === "amend" && (
+        <Amend versions={versions} authorization={authorization} name={name} onClose={close} />
+      )}
+      {openChange && openChange !== "amend" && (
+        <ChangeStatus
+          versions={versions}
+          change={openChange}
+          number={authorization.number}
+          name={name}
+          onClose={close}
+        />
       )}
     </Actions>
   );
@@ -132,7 +142,7 @@ function ChangeStatus({
   const t = useText("operators", "common");
   const initial = { class: change === "withdraw" ? "holder-request" : "", reference: "", effective: "" };
   const { draft, notice, send } = useChangeDraft(`${change}:${number}`, initial, versions);
-  const replaces =
+  const replacesScheduled =
     change === "suspend" && scheduledOf(versions).some((it) => ["suspend", "reinstate"].includes(it.action));
   async function submit(): Promise<void> {
     const body = {
@@ -157,7 +167,7 @@ function ChangeStatus({
     >
       <p>{t(`effect.${change}`)}</p>
       <Schedule versions={versions} />
-      {replaces && <p>{t("replaces.suspend")}</p>}
+      {replacesScheduled && <p>{t("replaces.suspend")}</p>}
       <Select label={t("reason")} options={t.options("class")} required {...draft.bind("class")} />
       <Input label={t("reference")} hint={t("referenceHint")} optional maxLength={64} {...draft.bind("reference")} />
       {change !== "annul" && (

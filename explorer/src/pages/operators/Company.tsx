@@ -33,13 +33,13 @@ export interface Details {
 
 export type DetailsRecord = { version: number; partial?: boolean; document: Details };
 
-/** Reads the operator's other authorizations, of all issuers, with their status on a day. */
+/** Loads the operator's other authorizations from all issuers, with their status on `day`. */
 export function useOtherAuthorizations(
-  of: Authorization | undefined,
+  authorization: Authorization | undefined,
   day: string | undefined,
 ): UseQueryResult<{ rows: OtherAuthorization[] }> {
-  const { member, number, operator } = of ?? {};
-  const on = (effective?: string) => ({
+  const { member, number, operator } = authorization ?? {};
+  const queryForDay = (effective?: string) => ({
     queryKey: ["other-authorizations", { member, number, operator }, effective],
     gcTime: 0,
     async queryFn() {
@@ -53,15 +53,18 @@ export function useOtherAuthorizations(
       return { rows: all.filter((it) => it.member !== member || it.number !== number), changes_ms };
     },
   });
-  const present = useQuery({ ...on(), enabled: Boolean(of) });
+  const currentQuery = useQuery({ ...queryForDay(), enabled: Boolean(authorization) });
   // Query the chosen day only if other authorizations exist. Most operators have none, and each read of a name is
   // reported to its owner.
-  const isDated = Boolean(day && present.data?.rows.length);
-  const dated = useQuery({ ...on(day), enabled: isDated });
-  return isDated ? dated : present;
+  const isDated = Boolean(day && currentQuery.data?.rows.length);
+  const datedQuery = useQuery({ ...queryForDay(day), enabled: isDated });
+  return isDated ? datedQuery : currentQuery;
 }
 
-/** Links to another authorization of the operator that is eligible or valid, if the shown authorization is not. */
+/**
+ * If the authorization on the page is not eligible or not valid, links to another authorization of the same operator
+ * that is.
+ */
 export function BetterAuthorization(props: {
   others: OtherAuthorization[];
   isValid: boolean;
@@ -152,9 +155,9 @@ export function CompanyFacts({ query, member, id }: CompanyProps): ReactElement 
   const session = useSession();
   if (!query.data && !query.error) return null;
   const { names = [], addresses = [], identifiers = [] } = query.data?.document ?? {};
-  const missing = query.data?.partial && <Withheld />;
+  const withheldMark = query.data?.partial && <Withheld />;
   const record = { type: "aeo", name: names[0]?.name, onErased: () => refresh("details", "details-record") };
-  const erase =
+  const eraseButton =
     id &&
     query.data &&
     session.can("supervisor") &&
@@ -164,17 +167,19 @@ export function CompanyFacts({ query, member, id }: CompanyProps): ReactElement 
       query.data.version > 1 && <EraseReplaced {...record} id={id} newest={query.data.version} />
     ));
   return (
-    <Section title={t("title")} actions={erase} screenOnly>
+    <Section title={t("title")} actions={eraseButton} screenOnly>
       {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
       <Facts
         items={[
           ...names.map((it): [string, string] => [t.code("name", it.kind), it.name]),
           [
             t("identifiers"),
-            identifiers.length > 0 ? identifiers.map((it, at) => <div key={at}>{format.identifier(it)}</div>) : missing,
+            identifiers.length > 0
+              ? identifiers.map((it, index) => <div key={index}>{format.identifier(it)}</div>)
+              : withheldMark,
           ],
           ...addresses.map((it): [string, string] => [t.code("address", it.kind), addressText(it)]),
-          [t("address"), addresses.length === 0 && missing],
+          [t("address"), addresses.length === 0 && withheldMark],
         ]}
       />
     </Section>

@@ -1,4 +1,6 @@
-/** The issuer's correction of an operator's name or address, as a new version of the `aeo` record. */
+/**
+ * The form with which the issuer corrects an operator's name or address. It saves a new version of the `aeo` record.
+ */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, requireFiled, ok, WAIT } from "../../api/client";
@@ -21,14 +23,20 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
   const { member, members } = useSession();
   const { version, document } = props.record;
   const addressText = useAddressText();
-  const [opened] = useState(version);
-  // The draft has only the changed fields, by their pointers, so that it applies to a colleague's newer version too.
-  const draft = useDraft(`details:${props.number}`, { edits: {} as Record<string, string>, began: opened }, "began");
-  const { edits, began } = draft.value;
+  const [openedVersion] = useState(version);
+  // The draft stores only the changed fields, keyed by JSON pointer. It can therefore still be applied if a colleague
+  // saves a newer version.
+  const draft = useDraft(
+    `details:${props.number}`,
+    { edits: {} as Record<string, string>, began: openedVersion },
+    "began",
+  );
+  const { edits, began: baseVersion } = draft.value;
   const pending = useQuery({ queryKey: ["record-proposals", "aeo"], queryFn: () => allPending("aeo"), gcTime: 0 });
   const country = members.find((it) => it.id === member)?.country ?? "";
   const hasAddress = Boolean(document.addresses?.length);
-  const addsAddress = !hasAddress && Object.entries(edits).some(([at, it]) => at.startsWith("/addresses") && it.trim());
+  const addsAddress =
+    !hasAddress && Object.entries(edits).some(([pointer, it]) => pointer.startsWith("/addresses") && it.trim());
   const addresses = document.addresses?.length ? document.addresses : [{ kind: "registered", city: "", country }];
   const base = { ...document, addresses } as unknown as JsonObject;
   const bind = (pointer: string) => ({
@@ -38,7 +46,10 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
   });
 
   async function submit(): Promise<void> {
-    const edited = Object.entries(edits).reduce((it, [at, text]) => put(it, at, text.trim() || undefined), base);
+    const edited = Object.entries(edits).reduce(
+      (it, [pointer, text]) => put(it, pointer, text.trim() || undefined),
+      base,
+    );
     const record = hasAddress || addsAddress ? edited : put(edited, "/addresses", undefined);
     if (isEqual(record, document as JsonObject)) throw new Error(t("unchanged"));
     const body = { records: [record], follows: [version] };
@@ -59,33 +70,33 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
     >
       {pending.data?.some((it) => it.record?.number === props.number) && <Note tone="suspended">{t("pending")}</Note>}
       <p>{t("privateHint")}</p>
-      {document.names?.map((it, at) => (
-        <Input key={at} label={t.code("name", it.kind)} required {...bind(`/names/${at}/name`)} />
+      {document.names?.map((it, index) => (
+        <Input key={index} label={t.code("name", it.kind)} required {...bind(`/names/${index}/name`)} />
       ))}
-      {addresses.map((address, at) => (
-        <fieldset key={at}>
+      {addresses.map((address, index) => (
+        <fieldset key={index}>
           <legend>
             <h3>{t.code("address", address.kind)}</h3>
           </legend>
           <Stack>
             <Row>
-              <Input label={t("street")} optional {...bind(`/addresses/${at}/street`)} />
-              <Input label={t("city")} required={hasAddress || addsAddress} {...bind(`/addresses/${at}/city`)} />
+              <Input label={t("street")} optional {...bind(`/addresses/${index}/street`)} />
+              <Input label={t("city")} required={hasAddress || addsAddress} {...bind(`/addresses/${index}/city`)} />
             </Row>
             <Row>
-              <Input label={t("region")} optional {...bind(`/addresses/${at}/region`)} />
-              <Input label={t("postcode")} optional {...bind(`/addresses/${at}/postcode`)} />
-              <Input label={t("country")} required pattern="[A-Z]{2}" {...bind(`/addresses/${at}/country`)} />
+              <Input label={t("region")} optional {...bind(`/addresses/${index}/region`)} />
+              <Input label={t("postcode")} optional {...bind(`/addresses/${index}/postcode`)} />
+              <Input label={t("country")} required pattern="[A-Z]{2}" {...bind(`/addresses/${index}/country`)} />
             </Row>
           </Stack>
         </fieldset>
       ))}
-      {version > began && (
+      {version > baseVersion && (
         <Note tone="suspended">
           <p>{t("changedMeanwhile")}</p>
           {[...(document.names ?? []).map((it) => it.name), ...(document.addresses ?? []).map(addressText)].map(
-            (line, at) => (
-              <p key={at}>
+            (line, index) => (
+              <p key={index}>
                 <strong>{line}</strong>
               </p>
             ),

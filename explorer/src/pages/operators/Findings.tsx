@@ -1,4 +1,4 @@
-/** The recent serious findings on an operator, beside its verdict. */
+/** Shows the recent serious findings about an operator, below its status. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
@@ -28,16 +28,17 @@ export function useFindings(operator: string): FindingsQuery {
 }
 
 /**
- * Lists the findings. They are not printed, because a printed page goes to outsiders. `onWithhold` receives the id of
- * one of the member's own control results.
+ * Lists the findings. They are hidden in print, because a printed page may be handed to outsiders.
+ *
+ * If `onWithhold` is set, each of this member's findings gets a button that calls it with the control result's id.
  */
 export function Findings(props: { query: FindingsQuery; onWithhold?: (result: string) => void }): ReactElement {
   const { query, onWithhold } = props;
   const { member } = useSession();
   const t = useText("withholding");
-  const controlled = useControlledText();
+  const controlledText = useControlledText();
   const members = useMembers();
-  const found = useFoundText();
+  const findingText = useFoundText();
   const { findings = [], total = 0 } = query.data ?? {};
   const notPermitted = useNotPermitted(query.data);
   return (
@@ -53,8 +54,8 @@ export function Findings(props: { query: FindingsQuery; onWithhold?: (result: st
           <b>{t("findings", { count: total })}</b>
           {findings.slice(0, MAX_SHOWN).map((finding) => (
             <p key={pathOf(finding)}>
-              <Link href={pathOf(finding)}>{found(finding)}</Link> · {members.name(finding.member)} ·{" "}
-              {controlled(finding)}{" "}
+              <Link href={pathOf(finding)}>{findingText(finding)}</Link> · {members.name(finding.member)} ·{" "}
+              {controlledText(finding)}{" "}
               {onWithhold && finding.member === member && (
                 <Button kind="link" onClick={() => onWithhold(finding.id)}>
                   {t("fromFinding")}

@@ -65,7 +65,7 @@ export function Operator(path: Id): ReactElement {
   const t = useText("operators", "common");
   const format = useFormat();
   const { member, can } = useSession();
-  const keptText = useUnchangedPeriodText();
+  const unchangedPeriodText = useUnchangedPeriodText();
   const filters = useFilters("on");
   const day = filters.value.on;
   const query = useQuery({
@@ -75,17 +75,19 @@ export function Operator(path: Id): ReactElement {
     gcTime: 0,
   });
   // The name is a private record, and each read is reported to its owner: read it once, not after every event.
-  const named = useQuery({
+  const nameQuery = useQuery({
     queryKey: ["details", path],
     queryFn: () => ok(api.GET("/v1/aeo/numbers/{member}/{number}", { params: { path, query: { names: true } } })),
   });
-  const details = named.data?.authorization.details;
-  const published = query.data?.authorization.identifier;
-  const identifiers = (details?.identifiers ?? (published ? [published] : [])).map(format.identifier);
+  const details = nameQuery.data?.authorization.details;
+  const publishedIdentifier = query.data?.authorization.identifier;
+  const identifiers = (details?.identifiers ?? (publishedIdentifier ? [publishedIdentifier] : [])).map(
+    format.identifier,
+  );
   const record = useDetails(path.member, details?.record);
   const otherQuery = useOtherAuthorizations(query.data?.authorization, query.data?.day);
   const others = otherQuery.data?.rows ?? [];
-  // After a correction, the record has the new name before the node's index of names does.
+  // Prefer the name in the record. After a correction, the node's name index is updated later than the record.
   const title = record.data?.document.names?.[0]?.name ?? details?.name ?? path.number;
   return (
     <div className={day && css.otherDay}>
@@ -124,7 +126,7 @@ export function Operator(path: Id): ReactElement {
                 />
                 {state.kept.map((period) => (
                   <Note key={period.from_ms} tone="suspended">
-                    {keptText(period)}
+                    {unchangedPeriodText(period)}
                   </Note>
                 ))}
                 {!state.day && !state.authorization.issuer_left_ms && (
@@ -145,7 +147,7 @@ export function Operator(path: Id): ReactElement {
                     versions={state.versions}
                     authorization={state.authorization}
                     name={title}
-                    details={details ? record.data : named.data && null}
+                    details={details ? record.data : nameQuery.data && null}
                     others={others}
                   />
                 )}
@@ -154,10 +156,10 @@ export function Operator(path: Id): ReactElement {
               <OtherAuthorizations query={otherQuery} />
               <Terms of={state.authorization} />
               <CompanyFacts query={record} member={path.member} id={details?.record} />
-              {named.data && (
+              {nameQuery.data && (
                 <OperatorResults
                   number={path.number}
-                  of={[...(details?.identifiers ?? []), published, ...others.map((it) => it.identifier)]}
+                  of={[...(details?.identifiers ?? []), publishedIdentifier, ...others.map((it) => it.identifier)]}
                 />
               )}
               <History state={state} />
@@ -170,8 +172,8 @@ export function Operator(path: Id): ReactElement {
 }
 
 /**
- * The download of a list proof that contains only this operator. Unlike the seal's proof, a list proof covers
- * eligibility and withholdings.
+ * A button that downloads a proof of eligibility. It requests the proof of a list check with this operator as the only
+ * row, because the proof behind the page's seal does not cover eligibility or withholdings.
  */
 function EligibilityProof({ state: { authorization, asOf } }: { state: State }): ReactElement {
   const t = useText("operators");
@@ -272,18 +274,18 @@ function Eligibility({ state }: { state: State }): ReactElement {
   );
 }
 
-function Terms({ of }: { of: Schemas["StandingAnswer"] }): ReactElement {
+function Terms({ of: authorization }: { of: Schemas["StandingAnswer"] }): ReactElement {
   const t = useText("operators");
   const c = useText("common");
   return (
     <Section title={t("terms")}>
       <Facts
         items={[
-          [t("types"), of.types.map((it) => t.code("type", it)).join(", ")],
-          [t("roles"), of.roles.map((it) => t.code("role", it)).join(", ")],
-          [t("validFrom"), <Day at={of.valid_from} />],
-          [t("validUntil"), of.valid_until ? <Day at={of.valid_until} /> : c("noEnd")],
-          [t("consent"), c(of.consent ? "yes" : "no")],
+          [t("types"), authorization.types.map((it) => t.code("type", it)).join(", ")],
+          [t("roles"), authorization.roles.map((it) => t.code("role", it)).join(", ")],
+          [t("validFrom"), <Day at={authorization.valid_from} />],
+          [t("validUntil"), authorization.valid_until ? <Day at={authorization.valid_until} /> : c("noEnd")],
+          [t("consent"), c(authorization.consent ? "yes" : "no")],
         ]}
       />
     </Section>
@@ -294,7 +296,7 @@ function History({ state: { authorization, history, versions } }: { state: State
   const t = useText("operators");
   const c = useText("common");
   const text = useVersionText();
-  const entries = history.flatMap((it, at) => (versions[at] ? [{ ...it, ...versions[at] }] : []));
+  const entries = history.flatMap((it, index) => (versions[index] ? [{ ...it, ...versions[index] }] : []));
   const isMarked = (phase: string): boolean => phase === "scheduled" || phase === "replaced";
   return (
     <Section title={c("history")}>
@@ -320,18 +322,20 @@ function History({ state: { authorization, history, versions } }: { state: State
   );
 }
 
-/** Whether the proof has this authorization's history as the page shows it, and yields the same status and terms. */
+/** Whether the proof contains the same history as the page, and yields the same status and terms. */
 function supports({ claims }: Proven, { authorization: shown, asOf, history }: State): boolean {
-  const all = claims.flatMap((claim) => (claim.kind === "listing" && claim.authorizations?.found) || []);
-  const found = all.find((it) => it.member === shown.member && it.number === shown.number);
-  const proven = found?.standing(BigInt(asOf.effective_ms), BigInt(asOf.time_ms));
-  if (!found || !proven) return false;
-  if (String(found.issuerLeft ?? "") !== String(shown.issuer_left_ms ?? "")) return false;
+  const provenAuthorizations = claims.flatMap(
+    (claim) => (claim.kind === "listing" && claim.authorizations?.found) || [],
+  );
+  const match = provenAuthorizations.find((it) => it.member === shown.member && it.number === shown.number);
+  const proven = match?.standing(BigInt(asOf.effective_ms), BigInt(asOf.time_ms));
+  if (!match || !proven) return false;
+  if (String(match.issuerLeft ?? "") !== String(shown.issuer_left_ms ?? "")) return false;
   const { types, roles, validUntil, identifier } = proven.terms;
   const day = (days: number | null): string | undefined => (days === null ? undefined : isoDay(days * DAY_MS));
   const inProof = [
     [proven.standing, Number(proven.sinceMs), day(proven.validFrom), day(validUntil), types, roles, identifier?.[1]],
-    found.history.map((it) => [it.transaction, it.action, Number(it.effectiveMs), it.reason, it.reference]),
+    match.history.map((it) => [it.transaction, it.action, Number(it.effectiveMs), it.reason, it.reference]),
   ];
   const onPage = [
     [

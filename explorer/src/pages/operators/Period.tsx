@@ -21,11 +21,11 @@ export function Period(props: {
   const t = useText("company", "operators", "common");
   const format = useFormat();
   // A change of the first day applies to the latest period, which may still be in the future.
-  const last = versions.at(-1);
+  const lastVersion = versions.at(-1);
   const { types, roles, consent, record, valid_until } =
-    change === "consent" ? authorization : (last?.terms ?? authorization);
-  const next = valid_until ? isoDay(Date.parse(valid_until) + DAY_MS) : "";
-  const initial = { from: change === "period" ? next : (last?.valid_from ?? ""), until: "" };
+    change === "consent" ? authorization : (lastVersion?.terms ?? authorization);
+  const nextStartDay = valid_until ? isoDay(Date.parse(valid_until) + DAY_MS) : "";
+  const initial = { from: change === "period" ? nextStartDay : (lastVersion?.valid_from ?? ""), until: "" };
   const { draft, notice, send } = useChangeDraft(`${change}:${authorization.number}`, initial, versions);
   async function submit(): Promise<void> {
     const { from, until } = draft.value;

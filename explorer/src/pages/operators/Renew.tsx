@@ -25,9 +25,9 @@ export function Renew(props: {
   name: string;
   details?: Details;
   others: OtherAuthorization[];
-  /** Opens the amendment; absent if the authorization has ended. */
+  /** Opens the amendment form, to set a later end date; absent if the authorization can no longer be amended. */
   onExtend?: () => void;
-  /** Opens the form of a new period under the same number. */
+  /** Opens the form that adds a new period of validity under the same authorization number. */
   onPeriod: () => void;
   onClose: () => void;
 }): ReactElement {
@@ -44,10 +44,10 @@ export function Renew(props: {
   });
   const title = `${t("renewal")}: ${props.name}`;
   if (isNew && query.data !== undefined) {
-    const next =
+    const startMs =
       old.standing !== "expired" && onExtend && old.valid_until ? Date.parse(old.valid_until) + DAY_MS : Date.now();
     const values = {
-      ...{ name: details?.names?.[0]?.name ?? "", valid_from: isoDay(next) },
+      ...{ name: details?.names?.[0]?.name ?? "", valid_from: isoDay(startMs) },
       ...{ street: details?.addresses?.[0]?.street ?? "", city: details?.addresses?.[0]?.city ?? "" },
       ...{ types: old.types, roles: old.roles, consent: old.consent, publish: Boolean(old.identifier) },
       ...(query.data && { scheme: query.data.scheme, identifier: query.data.value }),

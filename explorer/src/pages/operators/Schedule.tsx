@@ -57,7 +57,7 @@ export function Schedule({ versions, own }: { versions: Version[]; own?: string 
   const t = useText("operators", "common");
   const format = useFormat();
   const text = useVersionText();
-  const [chosen, setChosen] = useState<Version>();
+  const [versionToCancel, setVersionToCancel] = useState<Version>();
   const line = (it: Version): string => `${t("scheduled", { time: format.time(it.effective_ms) })} ${text(it)}`;
   // Only the last scheduled amendment can be cancelled, because each amendment builds on the one before it.
   const lastAmendment = scheduledOf(versions).findLast((it) => it.action === "amend");
@@ -74,21 +74,21 @@ export function Schedule({ versions, own }: { versions: Version[]; own?: string 
         <Note key={version.version} tone="suspended">
           <p>{line(version)}</p>
           {own && (version === lastAmendment || ["suspend", "reinstate"].includes(version.action)) && (
-            <Button kind="link" onClick={() => setChosen(version)}>
+            <Button kind="link" onClick={() => setVersionToCancel(version)}>
               {t("do.cancel")}
             </Button>
           )}
         </Note>
       ))}
-      {own && chosen && (
+      {own && versionToCancel && (
         <FormDialog
           title={t("cancellation")}
           submit={t("do.cancel")}
           cancel={t("keep")}
-          onSubmit={() => cancel(own, chosen)}
-          onClose={() => setChosen(undefined)}
+          onSubmit={() => cancel(own, versionToCancel)}
+          onClose={() => setVersionToCancel(undefined)}
         >
-          <p>{line(chosen)}</p>
+          <p>{line(versionToCancel)}</p>
           <p>{t("cancellationReason", { reason: t("class.correction") })}</p>
         </FormDialog>
       )}
@@ -101,8 +101,8 @@ interface ChangeDraft<T> {
   /** A notice with the changes that were recorded since the user began to edit. */
   notice: ReactNode;
   /**
-   * Sends the change. `write` receives the last version that the user has seen. After a conflict, this is the newest
-   * version in `notice`.
+   * Sends the change by calling `write` with the last version that the user has seen. After a conflict, the user has
+   * seen `notice`, so the next attempt passes the newest version.
    */
   send: (write: (follows: number) => Promise<Schemas["TransactionAnswer"]>) => Promise<void>;
 }
@@ -112,17 +112,17 @@ export function useChangeDraft<T extends object>(name: string, initial: T, versi
   const t = useText("operators");
   const format = useFormat();
   const text = useVersionText();
-  const [opened] = useState(versions.length);
-  const draft = useDraft(name, { ...initial, began: opened }, "began");
+  const [openedVersion] = useState(versions.length);
+  const draft = useDraft(name, { ...initial, began: openedVersion }, "began");
   const [wasRefused, setRefused] = useState(false);
   const [isSent, setSent] = useState(false);
-  const meanwhile = isSent ? [] : versions.slice(draft.value.began);
+  const newerVersions = isSent ? [] : versions.slice(draft.value.began);
   return {
     draft,
-    notice: meanwhile.length > 0 && (
+    notice: newerVersions.length > 0 && (
       <Note tone="suspended">
         <p>{t("changedMeanwhile")}</p>
-        {meanwhile.map((version) => (
+        {newerVersions.map((version) => (
           <p key={version.version}>
             <strong>{text(version)}</strong>{" "}
             {version.phase !== "cancellation" && `(${t("from", { day: format.day(version.effective_ms) })})`}

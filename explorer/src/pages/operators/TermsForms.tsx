@@ -51,7 +51,7 @@ interface Renewal {
 }
 
 export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => void }): ReactElement {
-  const company = useText("company");
+  const companyText = useText("company");
   const format = useFormat();
   const t = useText("operators", "common");
   const { member } = useSession();
@@ -67,7 +67,7 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
   });
   const { name, street, city, granted, irregular, ...form } = draft.value;
   const isRfc = form.scheme === "mx-rfc";
-  // An imported record may have no address.
+  // An imported record may have no address. Its renewal needs a city only if the user starts to enter an address.
   const needsCity = Boolean(!renews || renews.details?.addresses?.length || street.trim() || city.trim());
   const isIdentified = Boolean(renews?.values.identifier);
   async function submit(): Promise<void> {
@@ -88,7 +88,7 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
       identifiers:
         isIdentified && identifiers.length > 0 ? identifiers : [{ scheme, value: identifier.trim() }, ...identifiers],
     };
-    const file = async (mode: Schemas["BatchMode"]): Promise<Schemas["FilingAnswer"]> => {
+    const submitRecord = async (mode: Schemas["BatchMode"]): Promise<Schemas["FilingAnswer"]> => {
       const body = { mode, records: [record] };
       return requireFiled(
         (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type: "aeo" } }, body }))).results[0],
@@ -99,9 +99,9 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
     if (!granted) {
       if (renews && !isIdentified) {
         const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [{ scheme, identifier }] } }));
-        if (tags[0] !== renews.old.operator) throw new Error(company("otherOperator"));
+        if (tags[0] !== renews.old.operator) throw new Error(companyText("otherOperator"));
       }
-      await file("check");
+      await submitRecord("check");
       requireCommitted(
         await ok(
           api.POST("/v1/aeo/authorizations", {
@@ -116,24 +116,24 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
       );
       draft.set({ granted: true });
     }
-    const { outcome } = await file("strict");
-    // The node normalizes the number.
+    const { outcome } = await submitRecord("strict");
+    // Read the authorization back to build its URL, because the node normalizes the number.
     const { authorization } = await ok(
       api.GET("/v1/aeo/numbers/{member}/{number}", { params: { path: { member, number } } }),
     );
     draft.clear();
-    announce(outcome === "proposed" ? company("detailsProposed") : t("done"));
+    announce(outcome === "proposed" ? companyText("detailsProposed") : t("done"));
     navigate(operatorPath(authorization));
   }
   return (
     <FormDialog
       title={renews?.title ?? t("do.certify")}
-      submit={renews ? company("renew") : t("do.certify")}
+      submit={renews ? companyText("renew") : t("do.certify")}
       draft={draft}
       onSubmit={submit}
       onClose={onClose}
     >
-      {renews && <p>{company("newHint", { number: renews.old.number })}</p>}
+      {renews && <p>{companyText("newHint", { number: renews.old.number })}</p>}
       {granted && <Note tone="suspended">{t("onlyDetailsLeft")}</Note>}
       <Input label={t("legalName")} hint={t("privateHint")} required {...draft.bind("name")} />
       <Row>
@@ -163,7 +163,7 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
               label={t("validUntil")}
               hint={
                 renews?.old.valid_until
-                  ? company("previousEnd", { day: format.day(renews.old.valid_until) })
+                  ? companyText("previousEnd", { day: format.day(renews.old.valid_until) })
                   : undefined
               }
               optional
@@ -179,12 +179,12 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
   );
 }
 
-/** Returns the terms at the effective time of an amendment: now, or the start of a day. */
-function termsOn(day: string, versions: Version[], present: Version["terms"]): Version["terms"] {
+/** Returns the terms that apply when an amendment takes effect: at the start of `day`, or now if `day` is empty. */
+function termsOn(day: string, versions: Version[], currentTerms: Version["terms"]): Version["terms"] {
   const time = Math.max(day ? Date.parse(day) : 0, Math.min(...versions.map((it) => it.effective_ms)));
-  if (!day && time <= Date.now()) return present;
-  const decides = (it: Version): boolean => ["certify", "amend"].includes(it.action) && it.effective_ms <= time;
-  return versions.findLast(decides)?.terms ?? present;
+  if (!day && time <= Date.now()) return currentTerms;
+  const setsTerms = (it: Version): boolean => ["certify", "amend"].includes(it.action) && it.effective_ms <= time;
+  return versions.findLast(setsTerms)?.terms ?? currentTerms;
 }
 
 export function Amend(props: {
@@ -203,8 +203,8 @@ export function Amend(props: {
   const { ticks, until, effective } = draft.value;
   const before = termsOn(effective, props.versions, props.authorization);
   const codes = (prefix: string): string[] => t.options(prefix).map(([code]) => code);
-  const ticked = (prefix: string, had: string[]): string[] =>
-    [...new Set([...had, ...codes(prefix)])].filter((it) => ticks[it] ?? had.includes(it));
+  const ticked = (prefix: string, previousCodes: string[]): string[] =>
+    [...new Set([...previousCodes, ...codes(prefix)])].filter((it) => ticks[it] ?? previousCodes.includes(it));
   const terms = {
     types: ticked("type", before.types),
     roles: ticked("role", before.roles),
@@ -212,9 +212,13 @@ export function Amend(props: {
     consent: ticks.consent ?? before.consent,
   };
   function tick(changes: Partial<Terms>): void {
-    const boxes = (of: Terms): string[] => [...of.types, ...of.roles, ...(of.consent ? ["consent"] : [])];
-    const old = boxes(terms);
-    const next = boxes({ ...terms, ...changes });
+    const checkedCodes = (source: Terms): string[] => [
+      ...source.types,
+      ...source.roles,
+      ...(source.consent ? ["consent"] : []),
+    ];
+    const old = checkedCodes(terms);
+    const next = checkedCodes({ ...terms, ...changes });
     const toggled = [...old, ...next].filter((it) => old.includes(it) !== next.includes(it));
     draft.set({ ticks: { ...ticks, ...Object.fromEntries(toggled.map((it) => [it, next.includes(it)])) } });
   }

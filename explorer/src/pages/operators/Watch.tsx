@@ -35,7 +35,10 @@ function Toggle({ operator, list }: { operator: string; list?: Set<string> }): R
   );
 }
 
-/** A removed operator's rows stay until the next visit, so that a mistake can be undone. */
+/**
+ * Shows the watch list. A removed operator stays visible until the page is opened again, so that the user can undo a
+ * mistake.
+ */
 export function WatchList(): ReactElement {
   const t = useText("watch", "common");
   const query = useQuery(WATCH_LIST);

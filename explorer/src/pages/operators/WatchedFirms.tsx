@@ -1,4 +1,4 @@
-/** The firms that the account watches by their identifier. They need no authorization. */
+/** The firms that were added to the watch list by identifier. These firms do not have to be AEOs. */
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import type { Schemas } from "../../api/client";

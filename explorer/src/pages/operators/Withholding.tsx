@@ -39,7 +39,9 @@ function availableActions({ withheld, hasArrangement }: Props): Action[] {
   return hasArrangement ? ["withhold"] : [];
 }
 
-/** The information beside the verdict: the findings, the withholdings in force, and the supervisor's actions. */
+/**
+ * The information below the operator's status: the findings, the withholdings in force, and the supervisor's actions.
+ */
 export function FindingsAndWithholdings(props: Props): ReactElement {
   const { authorization, name, isToday, withheld } = props;
   const t = useText("withholding");
@@ -48,21 +50,22 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
   const { operator } = authorization;
   const findings = useFindings(operator);
   const query = useWithholdings({ operator, lifted: true });
-  const ofFirm = useWithholdings({ same_firm: operator });
-  const linkedOperators = ofFirm.data?.filter(() => isToday).flatMap((it) => it.authorizations.slice(0, 1)) ?? [];
+  const sameFirmQuery = useWithholdings({ same_firm: operator });
+  const linkedOperators =
+    sameFirmQuery.data?.filter(() => isToday).flatMap((it) => it.authorizations.slice(0, 1)) ?? [];
   const source = linkedOperators.find((it) => it.operator === withheld?.extends);
-  const [opened, setForm] = useState<{ action: Action; result?: string }>();
+  const [openedForm, setForm] = useState<{ action: Action; result?: string }>();
   const actions = isToday && can("supervisor") ? availableActions(props) : [];
   const canWithhold = actions.includes("withhold");
   // The page "Today" uses this parameter to open the form for a specific finding.
   const filters = useFilters("withhold_for");
   const linked = canWithhold && !findings.isPending ? filters.value.withhold_for : undefined;
-  const form = opened ?? (linked ? { action: "withhold" as const, result: linked } : undefined);
+  const form = openedForm ?? (linked ? { action: "withhold" as const, result: linked } : undefined);
   function close(): void {
     setForm(undefined);
     if (filters.value.withhold_for) filters.set({ withhold_for: "" });
   }
-  const open = query.data?.filter((it) => isToday && it.action === "withhold") ?? [];
+  const activeWithholdings = query.data?.filter((it) => isToday && it.action === "withhold") ?? [];
   return (
     <>
       <Findings
@@ -70,7 +73,9 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
         onWithhold={canWithhold ? (result) => setForm({ action: "withhold", result }) : undefined}
       />
       {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
-      {ofFirm.error && !query.error && <ErrorNote error={ofFirm.error} retry={() => ofFirm.refetch()} />}
+      {sameFirmQuery.error && !query.error && (
+        <ErrorNote error={sameFirmQuery.error} retry={() => sameFirmQuery.refetch()} />
+      )}
       {linkedOperators.length > 0 && (
         <Note tone="suspended">
           {source && (
@@ -90,7 +95,7 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
         </Note>
       )}
       {authorization.member === member &&
-        open.map((decision) => (
+        activeWithholdings.map((decision) => (
           <Note key={decision.party} tone="suspended">
             {text(decision)} <ResultLink of={decision} />
           </Note>
@@ -105,7 +110,7 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
         </Actions>
       )}
       {form && (
-        <Decide
+        <DecisionDialog
           {...{ ...form, authorization, name }}
           findings={findings.data?.findings.filter((it) => it.member === member) ?? []}
           onClose={close}
@@ -115,19 +120,26 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
   );
 }
 
-interface DecideProps extends Pick<Props, "authorization" | "name"> {
+interface DecisionDialogProps extends Pick<Props, "authorization" | "name"> {
   action: Action;
-  /** Id of the control result that is chosen at first. */
+  /** The id of the control result to preselect. */
   result?: string;
   /** This member's findings, to which a withholding can refer. */
   findings: Schemas["FindingAnswer"][];
   onClose: () => void;
 }
 
-function Decide({ action, result = "", authorization, name, findings, onClose }: DecideProps): ReactElement {
+function DecisionDialog({
+  action,
+  result = "",
+  authorization,
+  name,
+  findings,
+  onClose,
+}: DecisionDialogProps): ReactElement {
   const t = useText("withholding", "operators", "common");
   const format = useFormat();
-  const found = useFoundText();
+  const findingText = useFoundText();
   const { member, number } = authorization;
   const draft = useDraft(`${action}:${member}/${number}:${result}`, {
     class: "",
@@ -140,7 +152,7 @@ function Decide({ action, result = "", authorization, name, findings, onClose }:
     const { reference, effective, result } = draft.value;
     const body = {
       ...{ member, number, class: draft.value.class, reference: reference.trim(), effective: effective || undefined },
-      // A restored draft may name a result that the form no longer offers. Such a result is not sent.
+      // Send the control result only if the form still offers it. A restored draft may contain one that it does not.
       result: results.find((it) => it.id === result)?.id,
     };
     const path = action === "withhold" ? "/v1/aeo/withholdings" : "/v1/aeo/withholdings/lift";
@@ -167,7 +179,7 @@ function Decide({ action, result = "", authorization, name, findings, onClose }:
           hint={t("resultHint")}
           optional
           blank={t("noResult")}
-          options={results.map((it) => [it.id, `${found(it)}, ${format.time(it.controlled_ms)}`])}
+          options={results.map((it) => [it.id, `${findingText(it)}, ${format.time(it.controlled_ms)}`])}
           {...draft.bind("result")}
         />
       )}
@@ -183,9 +195,9 @@ export function Decisions({ operator }: { operator: string }): ReactElement | fa
   const { data = [] } = useWithholdings({ operator, lifted: true });
   const rows = data.flatMap((it): Decision[] => [it, ...it.earlier.toReversed()]);
   const { member } = useSession();
-  const own = data.find((it) => it.party === member);
-  const groundsLocations = own ? [own, ...own.earlier].map((it) => it.grounds ?? "ledger") : [];
-  const erasable = groundsLocations.includes("private") ? own?.authorizations[0] : undefined;
+  const ownDecision = data.find((it) => it.party === member);
+  const groundsLocations = ownDecision ? [ownDecision, ...ownDecision.earlier].map((it) => it.grounds ?? "ledger") : [];
+  const erasable = groundsLocations.includes("private") ? ownDecision?.authorizations[0] : undefined;
   return (
     rows.length > 0 && (
       <>

@@ -56,27 +56,30 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
   const t = useText("operators", "common");
   const { can } = useSession();
   const [path] = useLocation();
-  const check = useText("listCheck");
-  const watch = useText("watch");
+  const checkText = useText("listCheck");
+  const watchText = useText("watch");
   const [open, setOpen] = useState(false);
-  const arranging = path === "/operators/arrangements";
-  const Create = arranging ? ProposeArrangement : Certify;
-  const create = (
+  const isArrangementsTab = path === "/operators/arrangements";
+  const Create = isArrangementsTab ? ProposeArrangement : Certify;
+  const createButtons = (
     <>
-      {!arranging && <ImportLink kind="authorizations" />}
+      {!isArrangementsTab && <ImportLink kind="authorizations" />}
       <Button kind="primary" onClick={() => setOpen(true)}>
-        {t(arranging ? "mra.propose" : "do.certify")}
+        {t(isArrangementsTab ? "mra.propose" : "do.certify")}
       </Button>
     </>
   );
-  const creates = path !== "/operators/check" && path !== "/operators/watched";
+  const hasCreateButtons = path !== "/operators/check" && path !== "/operators/watched";
   return (
-    <Page title={t("title")} actions={creates && can(arranging ? "supervisor" : "officer") && create}>
+    <Page
+      title={t("title")}
+      actions={hasCreateButtons && can(isArrangementsTab ? "supervisor" : "officer") && createButtons}
+    >
       <Tabs
         tabs={[
           ["/operators", t("authorizations")],
-          ["/operators/check", check("title")],
-          ["/operators/watched", watch("title")],
+          ["/operators/check", checkText("title")],
+          ["/operators/watched", watchText("title")],
           ["/operators/arrangements", t("arrangements")],
           ["/operators/approvals", t("approvals")],
         ]}

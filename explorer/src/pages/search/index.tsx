@@ -34,7 +34,7 @@ export default function Search(): ReactElement {
     <Page key={q} title={t("title", { q })} actions={<LinkButton href="/operators/check">{check("title")}</LinkButton>}>
       <Outdated list={["search", q]} />
       {enabled ? (
-        <Loaded query={query}>{(found) => <Results found={found} q={q} />}</Loaded>
+        <Loaded query={query}>{(results) => <Results found={results} q={q} />}</Loaded>
       ) : (
         <Empty>{t("short")}</Empty>
       )}
@@ -42,15 +42,15 @@ export default function Search(): ReactElement {
   );
 }
 
-function Results({ found, q }: { found: SearchResults; q: string }): ReactElement {
+function Results({ found: results, q }: { found: SearchResults; q: string }): ReactElement {
   const t = useText("search");
   const o = useText("operators");
   const c = useText("common");
   const session = useSession();
   const controls = useText("controls");
   const flawText = useFlawText();
-  const others: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
-    ...found.records.map(({ type, member, id, reference, state, withdrawn, replaces_held }) => ({
+  const otherResults: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
+    ...results.records.map(({ type, member, id, reference, state, withdrawn, replaces_held }) => ({
       kind: type,
       member,
       text: reference ?? id,
@@ -62,34 +62,34 @@ function Results({ found, q }: { found: SearchResults; q: string }): ReactElemen
           <State of={{ state, withdrawn }} />
         ),
     })),
-    ...found.documents.map((text) => ({ kind: "document", text, href: `/documents/${text}` })),
-    ...found.transactions.map((text) => ({ kind: "transaction", text, href: `/ledger/transactions/${text}` })),
-    ...found.blocks.map((height) => ({ kind: "block", text: String(height), href: `/ledger/blocks/${height}` })),
+    ...results.documents.map((text) => ({ kind: "document", text, href: `/documents/${text}` })),
+    ...results.transactions.map((text) => ({ kind: "transaction", text, href: `/ledger/transactions/${text}` })),
+    ...results.blocks.map((height) => ({ kind: "block", text: String(height), href: `/ledger/blocks/${height}` })),
   ];
   return (
     <>
-      {found.flaw && others.length === 0 && <Note tone="suspended">{flawText(found.flaw)}</Note>}
-      {found.operators.length + others.length === 0 && !found.indexing && (
+      {results.flaw && otherResults.length === 0 && <Note tone="suspended">{flawText(results.flaw)}</Note>}
+      {results.operators.length + otherResults.length === 0 && !results.indexing && (
         <Empty>
-          {t(found.similar.length > 0 ? "onlySimilar" : "nothing")} {t("noProof")}
+          {t(results.similar.length > 0 ? "onlySimilar" : "nothing")} {t("noProof")}
         </Empty>
       )}
-      {found.operators.length > 0 && (
+      {results.operators.length > 0 && (
         <Section title={t("operators")}>
-          <Operators label={o("authorizations")} rows={found.operators} />
+          <Operators label={o("authorizations")} rows={results.operators} />
         </Section>
       )}
-      {found.similar.length > 0 && (
+      {results.similar.length > 0 && (
         <Section title={t("similar")}>
-          <Operators label={t("similarOperators")} rows={found.similar} />
+          <Operators label={t("similarOperators")} rows={results.similar} />
           <Note tone="suspended">{t("similarHint")}</Note>
         </Section>
       )}
-      {others.length > 0 && (
+      {otherResults.length > 0 && (
         <Section title={t("others")}>
           <Table
             label={t("result")}
-            rows={others}
+            rows={otherResults}
             empty=""
             columns={[
               {
@@ -107,9 +107,9 @@ function Results({ found, q }: { found: SearchResults; q: string }): ReactElemen
           />
         </Section>
       )}
-      {found.indexing && <Note tone="suspended">{t("indexing")}</Note>}
-      {found.unknown_identifiers && <Note tone="suspended">{controls("unknownIdentifiers")}</Note>}
-      {found.more && <Note>{t("more")}</Note>}
+      {results.indexing && <Note tone="suspended">{t("indexing")}</Note>}
+      {results.unknown_identifiers && <Note tone="suspended">{controls("unknownIdentifiers")}</Note>}
+      {results.more && <Note>{t("more")}</Note>}
       {session.can(...READERS) && (
         <p>
           <Link href={`/controls?${new URLSearchParams({ text: q })}`}>{t("inResults", { q })}</Link>
@@ -119,7 +119,7 @@ function Results({ found, q }: { found: SearchResults; q: string }): ReactElemen
   );
 }
 
-/** Valid authorizations come first. */
+/** The table of matching authorizations, with the valid ones first. */
 function Operators({ label, rows }: { label: string; rows: SearchResults["operators"] }): ReactElement {
   const t = useText("operators", "common");
   const text = useDecisionText();

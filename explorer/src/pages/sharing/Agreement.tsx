@@ -28,18 +28,18 @@ import { TermChanges } from "./TermChanges";
 
 export function Agreement({ id }: { id: string }): ReactElement {
   const t = useText("sharing");
-  // The status depends on the agreements that replace this one, so the page reads them all.
+  // Load all agreements, because this agreement's status depends on whether another one replaces it.
   const query = useQuery(AGREEMENTS);
   return (
     <Page title={t("agreementTitle", { id })}>
       <Loaded query={query}>
-        {(all) => {
-          const agreement = all.find((it) => it.id === id);
+        {(agreements) => {
+          const agreement = agreements.find((it) => it.id === id);
           if (!agreement) return <Empty>{t("unknown")}</Empty>;
           return (
-            <Columns margin={<Parties agreement={agreement} all={all} />}>
+            <Columns margin={<Parties agreement={agreement} all={agreements} />}>
               <Stack>
-                <AgreementVerdict agreement={agreement} all={all} />
+                <AgreementVerdict agreement={agreement} all={agreements} />
                 <Steps agreement={agreement} />
               </Stack>
               <Changes agreement={agreement} />
@@ -61,35 +61,35 @@ function Changes({ agreement: { terms, changes } }: { agreement: AgreementData }
   return terms.replaces && changes ? <TermChanges old={terms.replaces} changes={changes} /> : null;
 }
 
-function AgreementVerdict({ agreement, all }: Props): ReactElement {
+function AgreementVerdict({ agreement, all: agreements }: Props): ReactElement {
   const t = useText("sharing");
   const format = useFormat();
   const { name } = useMembers();
   const { member } = useSession();
-  const { state, parties } = stateOf(agreement, all, member);
+  const { state, parties } = stateOf(agreement, agreements, member);
   const { valid_from, valid_until } = agreement.terms;
-  const own = partyOf(agreement, member);
-  const isNamed = (it: Party): boolean =>
+  const ownParty = partyOf(agreement, member);
+  const isShownInVerdict = (it: Party): boolean =>
     state === "unsigned" ? !it.signed_ms : state === "in-force" || partyState(it) === state;
   const values = {
-    list: format.list(parties.filter(isNamed).map((it) => name(it.member))),
+    list: format.list(parties.filter(isShownInVerdict).map((it) => name(it.member))),
     day: format.day(state === "expired" && valid_until ? valid_until : valid_from),
   };
   return (
     <>
-      <Verdict tone={TONES[state]} then={!own && t("notParty")}>
+      <Verdict tone={TONES[state]} then={!ownParty && t("notParty")}>
         {t(`verdict.${state}`, values)}
       </Verdict>
-      {state === "unsigned" && own?.initialled_ms && partyState(own) === "initialled" && (
-        <Note tone="suspended">{t("secondPerson", { time: format.time(own.initialled_ms + INITIALS_MS) })}</Note>
+      {state === "unsigned" && ownParty?.initialled_ms && partyState(ownParty) === "initialled" && (
+        <Note tone="suspended">{t("secondPerson", { time: format.time(ownParty.initialled_ms + INITIALS_MS) })}</Note>
       )}
     </>
   );
 }
 
-function Parties({ agreement, all }: Props): ReactElement {
+function Parties({ agreement, all: agreements }: Props): ReactElement {
   const t = useText("sharing", "common");
-  const successors = all.filter((it) => it.terms.replaces === agreement.id);
+  const successors = agreements.filter((it) => it.terms.replaces === agreement.id);
   return (
     <>
       <Section title={t("parties")}>
@@ -119,15 +119,16 @@ function Parties({ agreement, all }: Props): ReactElement {
 function Steps({ agreement }: { agreement: AgreementData }): ReactElement | null {
   const t = useText("sharing", "common");
   const { member, can } = useSession();
-  const [open, setOpen] = useState<Step>();
+  const [openStep, setOpenStep] = useState<Step>();
   const steps = stepsOf(agreement, member);
-  const signs = (step: Step): boolean => step === "sign" || step === "initial";
+  const isSigningStep = (step: Step): boolean => step === "sign" || step === "initial";
   async function submit(step: Step): Promise<void> {
-    const path = { id: agreement.id, change: signs(step) ? "sign" : step };
+    const path = { id: agreement.id, change: isSigningStep(step) ? "sign" : step };
     try {
       requireCommitted(await ok(api.POST("/v1/agreements/{id}/{change}", { params: { ...WAIT, path } })));
     } catch (error) {
-      // The API does not say who initialled, so the page cannot hide the button from that person.
+      // The supervisor who initialled an agreement must not also sign it. The API does not say who that was, so the
+      // page explains the error instead of hiding the button.
       throw error instanceof ApiError && error.code === "same-person" ? new Error(t("samePerson")) : error;
     }
     announce(t("done"));
@@ -137,24 +138,30 @@ function Steps({ agreement }: { agreement: AgreementData }): ReactElement | null
   return (
     <Actions>
       {steps.map((step) => (
-        <Button key={step} kind={signs(step) ? "primary" : undefined} onClick={() => setOpen(step)}>
+        <Button key={step} kind={isSigningStep(step) ? "primary" : undefined} onClick={() => setOpenStep(step)}>
           {t(`do.${step}`)}
         </Button>
       ))}
       <LinkButton href={`/sharing/propose?${new URLSearchParams({ replaces: agreement.id })}`}>
         {t("proposeSuccessor")}
       </LinkButton>
-      {open && (
+      {openStep && (
         <FormDialog
           title={t("agreementTitle", { id: agreement.id })}
-          submit={t(`do.${open}`)}
-          danger={open === "leave"}
-          onSubmit={() => submit(open)}
-          onClose={() => setOpen(undefined)}
+          submit={t(`do.${openStep}`)}
+          danger={openStep === "leave"}
+          onSubmit={() => submit(openStep)}
+          onClose={() => setOpenStep(undefined)}
         >
-          <p>{t(agreement.terms.shares.length > 0 || open === "initial" ? `effect.${open}` : `textEffect.${open}`)}</p>
-          {signs(open) && <Changes agreement={agreement} />}
-          {signs(open) && agreement.terms.text && (
+          <p>
+            {t(
+              agreement.terms.shares.length > 0 || openStep === "initial"
+                ? `effect.${openStep}`
+                : `textEffect.${openStep}`,
+            )}
+          </p>
+          {isSigningStep(openStep) && <Changes agreement={agreement} />}
+          {isSigningStep(openStep) && agreement.terms.text && (
             <p className={css.digest}>
               {t("legalText")}: {agreement.terms.text}
             </p>

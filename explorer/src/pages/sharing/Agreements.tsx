@@ -29,14 +29,14 @@ export function Agreements(): ReactElement {
         <Select label={c("status")} blank={c("all")} options={states} {...filters.bind("status")} />
       </FilterBar>
       <Loaded query={query}>
-        {(all) => (
+        {(agreements) => (
           <Table
             label={t("agreements")}
-            rows={all
-              .map((it) => ({ ...it, state: stateOf(it, all, member).state }))
+            rows={agreements
+              .map((it) => ({ ...it, state: stateOf(it, agreements, member).state }))
               .filter((it) => (!party || partyOf(it, party)) && (!status || it.state === status))}
             rowKey={(it) => it.id}
-            empty={t(all.length > 0 ? "noMatch" : "noAgreements")}
+            empty={t(agreements.length > 0 ? "noMatch" : "noAgreements")}
             columns={[
               { title: c("agreement"), cell: (it) => <AgreementLink id={it.id} /> },
               { title: c("status"), cell: (it) => <Status tone={TONES[it.state]}>{t(`state.${it.state}`)}</Status> },

@@ -59,7 +59,8 @@ function Counts({ partners, hasNoLosses }: { partners: Partner[]; hasNoLosses: b
     numeric: true,
     text: (it) => format.number(it[key]),
   });
-  const oldest = (it: DeliveryRow): number => Math.min(it.owed_since_ms ?? Infinity, it.lacking_since_ms ?? Infinity);
+  const outstandingSinceMs = (it: DeliveryRow): number =>
+    Math.min(it.owed_since_ms ?? Infinity, it.lacking_since_ms ?? Infinity);
   return (
     <Stack>
       {lines.length > 0 && (outstanding || hasNoLosses) && (
@@ -76,8 +77,10 @@ function Counts({ partners, hasNoLosses }: { partners: Partner[]; hasNoLosses: b
           {
             title: c("status"),
             cell: (row) =>
-              oldest(row) < Infinity ? (
-                <Status tone="suspended">{t("outstandingSince", { time: format.time(oldest(row)) })}</Status>
+              outstandingSinceMs(row) < Infinity ? (
+                <Status tone="suspended">
+                  {t("outstandingSince", { time: format.time(outstandingSinceMs(row)) })}
+                </Status>
               ) : (
                 <Status tone="valid">{t("complete")}</Status>
               ),
@@ -92,11 +95,13 @@ function Counts({ partners, hasNoLosses }: { partners: Partner[]; hasNoLosses: b
 function Reports({ partners }: { partners: Partner[] }): ReactElement {
   const t = useText("sharing");
   const c = useText("common");
-  const status = ({ untold, told_ms }: Partner): ReactElement =>
-    untold > 0 ? (
-      <Status tone="suspended">{t("reportsMissing", { count: untold })}</Status>
+  const status = ({ untold: missingReports, told_ms: reportedUntilMs }: Partner): ReactElement =>
+    missingReports > 0 ? (
+      <Status tone="suspended">{t("reportsMissing", { count: missingReports })}</Status>
     ) : (
-      <Status tone={told_ms ? "valid" : "neutral"}>{t(told_ms ? "reportsComplete" : "noReport")}</Status>
+      <Status tone={reportedUntilMs ? "valid" : "neutral"}>
+        {t(reportedUntilMs ? "reportsComplete" : "noReport")}
+      </Status>
     );
   return (
     <Section title={t("reports")}>

@@ -1,4 +1,7 @@
-/** Records that their owner has lost, and this node's search for copies of its own records. */
+/**
+ * Shows the records that their owners have lost, and this node's progress in recovering its own records from other
+ * nodes.
+ */
 import type { ReactElement } from "react";
 import type { Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
@@ -18,14 +21,20 @@ export function Recovery({ missing, awaited }: Schemas["RecordRecovery"]): React
   );
 }
 
-export function Losses({ of, kind }: { of: Schemas["LostRecords"][]; kind: "records" | "files" }): ReactElement {
+export function Losses({
+  of: losses,
+  kind,
+}: {
+  of: Schemas["LostRecords"][];
+  kind: "records" | "files";
+}): ReactElement {
   const t = useText("sharing");
   const words = useText("ledger");
   const members = useMembers();
   const session = useSession();
   return (
     <Section title={t(`losses.${kind}`)}>
-      {of.map(({ member, count, records }) => (
+      {losses.map(({ member, count, records }) => (
         <Stack key={member}>
           <Note tone="ended">
             {t(`lost.${kind}`, { owner: members.name(member), count })}{" "}

@@ -1,4 +1,4 @@
-/** The records that each member shares with each other member now. */
+/** A matrix of the record types that each pair of members currently shares. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
@@ -40,16 +40,16 @@ function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
   const { member } = useSession();
   const { name, options } = useMembers();
   const ids = options.map(([id]) => id);
-  // The key contains the agreements, so the query is refetched only when they change. Following the contract's events
-  // would also refetch after every access report.
+  // The query key contains the agreements, so the query is refetched only when they change. Refetching on the
+  // contract's events would be wasteful, because every access report emits one.
   const query = useQuery({
     queryKey: ["grants", agreements],
     queryFn: () => load(ids, agreements),
     placeholderData: keepPreviousData,
   });
-  const between = (one: string, other: string): Grant[] =>
+  const grantsBetween = (one: string, other: string): Grant[] =>
     query.data?.find(({ members }) => members.includes(one) && members.includes(other))?.grants ?? [];
-  const partners = ids.filter((id) => id !== member && between(member, id).some((it) => it.agreement));
+  const partners = ids.filter((id) => id !== member && grantsBetween(member, id).some((it) => it.agreement));
   return (
     <Loaded query={query}>
       {() => (
@@ -68,7 +68,7 @@ function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
                 ...ids.map((receiver) => ({
                   title: t("receiver", { member: name(receiver) }),
                   cell: (owner: string) =>
-                    owner === receiver ? <span data-self>—</span> : <Cell grants={between(owner, receiver)} />,
+                    owner === receiver ? <span data-self>—</span> : <Cell grants={grantsBetween(owner, receiver)} />,
                 })),
               ]}
             />
@@ -82,7 +82,10 @@ function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
   );
 }
 
-/** The temporary reasons for which a record type is not shared. The matrix shows only these reasons. */
+/**
+ * The temporary reasons for not sharing a record type. A type that is not shared for any other reason is omitted from
+ * the matrix.
+ */
 const WAITING: Record<string, "suspended" | "unsigned" | "not-yet-valid"> = {
   "agreement-suspended": "suspended",
   "not-signed": "unsigned",
@@ -91,11 +94,11 @@ const WAITING: Record<string, "suspended" | "unsigned" | "not-yet-valid"> = {
 
 function Cell({ grants }: { grants: Grant[] }): ReactElement {
   const t = useText("sharing");
-  const shown = grants.filter((it) => it.agreement || it.reason in WAITING);
-  if (shown.length === 0) return <small>{t("nothing")}</small>;
+  const shownGrants = grants.filter((it) => it.agreement || it.reason in WAITING);
+  if (shownGrants.length === 0) return <small>{t("nothing")}</small>;
   return (
     <ul>
-      {shown.map(({ type, reason, agreement, share }) => {
+      {shownGrants.map(({ type, reason, agreement, share }) => {
         const label = t.code("type", type);
         const waiting = WAITING[reason];
         const limits = [share?.chapters, share?.categories, share?.aeo_types, share?.aeo_roles];

@@ -19,7 +19,7 @@ import { type Rule, RuleFields } from "./RuleFields";
 import css from "./sharing.module.css";
 import { ProposedChanges } from "./TermChanges";
 
-/** A new agreement withholds remarks and notes unless the supervisor chooses them. */
+/** By default, a new agreement withholds remarks and notes. The supervisor can choose to share them. */
 const DEFAULT_RULES: Record<string, Rule> = { "control-result": { withheld: NOTES } };
 
 export function Propose(): ReactElement {
@@ -27,8 +27,8 @@ export function Propose(): ReactElement {
   const { can, member } = useSession();
   const filters = useFilters("replaces");
   const query = useQuery(AGREEMENTS);
-  function form(all: Agreement[]): ReactElement {
-    const replaceable = all.filter((it) => partyOf(it, member));
+  function form(agreements: Agreement[]): ReactElement {
+    const replaceable = agreements.filter((it) => partyOf(it, member));
     const old = replaceable.find((it) => it.id === filters.value.replaces);
     return (
       <Stack>
@@ -60,30 +60,42 @@ function ruleOf({ type, chapters, ...rule }: Schemas["ShareForm"]): [string, Rul
   return [type, { ...rule, chapters: chapters?.join(", ") }];
 }
 
-/** The form of a successor starts from the terms of the `old` agreement. */
+/** The agreement form. If the new agreement replaces `old`, the form starts with the terms of `old`. */
 function Proposal({ old }: { old?: Agreement }): ReactElement {
   const t = useText("sharing", "common");
   const members = useMembers();
   const { member } = useSession();
   const [, navigate] = useLocation();
   const partnerOptions = members.options.filter(([it]) => it !== member);
-  const before = old?.terms;
+  const oldTerms = old?.terms;
   const draft = useDraft(old ? `agreement:${old.id}` : "agreement", {
     id: "",
     partners: partnerOptions.map(([it]) => it).filter((it) => old && partyOf(old, it)),
-    types: before?.shares.map((it) => it.type) ?? [],
-    rules: { ...DEFAULT_RULES, ...Object.fromEntries(before?.shares.map(ruleOf) ?? []) },
-    purposes: before?.purposes ?? [],
+    types: oldTerms?.shares.map((it) => it.type) ?? [],
+    rules: { ...DEFAULT_RULES, ...Object.fromEntries(oldTerms?.shares.map(ruleOf) ?? []) },
+    purposes: oldTerms?.purposes ?? [],
     from: isoDay(),
-    until: before?.valid_until && before.valid_until >= isoDay() ? before.valid_until : "",
-    keep: String(before?.keep_days ?? ""),
-    onward: before?.onward ?? "none",
-    text: (old && before?.text
-      ? { name: t("textOf", { id: old.id }), digest: before.text }
+    until: oldTerms?.valid_until && oldTerms.valid_until >= isoDay() ? oldTerms.valid_until : "",
+    keep: String(oldTerms?.keep_days ?? ""),
+    onward: oldTerms?.onward ?? "none",
+    text: (old && oldTerms?.text
+      ? { name: t("textOf", { id: old.id }), digest: oldTerms.text }
       : null) as HashedFile | null,
-    twoPersons: Boolean(before?.two_persons),
+    twoPersons: Boolean(oldTerms?.two_persons),
   });
-  const { id, partners, types, rules, purposes, from, until, keep, onward, text, twoPersons } = draft.value;
+  const {
+    id,
+    partners,
+    types,
+    rules,
+    purposes,
+    from,
+    until,
+    keep: retentionDays,
+    onward,
+    text,
+    twoPersons,
+  } = draft.value;
   const parties = [member, ...partners];
   const terms: Schemas["TermsForm"] = {
     shares: types.map((type) => ({
@@ -94,7 +106,7 @@ function Proposal({ old }: { old?: Agreement }): ReactElement {
     purposes,
     valid_from: from,
     valid_until: until || undefined,
-    keep_days: keep ? Number(keep) : undefined,
+    keep_days: retentionDays ? Number(retentionDays) : undefined,
     onward: onward === "none" ? undefined : onward,
     replaces: old?.id,
     text: text?.digest,

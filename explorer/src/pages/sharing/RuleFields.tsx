@@ -1,4 +1,4 @@
-/** The part of the agreement form for one record type: its shared fields, and its limits. */
+/** The part of the agreement form that selects which records of one type are shared, and which of their fields. */
 import type { ReactElement } from "react";
 import type { Schemas } from "../../api/client";
 import { covers, type Group, GROUPS, isWithheld, PHOTOS, withGroup } from "../../shared/fieldGroups";
@@ -22,24 +22,27 @@ function SharedFields({ type, rule, onChange }: Props): ReactElement {
   const names = useFieldNames();
   const groups = GROUPS[type] ?? [];
   const withheld = rule.withheld ?? [];
-  const shared = groups.filter((group) => !group.fields.every((it) => isWithheld(withheld, it)));
+  const sharedGroups = groups.filter((group) => !group.fields.every((it) => isWithheld(withheld, it)));
   /**
-   * Returns a group's label. If the replaced agreement withholds only some fields of the group, the label names them.
+   * Returns the checkbox label for a group of fields. If only some of them are withheld, as copied from the replaced
+   * agreement, the label lists those fields.
    */
   function label(group: Group): string {
-    const isOfAnother = (field: string): boolean => groups.some((it) => it !== group && it.fields.includes(field));
-    const within = withheld.filter((it) => !isOfAnother(it) && group.fields.some((field) => covers(field, it)));
-    const parts = [...new Set([...within, ...group.fields.filter((it) => isWithheld(withheld, it))])];
+    const isInOtherGroup = (field: string): boolean => groups.some((it) => it !== group && it.fields.includes(field));
+    const withheldInGroup = withheld.filter(
+      (it) => !isInOtherGroup(it) && group.fields.some((field) => covers(field, it)),
+    );
+    const parts = [...new Set([...withheldInGroup, ...group.fields.filter((it) => isWithheld(withheld, it))])];
     const name = t(group.name as "group.notes");
-    return shared.includes(group) && parts.length > 0
+    return sharedGroups.includes(group) && parts.length > 0
       ? t("without", { name, list: format.list(names(type, parts)) })
       : name;
   }
   function change(chosen: string[]): void {
-    const changed = groups.find((it) => chosen.includes(it.name) !== shared.includes(it));
+    const changed = groups.find((it) => chosen.includes(it.name) !== sharedGroups.includes(it));
     const photos = chosen.includes(PHOTOS);
-    const after = changed ? withGroup(groups, withheld, changed, chosen.includes(changed.name)) : withheld;
-    onChange({ ...rule, withheld: after.filter((it) => !photos || it !== PHOTOS), photos: photos || undefined });
+    const newWithheld = changed ? withGroup(groups, withheld, changed, chosen.includes(changed.name)) : withheld;
+    onChange({ ...rule, withheld: newWithheld.filter((it) => !photos || it !== PHOTOS), photos: photos || undefined });
   }
   const photos: Options = type === "control-result" ? [[PHOTOS, t.code("field", PHOTOS)]] : [];
   return (
@@ -48,7 +51,7 @@ function SharedFields({ type, rule, onChange }: Props): ReactElement {
       hint={t("sharedFieldsHint")}
       options={[...groups.map((it) => [it.name, label(it)] as const), ...photos]}
       required
-      value={[...shared.map((it) => it.name), ...(rule.photos ? [PHOTOS] : [])]}
+      value={[...sharedGroups.map((it) => it.name), ...(rule.photos ? [PHOTOS] : [])]}
       onChange={change}
     />
   );
@@ -66,14 +69,14 @@ export function RuleFields(props: Props): ReactElement {
       onChange={(value) => onChange({ ...rule, [key]: value })}
     />
   );
-  const limited = [rule.chapters, rule.categories, rule.aeo_types, rule.aeo_roles].some((it) => it?.length);
+  const hasLimits = [rule.chapters, rule.categories, rule.aeo_types, rule.aeo_roles].some((it) => it?.length);
   return (
     <div className={css.share} role="group" aria-label={t.code("type", type)}>
       <h2>{t.code("type", type)}</h2>
       <SharedFields {...props} />
       {type !== "document" && (
         // Open the section if the draft has a limit. Do not close it when the user removes the last limit.
-        <details ref={(it) => void (it && limited && (it.open = true))}>
+        <details ref={(it) => void (it && hasLimits && (it.open = true))}>
           <summary>{t("limit")}</summary>
           {type === "control-result" && (
             <Input

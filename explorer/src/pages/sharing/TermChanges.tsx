@@ -18,7 +18,7 @@ function useChangeText(old: string): (change: Change) => string {
   const format = useFormat();
   const members = useMembers();
   const fieldNames = useFieldNames();
-  const entries: Record<string, (value: string) => string> = {
+  const listFormatters: Record<string, (value: string) => string> = {
     parties: members.name,
     purposes: (it) => t.code("purpose", it),
     records: (it) => t.code("type", it),
@@ -26,7 +26,7 @@ function useChangeText(old: string): (change: Change) => string {
     aeo_types: (it) => aeo.code("type", it),
     aeo_roles: (it) => aeo.code("role", it),
   };
-  const singles: Record<string, (value?: string) => string> = {
+  const valueFormatters: Record<string, (value?: string) => string> = {
     valid_until: (it) => (it ? format.day(it) : t("noEnd")),
     keep_days: (it) => (it ? t("keepDays", { count: Number(it) }) : t("keepOpen")),
     onward: (it) => t.code("onward", it ?? "none"),
@@ -36,10 +36,13 @@ function useChangeText(old: string): (change: Change) => string {
   return ({ effect, term, type, values = [], staying = [], except, before, after }) => {
     if (effect === "omits") return t("omitted", { partners: format.list(values.map(members.name)), id: old });
     const title = [type && t.code("type", type), t.code("term", term)].filter(Boolean).join(", ");
-    const single = singles[term];
-    if (single)
-      return t("termChange", { title, change: `${single(before ?? undefined)} → ${single(after ?? undefined)}` });
-    const names = term === "fields" ? fieldNames(type ?? "", values) : values.map(entries[term] ?? String);
+    const formatValue = valueFormatters[term];
+    if (formatValue)
+      return t("termChange", {
+        title,
+        change: `${formatValue(before ?? undefined)} → ${formatValue(after ?? undefined)}`,
+      });
+    const names = term === "fields" ? fieldNames(type ?? "", values) : values.map(listFormatters[term] ?? String);
     const list = except ? t("allExcept", { list: format.list(names) }) : format.list(names);
     const rest = format.list(fieldNames(type ?? "", staying));
     return t("termChange", { title, change: rest ? t("without", { name: list, list: rest }) : list });
@@ -50,8 +53,8 @@ export function TermChanges({ old, changes }: { old: string; changes: Change[] }
   const t = useText("sharing");
   const text = useChangeText(old);
   const lines = (effect: string): ReactElement[] | false => {
-    const own = changes.filter((it) => it.effect === effect);
-    return own.length > 0 && own.map((it, at) => <p key={at}>{text(it)}</p>);
+    const matchingChanges = changes.filter((it) => it.effect === effect);
+    return matchingChanges.length > 0 && matchingChanges.map((it, index) => <p key={index}>{text(it)}</p>);
   };
   return (
     <Section title={t("comparedWith", { id: old })}>
@@ -64,7 +67,10 @@ export function TermChanges({ old, changes }: { old: string; changes: Change[] }
   );
 }
 
-/** Compares the form's current input with the `old` agreement. The comparison needs a purpose and a first day. */
+/**
+ * Compares the form's current input with the `old` agreement. Renders nothing until the user has chosen a purpose and a
+ * start date.
+ */
 export function ProposedChanges({ old, body }: { old: string; body: Schemas["SuccessorForm"] }): ReactElement | false {
   const enabled = body.terms.purposes.length > 0 && body.terms.valid_from !== "";
   const query = useQuery({

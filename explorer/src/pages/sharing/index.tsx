@@ -38,13 +38,13 @@ export default function Sharing(): ReactElement {
 function Overview({ children }: { children: ReactElement }): ReactElement {
   const t = useText("sharing");
   const { can } = useSession();
-  const propose = (
+  const proposeButton = (
     <LinkButton kind="primary" href="/sharing/propose">
       {t("propose")}
     </LinkButton>
   );
   return (
-    <Page title={t("title")} actions={can("supervisor") && propose}>
+    <Page title={t("title")} actions={can("supervisor") && proposeButton}>
       <Tabs
         tabs={[
           ["/sharing", t("matrix")],

@@ -1,4 +1,4 @@
-/** Pieces of an agreement that several pages show. */
+/** Components that display an agreement on several pages. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";

@@ -1,4 +1,7 @@
-/** The file of a table's version: its download, checked against the ledger's digest, and its first lines. */
+/**
+ * Downloads and previews the file of a reference table's version. A download is checked against the digest on the
+ * ledger.
+ */
 import { sha256 } from "@noble/hashes/sha2";
 import { bytesToHex } from "@noble/hashes/utils";
 import { useMutation, useQuery } from "@tanstack/react-query";
@@ -33,7 +36,10 @@ async function readChunk({ table, version }: Props, chunk: number, t: Text<"tabl
   }
 }
 
-/** The ledger does not record a file's format. XLSX and ODS are zip files, and ODS starts with its media type. */
+/**
+ * Guesses a file's extension from its first bytes, because the ledger does not record the format. XLSX and ODS are both
+ * zip files, but ODS has its media type near the start.
+ */
 function extensionOf(bytes = new Uint8Array()): string {
   if (bytesToHex(bytes.subarray(0, 4)) === "d0cf11e0") return "xls";
   const start = new TextDecoder().decode(bytes);
@@ -123,7 +129,10 @@ export function Preview(props: Props): ReactElement {
                   label={t("file")}
                   empty={t("noRows")}
                   rows={start.rows}
-                  columns={start.columns.map((title, at) => ({ title: title || `#${at + 1}`, cell: (row) => row[at] }))}
+                  columns={start.columns.map((title, index) => ({
+                    title: title || `#${index + 1}`,
+                    cell: (row) => row[index],
+                  }))}
                 />
               )}
               <small>{t("previewNote")}</small>

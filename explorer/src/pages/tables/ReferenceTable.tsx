@@ -13,7 +13,7 @@ import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
 import { Download, Preview, type TableId, type Version } from "./File";
 
-/** Matches the suffix of a version's `source` field that specifies how nodes parse the file. */
+/** Matches the `layout={...}` suffix of a version's `source` field. The suffix specifies how nodes parse the file. */
 const LAYOUT = /(?:^| )layout=\{(.*)\}$/;
 
 export function Owner({ id }: { id: string }): ReactElement {
@@ -35,10 +35,10 @@ export function ReferenceTable(table: TableId): ReactElement {
   const t = useText("tables", "common");
   const format = useFormat();
   const filters = useFilters("on");
-  const chosen = filters.value.on ?? isoDay();
+  const chosenDay = filters.value.on ?? isoDay();
   const query = useQuery({
-    queryKey: ["reference-tables", table, chosen],
-    queryFn: () => load(table, chosen),
+    queryKey: ["reference-tables", table, chosenDay],
+    queryFn: () => load(table, chosenDay),
     placeholderData: keepPreviousData,
   });
   return (

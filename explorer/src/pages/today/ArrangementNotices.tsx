@@ -1,4 +1,4 @@
-/** The arrangements that began or ended: one notice for all of a partner's operators. */
+/** Notices about arrangements that began or ended. One notice covers all of a partner's operators. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
@@ -8,7 +8,7 @@ import { Time, useMembers } from "../../ui/marks";
 import type { Dismiss } from "./notices";
 import css from "./today.module.css";
 
-/** Marks the place of the link in a sentence. */
+/** A placeholder character that marks where the link goes in a translated sentence. */
 const LINK = "\uFFFC";
 
 export function ArrangementNotices(props: { rows: Schemas["ArrangementNotice"][]; dismiss: Dismiss }): ReactElement {

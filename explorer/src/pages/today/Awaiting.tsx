@@ -36,8 +36,8 @@ const APPROVAL_PAGES: Record<string, string> = {
 };
 
 /**
- * Lists the items. With `hasNotices`, the message that nothing awaits a decision is hidden, because a notice may need a
- * decision too.
+ * Lists the pending items. If there are none, it shows an "all clear" message, unless `hasNotices` is set: a notice may
+ * need a decision too.
  */
 export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement {
   const t = useText("today");
@@ -59,7 +59,8 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
 
   const partners = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
   const items: PendingItem[] = [
-    // Other sections share these queries, so they may have data although they are not enabled here.
+    // Check the role again. Other sections share these queries, so a query can have cached data even if it is disabled
+    // here.
     ...((can("admin") && ballots.data) || [])
       .filter((it) => needsBallot(it, member))
       .map(({ id, changes, expires_ms }) => ({
@@ -75,10 +76,14 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
         target: "/operators/arrangements",
       })),
     ...((enabled && agreements.data) || []).flatMap(({ id, parties, terms }) => {
-      const own = parties.find((it) => it.member === member);
-      const staying = parties.filter((it) => it !== own && !it.left_ms).map((it) => it.member);
-      if (!own || own.signed_ms || own.left_ms || staying.length === 0 || hasEnded(terms)) return [];
-      const text = t(own.initialled_ms ? "initialled" : "agreement", { id, partners: partners(staying) });
+      const ownParty = parties.find((it) => it.member === member);
+      const remainingPartners = parties.filter((it) => it !== ownParty && !it.left_ms).map((it) => it.member);
+      if (!ownParty || ownParty.signed_ms || ownParty.left_ms || remainingPartners.length === 0 || hasEnded(terms))
+        return [];
+      const text = t(ownParty.initialled_ms ? "initialled" : "agreement", {
+        id,
+        partners: partners(remainingPartners),
+      });
       return { id: `agreement-${id}`, text, target: `/sharing/agreements/${encodeURIComponent(id)}` };
     }),
     ...(records.data ?? [])

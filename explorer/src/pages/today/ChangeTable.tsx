@@ -22,13 +22,16 @@ const hasArrangement = ({ decision }: Change): boolean =>
     decision && !/^(own-authorization|no-arrangement|unknown-mra|.*-not-party|mra-not-.*)$/.test(decision.reason),
   );
 
-/** Returns a function that describes a change, with its reason or extent as the detail. */
+/**
+ * Returns a function that describes a change as a summary and an optional detail, such as the reason or the affected
+ * benefits.
+ */
 function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
   const t = useText("watch");
   const o = useText("listCheck", "operators");
   const format = useFormat();
   const refusal = useRefusalText();
-  function named(pairs: Schemas["TypeAndRole"][]): string {
+  function formatBenefits(pairs: Schemas["TypeAndRole"][]): string {
     const roles = (type: string): string[] => pairs.flatMap((it) => (it.type === type ? o.code("role", it.role) : []));
     return format.list([...new Set(pairs.map((it) => it.type))].map((it) => `${it} (${roles(it).join(", ")})`));
   }
@@ -40,9 +43,9 @@ function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
       return [t("scheduled", { status, day: format.day(scheduled.effective_ms) })];
     }
     if (cause === "eligibility") {
-      if (!lost) return [t("gained"), t("gainedFor", { benefits: named(benefits) })];
+      if (!lost) return [t("gained"), t("gainedFor", { benefits: formatBenefits(benefits) })];
       if (change.reason) return [t("ineligible"), o.code("reason", change.reason)];
-      return [t("partlyLost"), t("lostFor", { benefits: named(benefits) })];
+      return [t("partlyLost"), t("lostFor", { benefits: formatBenefits(benefits) })];
     }
     if (cause === "backdated") return [t("pastLost")];
     if (!lost) return isRefused(change) ? [t("regainedOnly"), reason] : [t("regained")];
@@ -72,10 +75,10 @@ export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismis
         {
           title: t("change"),
           cell(change) {
-            const [what, detail] = wording(change);
+            const [summary, detail] = wording(change);
             return (
               <>
-                <span className={change.lost ? css.loss : undefined}>{what}</span>
+                <span className={change.lost ? css.loss : undefined}>{summary}</span>
                 {detail && <small className={css.detail}>{detail}</small>}
                 {typeof change.backdated_ms === "number" && (
                   <small className={css.detail}>

@@ -25,7 +25,7 @@ export function FirstSteps(): ReactElement | false {
   useEffect(() => {
     if (isHidden) localStorage.setItem(key, "hidden");
   }, [isHidden, key]);
-  // An additional channel has its own purpose, and may lack these contracts.
+  // Show the checklist only on the main channel. An additional channel may lack the contracts that these steps need.
   return !isHidden && !channel && can(...STEPS.map((it) => it.role)) && <Steps onHide={setHidden} />;
 }
 
@@ -40,15 +40,15 @@ function Steps({ onHide }: { onHide: (isHidden: true) => void }): ReactElement |
     enabled: can("admin"),
     gcTime: 0,
   }).data?.users.filter((it) => !it.disabled && (it.has_password || it.sso));
-  const own = useQuery({
+  const ownAuthorizations = useQuery({
     queryKey: ["aeo", "first-steps"],
     queryFn: () => ok(api.GET("/v1/aeo/authorizations", { params: { query: { member, limit: 1 } } })),
   }).data;
   const done = {
     accounts: users?.some(
-      (one) => one.roles.includes("officer") && users.some((it) => it !== one && it.roles.includes("supervisor")),
+      (user) => user.roles.includes("officer") && users.some((it) => it !== user && it.roles.includes("supervisor")),
     ),
-    list: own && own.authorizations.length > 0,
+    list: ownAuthorizations && ownAuthorizations.authorizations.length > 0,
     arrangement: useQuery(ARRANGEMENTS).data?.some((it) => it.acceptances.some((it) => it.member === member)),
     agreement: useQuery(AGREEMENTS).data?.some(
       (it) => it.terms.shares.length > 0 && it.parties.some((it) => it.member === member && it.signed_ms),

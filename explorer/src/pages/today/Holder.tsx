@@ -1,4 +1,4 @@
-/** The operator of a change, a finding or a withholding. */
+/** Shows the operator that a change, a finding or a withholding concerns. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
@@ -9,18 +9,13 @@ import css from "./today.module.css";
 
 type Authorization = Schemas["WithheldAuthorization"];
 
-export function Holder({
-  authorization: it,
-  watched,
-}: {
-  authorization: Authorization;
-  watched?: boolean;
-}): ReactElement {
+export function Holder({ authorization, watched }: { authorization: Authorization; watched?: boolean }): ReactElement {
   const t = useText("watch");
   return (
     <>
-      <OperatorLink of={it} name={it.name} /> {watched && <b className={css.tag}>{t("watched")}</b>}
-      {it.name && <code className={css.detail}>{it.number}</code>}
+      <OperatorLink of={authorization} name={authorization.name} />{" "}
+      {watched && <b className={css.tag}>{t("watched")}</b>}
+      {authorization.name && <code className={css.detail}>{authorization.number}</code>}
     </>
   );
 }

@@ -1,4 +1,7 @@
-/** The member's own serious findings on partner operators that are still eligible. Only a supervisor can withhold. */
+/**
+ * Lists this member's serious findings about partners' operators that are still eligible for benefits. A supervisor can
+ * then withhold those benefits.
+ */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
@@ -15,15 +18,15 @@ import css from "./today.module.css";
 
 type Notice = Schemas["FindingNotice"];
 
-function Operators({ of }: { of: Notice }): ReactElement[] {
+function Operators({ of: notice }: { of: Notice }): ReactElement[] {
   const t = useText("withholding");
-  // One firm can be both exporter and importer.
-  const holders = new Map(of.operators.map((it) => [operatorPath(it.authorization), it]));
-  return [...holders].map(([path, it]) => (
+  // List each firm once, even if it is both exporter and importer.
+  const holders = new Map(notice.operators.map((operator) => [operatorPath(operator.authorization), operator]));
+  return [...holders].map(([path, operator]) => (
     <div key={path} className={css.firm}>
-      <Holder {...it} /> <Issuer id={it.authorization.member} />
+      <Holder {...operator} /> <Issuer id={operator.authorization.member} />
       <div>
-        <Link href={`${path}?withhold_for=${of.id}`}>{t("fromFinding")}</Link>
+        <Link href={`${path}?withhold_for=${notice.id}`}>{t("fromFinding")}</Link>
       </div>
     </div>
   ));
@@ -31,8 +34,8 @@ function Operators({ of }: { of: Notice }): ReactElement[] {
 
 export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismiss }): ReactElement {
   const t = useText("withholding", "watch", "operators", "common");
-  const found = useFoundText();
-  const controlled = useControlledText();
+  const findingText = useFoundText();
+  const controlledText = useControlledText();
   return (
     <>
       <div className={css.findings}>
@@ -48,8 +51,8 @@ export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
             title: t("finding"),
             cell: (notice) => (
               <>
-                <Link href={pathOf(notice)}>{found(notice)}</Link>
-                <small className={css.detail}>{controlled(notice)}</small>
+                <Link href={pathOf(notice)}>{findingText(notice)}</Link>
+                <small className={css.detail}>{controlledText(notice)}</small>
               </>
             ),
           },
@@ -59,7 +62,7 @@ export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
             numeric: true,
             cell: (notice) => (
               <Button
-                aria-label={`${t("dismiss")}: ${found(notice)}, ${notice.operators[0]?.authorization.number ?? ""}`}
+                aria-label={`${t("dismiss")}: ${findingText(notice)}, ${notice.operators[0]?.authorization.number ?? ""}`}
                 {...dismiss({ findings: [ownDismissal(notice)] })}
               >
                 {t("dismiss")}

@@ -27,25 +27,25 @@ type NamedOperator = Notice["operators"][number];
 const shownFinding = ({ finding, before }: Notice): Finding | undefined =>
   (finding?.subject ? finding : undefined) ?? before ?? finding ?? undefined;
 
-function useFindingText(): (of: Finding) => string {
+function useFindingText(): (finding: Finding) => string {
   const outline = useOutlineWords();
   const categories = useFoundText();
   return (it) => (it.subject && outline.found(it.subject)) || categories(it);
 }
 
-function FindingCell({ of }: { of: Notice }): ReactElement {
+function FindingCell({ of: notice }: { of: Notice }): ReactElement {
   const t = useText("watch");
   const records = useText("records");
   const text = useFindingText();
   const { member } = useSession();
   const words = useWords();
-  const { finding, before, change } = of;
-  const status = [t.code("change", change), of.withdrawn && records.code("withdrawal", of.withdrawn)];
+  const { finding, before, change } = notice;
+  const status = [t.code("change", change), notice.withdrawn && records.code("withdrawal", notice.withdrawn)];
   const isSame = finding && before && text(finding) === text(before) && finding.serious === before.serious;
   return (
     <>
       {change !== "new" && <div className={css.loss}>{status.filter(Boolean).join(": ")}</div>}
-      <Link href={pathOf(of)}>{finding ? text(finding) : before && t("was", { found: text(before) })}</Link>{" "}
+      <Link href={pathOf(notice)}>{finding ? text(finding) : before && t("was", { found: text(before) })}</Link>{" "}
       {finding?.serious ? (
         <Status tone="ended">{t("serious")}</Status>
       ) : (
@@ -55,7 +55,7 @@ function FindingCell({ of }: { of: Notice }): ReactElement {
         <small className={css.detail}>{t(before.serious ? "wasSerious" : "was", { found: text(before) })}</small>
       )}
       {!(finding ?? before)?.subject && (
-        <small className={css.detail}>{t(of.awaited ? "awaited" : "unreadable")}</small>
+        <small className={css.detail}>{t(notice.awaited ? "awaited" : "unreadable")}</small>
       )}
       {finding?.prompted_by && (
         <div>
@@ -68,45 +68,61 @@ function FindingCell({ of }: { of: Notice }): ReactElement {
   );
 }
 
-function Route({ of }: { of: Notice }): ReactElement {
+function Route({ of: notice }: { of: Notice }): ReactElement {
   const t = useText("watch");
   const outline = useOutlineWords();
-  const subject = shownFinding(of)?.subject;
+  const subject = shownFinding(notice)?.subject;
   return (
     <>
       {subject && outline.route(subject)}{" "}
-      {of.concerns.includes("route") && <b className={css.tag}>{t("ownCountry")}</b>}
+      {notice.concerns.includes("route") && <b className={css.tag}>{t("ownCountry")}</b>}
       <small className={css.detail}>{subject?.place}</small>
     </>
   );
 }
 
-/** Groups the roles of each authorization, because one firm is often exporter and seller. */
+/**
+ * Groups a notice's operators by authorization, because one firm often has several roles, such as exporter and seller.
+ */
 function holders({ operators }: Notice): [NamedOperator, ...NamedOperator[]][] {
   const groups = new Map<string, [NamedOperator, ...NamedOperator[]]>();
-  for (const it of operators) {
-    const key = operatorPath(it.authorization);
-    groups.set(key, [it, ...(groups.get(key) ?? [])]);
+  for (const operator of operators) {
+    const key = operatorPath(operator.authorization);
+    groups.set(key, [operator, ...(groups.get(key) ?? [])]);
   }
   return [...groups.values()];
 }
 
-function NamedHolder({ of, holds }: { of: [NamedOperator, ...NamedOperator[]]; holds: boolean }): ReactElement {
+function NamedHolder({
+  of: entries,
+  holds: hasCurrentFinding,
+}: {
+  of: [NamedOperator, ...NamedOperator[]];
+  holds: boolean;
+}): ReactElement {
   const t = useText("watch");
   const fields = useText("resultFields");
   const format = useFormat();
   const { member } = useSession();
-  const roles = of.flatMap(({ role }) => (role ? fields.code("role", role) : []));
-  const [it] = of;
+  const roles = entries.flatMap(({ role }) => (role ? fields.code("role", role) : []));
+  const [operator] = entries;
   return (
     <div className={css.firm}>
-      <Holder {...it} />
+      <Holder {...operator} />
       {roles.length > 0 && <small className={css.detail}>{t("inConsignment", { role: roles.join(", ") })}</small>}
-      {it.authorization.member === member && <b className={css.tag}>{t("ownAeo")}</b>}
-      <HolderStatus of={it.authorization} isRefused={isRefused(it)} isSettled={it.former || !holds} />
-      {it.former && <div>{t("former")}</div>}
-      {it.suspended_ms && <div className={css.loss}>{t("weSuspended", { day: format.day(it.suspended_ms) })}</div>}
-      {it.withheld_ms && <div className={css.loss}>{t("weWithheld", { day: format.day(it.withheld_ms) })}</div>}
+      {operator.authorization.member === member && <b className={css.tag}>{t("ownAeo")}</b>}
+      <HolderStatus
+        of={operator.authorization}
+        isRefused={isRefused(operator)}
+        isSettled={operator.former || !hasCurrentFinding}
+      />
+      {operator.former && <div>{t("former")}</div>}
+      {operator.suspended_ms && (
+        <div className={css.loss}>{t("weSuspended", { day: format.day(operator.suspended_ms) })}</div>
+      )}
+      {operator.withheld_ms && (
+        <div className={css.loss}>{t("weWithheld", { day: format.day(operator.withheld_ms) })}</div>
+      )}
     </div>
   );
 }
@@ -126,21 +142,23 @@ function UnlinkedMeasures({ of: { total, authorizations } }: { of: Schemas["Unli
   );
 }
 
-function Firms({ of }: { of: Notice }): ReactElement {
+function Firms({ of: notice }: { of: Notice }): ReactElement {
   const t = useText("watch");
   const format = useFormat();
   const identifiers = (it?: Finding | null): string[] => [...new Set(it?.subject?.operators.map(format.identifier))];
-  const now = identifiers(shownFinding(of));
-  const earlier = identifiers(of.before).filter((it) => !now.includes(it));
+  const currentIdentifiers = identifiers(shownFinding(notice));
+  const formerIdentifiers = identifiers(notice.before).filter((it) => !currentIdentifiers.includes(it));
   return (
     <>
-      {holders(of).map((it) => (
-        <NamedHolder key={operatorPath(it[0].authorization)} of={it} holds={Boolean(of.finding?.subject)} />
+      {holders(notice).map((it) => (
+        <NamedHolder key={operatorPath(it[0].authorization)} of={it} holds={Boolean(notice.finding?.subject)} />
       ))}
-      {of.unlinked_measures && <UnlinkedMeasures of={of.unlinked_measures} />}
-      <small className={css.detail}>{now.join(", ")}</small>
-      {earlier.length > 0 && <small className={css.detail}>{t("was", { found: earlier.join(", ") })}</small>}
-      {of.concerns.includes("watched") && !of.operators.some((it) => it.watched) && (
+      {notice.unlinked_measures && <UnlinkedMeasures of={notice.unlinked_measures} />}
+      <small className={css.detail}>{currentIdentifiers.join(", ")}</small>
+      {formerIdentifiers.length > 0 && (
+        <small className={css.detail}>{t("was", { found: formerIdentifiers.join(", ") })}</small>
+      )}
+      {notice.concerns.includes("watched") && !notice.operators.some((it) => it.watched) && (
         <b className={css.tag}>{t("watched")}</b>
       )}
     </>
@@ -151,7 +169,7 @@ export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
   const t = useText("watch", "common");
   const fields = useText("resultFields");
   const text = useFindingText();
-  const controlled = useControlledText();
+  const controlledText = useControlledText();
   return (
     <>
       <div className={css.findings}>
@@ -167,12 +185,12 @@ export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
           {
             title: t("foundBy"),
             cell(notice) {
-              const shown = shownFinding(notice);
+              const finding = shownFinding(notice);
               return (
                 <>
                   <Member id={notice.member} />
-                  <small className={css.detail}>{shown?.reference}</small>
-                  <small className={css.detail}>{shown && controlled(shown)}</small>
+                  <small className={css.detail}>{finding?.reference}</small>
+                  <small className={css.detail}>{finding && controlledText(finding)}</small>
                 </>
               );
             },
@@ -183,8 +201,8 @@ export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
             title: t("actions"),
             numeric: true,
             cell(notice) {
-              const shown = shownFinding(notice);
-              const name = [shown && text(shown), shown?.reference].filter(Boolean).join(", ");
+              const finding = shownFinding(notice);
+              const name = [finding && text(finding), finding?.reference].filter(Boolean).join(", ");
               return (
                 <Button aria-label={`${t("dismiss")}: ${name}`} {...dismiss({ findings: [dismissalOf(notice)] })}>
                   {t("dismiss")}

@@ -22,8 +22,8 @@ import css from "./today.module.css";
 import { WithholdingTable } from "./Withholdings";
 
 /**
- * The successive sizes of the lists. They start small, because each shown name is reported to its owner as a read. The
- * API returns at most 1,000 rows per list.
+ * The row limits of the lists; each click on "more" moves to the next one. The first is small, because showing an
+ * operator's name is reported to the record's owner as a read. The last is the API's maximum.
  */
 const LIMITS = [10, 100, 1000];
 
@@ -43,12 +43,12 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
     // Move the focus to the section, because the pressed button no longer exists.
     top.current?.focus({ preventScroll: true });
   });
-  const larger = LIMITS.find((it) => it > limit);
-  const more = (part: number, whole: number): ReactNode =>
+  const nextLimit = LIMITS.find((it) => it > limit);
+  const moreButton = (part: number, whole: number): ReactNode =>
     whole > part && (
       <Actions>
         <span>{t("outOf", { part, whole })}</span>
-        {larger && <Button onClick={() => setLimit(larger)}>{t("more")}</Button>}
+        {nextLimit && <Button onClick={() => setLimit(nextLimit)}>{t("more")}</Button>}
       </Actions>
     );
   function lists(notices: Notices): ReactElement {
@@ -68,31 +68,32 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
     } = notices;
     const count = countOf(notices);
     const isPending = total_results === undefined;
-    // The node dismisses only the withholdings, extensions and own findings that the request names.
-    const named = withholdings.length + extensions.length + own_findings.length;
-    const dismissable = count - total_withholdings - total_extensions - total_own_findings + named;
+    // Withholdings, extensions and this member's findings can only be dismissed individually, so count only those that
+    // the page has loaded.
+    const loadedCount = withholdings.length + extensions.length + own_findings.length;
+    const dismissableCount = count - total_withholdings - total_extensions - total_own_findings + loadedCount;
     return (
       <>
         {count === 0 && (
           <Empty>{t(isPending || notPermitted || !can(...READERS) ? "noStatusChanges" : "noChanges")}</Empty>
         )}
         {extensions.length > 0 && <WithholdingTable kind="extensions" rows={extensions} dismiss={dismiss} />}
-        {more(extensions.length, total_extensions)}
+        {moreButton(extensions.length, total_extensions)}
         {withholdings.length > 0 && <WithholdingTable kind="notices" rows={withholdings} dismiss={dismiss} />}
-        {more(withholdings.length, total_withholdings)}
+        {moreButton(withholdings.length, total_withholdings)}
         {arrangements.length > 0 && <ArrangementNotices rows={arrangements} dismiss={dismiss} />}
         {agreements.length > 0 && <AgreementNotices rows={agreements} dismiss={dismiss} />}
         {changes.length > 0 && <ChangeTable rows={changes} dismiss={dismiss} />}
-        {more(changes.length, total)}
+        {moreButton(changes.length, total)}
         {own_findings.length > 0 && <OwnFindings rows={own_findings} dismiss={dismiss} />}
-        {more(own_findings.length, total_own_findings)}
+        {moreButton(own_findings.length, total_own_findings)}
         {results.length > 0 && <ResultTable rows={results} dismiss={dismiss} />}
-        {more(results.length, total_results ?? 0)}
+        {moreButton(results.length, total_results ?? 0)}
         {isPending && <Note tone="suspended">{t("findingsPending")}</Note>}
         {notPermitted && <Note>{notPermitted}</Note>}
         {count > 1 && (
           <Actions>
-            <Button {...dismiss(dismissalOfAll(notices))}>{t("dismissAll", { count: dismissable })}</Button>
+            <Button {...dismiss(dismissalOfAll(notices))}>{t("dismissAll", { count: dismissableCount })}</Button>
           </Actions>
         )}
       </>

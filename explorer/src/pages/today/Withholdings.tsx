@@ -1,6 +1,6 @@
 /**
- * Partners' withholdings on this member's operators, and this member's withholdings that are in force, with their
- * extensions to linked operators.
+ * Tables of withheld benefits. They show partners' decisions about this member's operators, this member's decisions
+ * that are in force, and the extension of those decisions to linked operators.
  */
 import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
@@ -28,17 +28,18 @@ export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
   const t = useText("withholding", "watch", "operators", "common");
   const { member } = useSession();
   const text = useDecisionText();
-  const shown = rows.flatMap((row) =>
+  const shownRows = rows.flatMap((row) =>
     row.authorizations
       .filter((it) => !isIssuer || it.member === member)
-      // Valid authorizations come first, so each issuer's first one has the status that matters.
-      .filter((it, at, all) => all.findIndex((other) => other.member === it.member) === at)
+      // Keep only the first authorization of each issuer. Valid ones are listed first, so this keeps a valid one if
+      // there is any.
+      .filter((it, index, all) => all.findIndex((other) => other.member === it.member) === index)
       .map((authorization) => ({ ...row, authorization })),
   );
   return (
     <Table
       label={t(kind)}
-      rows={shown}
+      rows={shownRows}
       rowKey={(it) => `${it.party}/${it.operator}/${it.authorization.member}`}
       empty=""
       columns={[
@@ -86,7 +87,7 @@ export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
   );
 }
 
-/** These rows cannot be dismissed, so that no withholding is forgotten. */
+/** Lists this member's withholdings that are in force. The rows cannot be dismissed, so that none is forgotten. */
 export function OpenWithholdings(): ReactElement | null {
   const t = useText("withholding");
   const query = useWithholdings({ party: useSession().member });

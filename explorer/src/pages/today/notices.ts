@@ -1,4 +1,4 @@
-/** Reads and dismisses the account's changes and findings. */
+/** Loads and dismisses the account's notices about changes and findings. */
 import { keepPreviousData, useMutation, useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { useEffect } from "react";
 import { api, ok, type Schemas } from "../../api/client";
@@ -6,14 +6,17 @@ import { refresh } from "../../api/live";
 import { NOTICE_COUNTS, type Notices, REREAD_MS, statusChanges } from "../../shared/watching";
 
 /**
- * Loads the notices. Partners' results arrive without a ledger event, so a second query reads only the counts. The full
- * list, whose names are reported as reads, is refetched only if the results have changed.
+ * Loads the notices.
+ *
+ * Partners' results arrive without a ledger event, so a second query watches the counts. The full list is refetched
+ * only if the results have changed, because reading the operators' names in it is reported to the records' owners.
  */
 export function useNotices(limit: number): UseQueryResult<Notices> {
   const query = useQuery({
     ...statusChanges(limit),
     placeholderData: keepPreviousData,
-    // A node that is updating its index responds without names. Such a response is not reported as a read.
+    // Poll while the node updates its index. Its responses contain no names during that time, so they are not reported
+    // as reads.
     refetchInterval: ({ state }) => !!state.data?.indexing && REREAD_MS,
   });
   const { data, dataUpdatedAt, errorUpdatedAt, isFetching, refetch } = query;
@@ -24,8 +27,8 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
     // The counts may differ only because they are older than the list, so refetch them before refetching the list.
     refetchInterval: ({ state }) => !query.isError && differs(state.data) && REREAD_MS,
   });
-  const isOld = differs(counts.data) && !isFetching && counts.dataUpdatedAt > Math.max(dataUpdatedAt, errorUpdatedAt);
-  useEffect(() => void (isOld && refetch()), [isOld, refetch]);
+  const isStale = differs(counts.data) && !isFetching && counts.dataUpdatedAt > Math.max(dataUpdatedAt, errorUpdatedAt);
+  useEffect(() => void (isStale && refetch()), [isStale, refetch]);
   return query;
 }
 
@@ -38,7 +41,7 @@ export const isRefused = ({ decision }: { decision?: Schemas["DecisionAnswer"] }
 
 export type Dismissal = Schemas["DismissForm"];
 
-/** Returns the properties of a button that dismisses something. */
+/** Returns the props for a button that dismisses the notices in `body`. */
 export type Dismiss = (body: Dismissal) => { "aria-disabled": boolean; onClick: () => void };
 
 export function useDismiss(onDone: () => void): [dismiss: Dismiss, error: Error | null] {

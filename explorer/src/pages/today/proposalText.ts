@@ -1,4 +1,4 @@
-/** The sentence that describes a record awaiting approval on the page "Today". */
+/** Builds the sentence with which the page "Today" describes a record that awaits approval. */
 import { usePerson } from "../../api/session";
 import { type JsonObject, listAt, textAt } from "../../records/json";
 import { useOutlineWords } from "../../records/outline";
@@ -19,7 +19,7 @@ export function useProposalText(): (proposal: RecordProposal) => string {
   const words = useWords();
   const outline = useOutlineWords();
 
-  /** Names the most severe irregularity, or else the result code. */
+  /** Describes the most severe irregularity. If there is none, describes the result code. */
   function outcome(result: JsonObject): string {
     const severities = choicesAt(SEVERITY)?.values ?? [];
     const rank = (it: Parameters<typeof textAt>[0]): number => severities.indexOf(textAt(it, "/severity"));

@@ -21,9 +21,7 @@ export const AEO_PROPOSALS = {
 export const hasEnded = ({ valid_until }: { valid_until?: string | null }): boolean =>
   Boolean(valid_until && valid_until < isoDay());
 
-/**
- * Returns the models that await activation. Image classifiers are never activated, and are recognized by their card.
- */
+/** Returns the models that await activation. Image classifiers are excluded, because they are never activated. */
 export async function candidateModels(member: string): Promise<Schemas["RecordAnswer"][]> {
   const models = await allPages(async (cursor) => {
     const params = { path: { type: "model" }, query: { member, cursor, external: true } };

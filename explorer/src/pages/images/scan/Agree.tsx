@@ -1,4 +1,4 @@
-/** An annotator's public agreement with the annotations of a partner's scan. */
+/** The button with which an annotator publicly endorses the annotations of a partner's scan. */
 import { type ReactElement, useState } from "react";
 import { api, requireCommitted, ok, WAIT } from "../../../api/client";
 import type { StoredRecord } from "../../../records/scans/scans";

@@ -1,4 +1,4 @@
-/** Two annotators side by side. */
+/** Shows the shapes of two annotators side by side. */
 import { type ReactElement, useState } from "react";
 import { useText } from "../../../text";
 import { useClasses } from "./classes";
@@ -17,22 +17,23 @@ export function Comparison({ scan, viewer }: { scan: ScanData; viewer: Viewer })
   const t = useText("scan");
   const author = useAuthor(scan);
   const classes = useClasses(scan);
-  // An older record counts an annotator who saw nothing, but does not name that person.
+  // Older records count an annotator who found no objects, but do not store that person's pseudonym. An empty string
+  // represents that annotator.
   const authors = (scan.review?.annotators ?? 0) > scan.authors.length ? [...scan.authors, ""] : scan.authors;
-  const [chosen, setChosen] = useState([0, 1]);
+  const [authorIndexes, setAuthorIndexes] = useState([0, 1]);
   function name(pseudonym = ""): string {
     if (!pseudonym) return t("sawNothing");
     const who = author(pseudonym);
     return scan.annotations.some((it) => it.author === pseudonym) ? who : t("whoSawNothing", { who, count: 1 });
   }
   const objects = objectsOf(scan).filter((it) => it.image === viewer.index);
-  const panes = chosen.map((at, side) => ({
+  const panes = authorIndexes.map((authorIndex, side) => ({
     title:
       authors.length > 2 ? (
         <select
           aria-label={t(side === 0 ? "firstAnnotator" : "secondAnnotator")}
-          value={at}
-          onChange={(it) => setChosen(chosen.with(side, Number(it.target.value)))}
+          value={authorIndex}
+          onChange={(it) => setAuthorIndexes(authorIndexes.with(side, Number(it.target.value)))}
         >
           {authors.map((pseudonym, value) => (
             <option key={pseudonym} value={value}>
@@ -41,15 +42,15 @@ export function Comparison({ scan, viewer }: { scan: ScanData; viewer: Viewer })
           ))}
         </select>
       ) : (
-        name(authors[at])
+        name(authors[authorIndex])
       ),
     shapes: (
       <Shapes
         viewer={viewer}
         items={objects.flatMap((object) =>
           object.marks
-            .filter((it) => it.author === authors[at])
-            // Only differences have a label, so that they stand out.
+            .filter((it) => it.author === authors[authorIndex])
+            // Label only the objects on which the annotators disagree, so that these stand out.
             .map((annotation) => ({
               shape: annotation.shape,
               label: object.unanimous ? "" : classes.name(annotation.label),

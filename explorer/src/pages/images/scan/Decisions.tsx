@@ -1,4 +1,7 @@
-/** The adjudicator's panel beside the light table. It asks for a choice on every object that is not unanimous. */
+/**
+ * The adjudicator's panel beside the image viewer. It asks for a decision on every object about which the annotators
+ * disagree.
+ */
 import type { ReactElement } from "react";
 import { useText } from "../../../text";
 import { Check, Input } from "../../../ui/fields";

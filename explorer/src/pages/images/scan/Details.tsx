@@ -1,4 +1,4 @@
-/** A scan's fields other than its images and annotations, and the description of each version's change. */
+/** Shows a scan's metadata, and describes what changed in each version. */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { useSession } from "../../../api/session";
 import type { Version } from "../../../records/History";
@@ -43,7 +43,7 @@ function Correct({ id }: { id: string }): ReactElement {
 
 export function Details({ scan, isEditable }: { scan: ScanData; isEditable: boolean }): ReactElement {
   const t = useText("scan", "images", "codes", "common");
-  const form = useText("upload");
+  const uploadText = useText("upload");
   const { can } = useSession();
   const agreedObjects = useAgreedObjects(scan);
   const { record, content, review, labels } = scan;
@@ -51,11 +51,14 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
   const threats = facts.categories.map((it) => t.code("category", it)).join(", ");
   const table = labels?.table ?? content?.taxonomy;
   const { captured, device, goods } = content ?? {};
-  /** Shows a missing value as withheld. The schema requires these fields, so only the owner can have removed them. */
-  const required = (value: ReactNode): ReactNode => value || (record.partial && <Withheld />);
+  /**
+   * Formats a field that the schema requires. If the value is missing, the owner must have withheld it, and it is shown
+   * as withheld.
+   */
+  const orWithheld = (value: ReactNode): ReactNode => value || (record.partial && <Withheld />);
   const lines = (entries: NonNullable<Content["goods"]>["found"]): ReactNode =>
     entries?.length
-      ? entries.map(({ description, hs }, at) => <p key={at}>{[description, hs && `(${hs})`].join(" ")}</p>)
+      ? entries.map(({ description, hs }, index) => <p key={index}>{[description, hs && `(${hs})`].join(" ")}</p>)
       : undefined;
   return (
     <Section title={t("details")} actions={isEditable && can(...SCANS.authors) && <Correct id={record.id} />}>
@@ -66,15 +69,15 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
           [t("agreedObjects"), agreedObjects],
           [t("irregularities"), goods?.irregularities?.map((it) => t.code("irregularity-types", it)).join(", ")],
           [t("concealment"), goods?.concealment && t.code("concealment-methods", goods.concealment)],
-          [t("goods"), !goods && required(undefined)],
+          [t("goods"), !goods && orWithheld(undefined)],
           [t("declared"), lines(goods?.declared)],
           [t("found"), lines(goods?.found)],
-          [form("field./goods/confirmed"), goods?.confirmed && form.code("confirmed", goods.confirmed)],
+          [uploadText("field./goods/confirmed"), goods?.confirmed && uploadText.code("confirmed", goods.confirmed)],
           [t("consignment"), content?.identifiers?.flatMap((it) => it.value ?? []).join(", ")],
-          // Users who may read control results see the link in a separate section.
+          // Omit this row for users who may read control results. They see the linked result in a separate section.
           [t("controlResult"), content?.control_result && !can(...READERS) && t("linked")],
-          [t("captured"), required(captured && <Time at={captured} />)],
-          [t("scanner"), required([device?.maker, device?.model].filter(Boolean).join(" "))],
+          [t("captured"), orWithheld(captured && <Time at={captured} />)],
+          [t("scanner"), orWithheld([device?.maker, device?.model].filter(Boolean).join(" "))],
           [t("labelTable"), table && nameOf(table)],
           [t("fileName"), content?.file_name],
           [t("licence"), t.code("licence", facts.licence)],
@@ -84,7 +87,7 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
   );
 }
 
-/** The fields that a save in the editor changes. */
+/** The record fields that change when an annotator saves. */
 const ANSWER_FIELDS = ["annotations", "answers", "agreement"];
 
 export function useChange(): (version: Version, before: Version) => string {
@@ -95,9 +98,10 @@ export function useChange(): (version: Version, before: Version) => string {
     const partners = version.public.endorsed_by.filter((member) => !before.public.endorsed_by.includes(member));
     if (partners.length > 0 && version.public.commitment === before.public.commitment)
       return t("agreedBy", { partners: format.list(partners.map(members.name)) });
-    const changed = (field: string) => version.changes?.filter(({ pointer }) => pointer.split("/")[1] === field) ?? [];
-    if (changed("adjudication").some(({ after }) => after !== undefined && after !== null)) return t("adjudication");
-    if (changed("control_result").length > 0) return t("linkChanged");
-    return t(ANSWER_FIELDS.some((it) => changed(it).length > 0) ? "annotated" : "corrected");
+    const changesOf = (field: string) =>
+      version.changes?.filter(({ pointer }) => pointer.split("/")[1] === field) ?? [];
+    if (changesOf("adjudication").some(({ after }) => after !== undefined && after !== null)) return t("adjudication");
+    if (changesOf("control_result").length > 0) return t("linkChanged");
+    return t(ANSWER_FIELDS.some((it) => changesOf(it).length > 0) ? "annotated" : "corrected");
   };
 }

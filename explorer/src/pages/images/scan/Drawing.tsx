@@ -50,7 +50,7 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
   const [gesture, setGesture] = useState<Gesture>();
   const [cursor, setCursor] = useState<Point>();
   const locate = (event: PointerEvent): Point => viewer.toImage(positionIn(event.currentTarget, event));
-  const live = gesture?.to && gesture.shapeAt(gesture.to, gesture.from);
+  const draggedShape = gesture?.to && gesture.shapeAt(gesture.to, gesture.from);
 
   /**
    * Wraps a handler so that it consumes a press of the main button. With Shift or the middle button, the press pans
@@ -61,12 +61,12 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
     event.stopPropagation();
     action(event);
   };
-  function begin(event: PointerEvent, at: number | undefined, shapeAt: Gesture["shapeAt"]): void {
+  function begin(event: PointerEvent, index: number | undefined, shapeAt: Gesture["shapeAt"]): void {
     event.currentTarget.closest("[data-drawing]")?.setPointerCapture(event.pointerId);
-    marks.select(at);
-    setGesture({ at, from: locate(event), shapeAt });
+    marks.select(index);
+    setGesture({ at: index, from: locate(event), shapeAt });
   }
-  function follow(event: PointerEvent): void {
+  function trackPointer(event: PointerEvent): void {
     const to = locate(event);
     if (corners.length > 0) setCursor(to);
     if (gesture && (gesture.to || distance(to, gesture.from) * scale > CLICK_TOLERANCE)) setGesture({ ...gesture, to });
@@ -90,7 +90,7 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
     if (corners.length < MAX_CORNERS) setCorners([...corners, point]);
   }
 
-  function handles(at: number, shape: Shape): ReactElement[] {
+  function handles(index: number, shape: Shape): ReactElement[] {
     const points = cornersOf(shape);
     const handle = (key: string, point: Point, radius: number, press: (event: PointerEvent) => void): ReactElement => {
       const { x, y } = toPane(point);
@@ -98,16 +98,17 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
     };
     return points.flatMap((point, corner) => {
       const next = points[(corner + 1) % points.length] ?? point;
-      const own = handle(`corner ${corner}`, point, 5, (event) => {
+      const cornerHandle = handle(`corner ${corner}`, point, 5, (event) => {
         if (event.altKey && shape.polygon && points.length > 3)
-          marks.update(at, { shape: { polygon: shape.polygon.toSpliced(corner, 1) } });
-        else begin(event, at, (to) => reshaped(shape, corner, snap(to, view), view));
+          marks.update(index, { shape: { polygon: shape.polygon.toSpliced(corner, 1) } });
+        else begin(event, index, (to) => reshaped(shape, corner, snap(to, view), view));
       });
-      if (shape.box || points.length >= MAX_CORNERS || distance(point, next) * scale < 4 * HIT_RADIUS) return [own];
+      if (shape.box || points.length >= MAX_CORNERS || distance(point, next) * scale < 4 * HIT_RADIUS)
+        return [cornerHandle];
       const middle = { x: (point.x + next.x) / 2, y: (point.y + next.y) / 2 };
       const insert = (to: Point): Shape =>
         polygonThrough(points.toSpliced(corner + 1, 0, to).map((it) => snap(it, view)));
-      return [own, handle(`edge ${corner}`, middle, 3.5, (event) => begin(event, at, insert))];
+      return [cornerHandle, handle(`edge ${corner}`, middle, 3.5, (event) => begin(event, index, insert))];
     });
   }
 
@@ -115,21 +116,27 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
     const { width, height } = boundsOf(cornersOf(shape));
     return width * height;
   };
-  const kindOf = (at: number): Kind => (at === marks.selected ? "selected" : "plain");
+  const kindOf = (index: number): Kind => (index === marks.selected ? "selected" : "plain");
   // Smaller shapes lie on top, so that a shape inside another can be picked.
-  const shown = marks.all
-    .map((it, at) => ({ ...it, at, number: at + 1, kind: kindOf(at), shape: (gesture?.at === at && live) || it.shape }))
+  const visibleShapes = marks.all
+    .map((it, index) => ({
+      ...it,
+      at: index,
+      number: index + 1,
+      kind: kindOf(index),
+      shape: (gesture?.at === index && draggedShape) || it.shape,
+    }))
     .filter((it) => it.image === viewer.index)
     .map((it) => ({ ...it, label: classes.name(it.label), colour: classes.colour(it.label) }))
     .toSorted((a, b) => area(b.shape) - area(a.shape));
-  const selected = shown.find((it) => it.at === marks.selected);
+  const selected = visibleShapes.find((it) => it.at === marks.selected);
   const colour = classes.colour(tools.label ?? "");
-  const first = corners[0] && toPane(corners[0]);
+  const firstCorner = corners[0] && toPane(corners[0]);
   return (
     <g
       className={css.drawing}
       data-drawing={tool}
-      onPointerMove={follow}
+      onPointerMove={trackPointer}
       onPointerUp={end}
       onPointerCancel={() => setGesture(undefined)}
     >
@@ -138,29 +145,31 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
         height="100%"
         onPointerDown={tool === "select" ? () => marks.select(undefined) : onMainPress(draw)}
       />
-      {beneath.map((it, at) => (
-        <Outline key={at} viewer={viewer} {...it} />
+      {beneath.map((it, index) => (
+        <Outline key={index} viewer={viewer} {...it} />
       ))}
-      {shown.map(({ at, shape, kind, colour }) => (
+      {visibleShapes.map(({ at: index, shape, kind, colour }) => (
         <g
-          key={at}
+          key={index}
           className={css.movable}
           onPointerDown={onMainPress((event) =>
-            begin(event, at, (to, from) => moved(shape, { x: to.x - from.x, y: to.y - from.y }, view)),
+            begin(event, index, (to, from) => moved(shape, { x: to.x - from.x, y: to.y - from.y }, view)),
           )}
         >
           <Outline {...{ viewer, shape, kind, colour }} />
         </g>
       ))}
-      <Labels viewer={viewer} items={[...distinct(beneath.filter((it) => it.kind === "disputed")), ...shown]} />
-      {live && gesture.at === undefined && <Outline viewer={viewer} shape={live} kind="selected" colour={colour} />}
+      <Labels viewer={viewer} items={[...distinct(beneath.filter((it) => it.kind === "disputed")), ...visibleShapes]} />
+      {draggedShape && gesture.at === undefined && (
+        <Outline viewer={viewer} shape={draggedShape} kind="selected" colour={colour} />
+      )}
       {selected && handles(selected.at, selected.shape)}
-      {first && (
+      {firstCorner && (
         <g className={css.outline} data-kind="selected" color={colour}>
           {[0, 1].map((layer) => (
             <polyline key={layer} points={pointsText([...corners, ...(cursor ? [cursor] : [])].map(toPane))} />
           ))}
-          <circle className={css.handle} cx={first.x} cy={first.y} r={5} />
+          <circle className={css.handle} cx={firstCorner.x} cy={firstCorner.y} r={5} />
         </g>
       )}
     </g>

@@ -55,21 +55,24 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
   const tools = useTools(viewer, marks, choice);
   const queue = useQueue(scan.record, scan.content?.captured, task);
   const contended = useRef(false);
-  const conflict = useConflicts(() => (contended.current = true));
+  const handleConflict = useConflicts(() => (contended.current = true));
   const nextButton = useRef<HTMLButtonElement>(null);
-  const mounted = useRef(new AbortController());
+  const unmountController = useRef(new AbortController());
   useEffect(() => {
-    const controller = (mounted.current = new AbortController());
+    const controller = (unmountController.current = new AbortController());
     return () => controller.abort();
   }, []);
-  const advance = useMutation({ mutationFn: async () => queue?.advance(contended.current, mounted.current.signal) });
+  const advance = useMutation({
+    mutationFn: async () => queue?.advance(contended.current, unmountController.current.signal),
+  });
   const isAdjudicating = task === "adjudicate";
   const isEmpty = marks.all.length === 0;
 
-  function press(event: KeyPress): void {
+  function handleKey(event: KeyPress): void {
     if (queue && event.key === "Enter" && (event.ctrlKey || event.metaKey)) {
       event.preventDefault();
-      // A key that is held down or pressed twice must not save the following scans unseen.
+      // Ignore a repeated key, and a key that is pressed before the image has loaded. Otherwise the user could save the
+      // next scans without seeing them.
       if (event.repeat || (viewer.pixels && !viewer.pixels.data)) return;
       // Saving without any shape needs a different shortcut, so that the user cannot do it by habit.
       if (event.shiftKey === isEmpty) nextButton.current?.click();
@@ -77,20 +80,20 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
       return;
     }
     const target = event.target as Element;
-    const typing = target.matches("select, input:not([type=range], [type=checkbox], [type=radio])");
-    const action = typing || event.altKey ? undefined : tools.actionFor(event);
-    // Enter in a field would file a new version of the record.
+    const isTyping = target.matches("select, input:not([type=range], [type=checkbox], [type=radio])");
+    const action = isTyping || event.altKey ? undefined : tools.actionFor(event);
+    // Also block Enter in a field, where it would submit the form and save a new version of the record.
     if (action || (event.key === "Enter" && target.matches("input, select"))) event.preventDefault();
     action?.();
   }
   useEffect(() => {
     // Shortcuts must also work while the focus is outside the editor: on the title after the next scan opens, or on the
     // body after a click elsewhere.
-    function pressOutside(event: KeyboardEvent): void {
-      if ((event.target as Element).matches(event.ctrlKey || event.metaKey ? "h1, body" : "h1")) press(event);
+    function handleKeyOutside(event: KeyboardEvent): void {
+      if ((event.target as Element).matches(event.ctrlKey || event.metaKey ? "h1, body" : "h1")) handleKey(event);
     }
-    addEventListener("keydown", pressOutside);
-    return () => removeEventListener("keydown", pressOutside);
+    addEventListener("keydown", handleKeyOutside);
+    return () => removeEventListener("keydown", handleKeyOutside);
   });
 
   async function save(): Promise<string> {
@@ -98,20 +101,20 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
     if (isEmpty && viewer.pixels?.isPending) throw new Error(t("stillLoading"));
     const { id, version } = scan.record;
     const params = { ...WAIT, path: { id } };
-    // The OpenAPI document does not describe the fields of a shape.
+    // The cast is needed because the OpenAPI document does not describe the fields of a shape.
     const body = { version, taxonomy: choice.chosen, annotations: marks.all.map(markOf) as never };
     const reason = work.reason.value.trim();
     const request = isAdjudicating
       ? api.POST("/v1/library/scans/{id}/adjudication", { params, body: { ...body, reason } })
       : api.PUT("/v1/library/scans/{id}/annotations", { params, body });
-    const { outcome } = await ok(request).then(requireFiled).catch(conflict);
+    const { outcome } = await ok(request).then(requireFiled).catch(handleConflict);
     // Keep the draft of a proposed change, because a supervisor may still decline it.
     if (outcome !== "proposed") work.clear();
     return outcome;
   }
   async function saveAndNext(): Promise<void> {
     const outcome = t.code("outcome", await save());
-    // The notice names the saved scan, because it appears while the next scan is shown.
+    // Include the saved scan's reference, because the notice appears while the next scan is shown.
     announce(t("outcomeOf", { reference: scan.content?.reference ?? "", outcome }));
     // If the next scan cannot be opened, reload this one so that the editor shows the saved version.
     await advance.mutateAsync().catch(reload);
@@ -125,11 +128,11 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
   const beneath = isAdjudicating
     ? answersBeneath({ scan, viewer, work }, storedClasses, (number) => t("objectNo", { number }))
     : [];
-  const drawn = { ...marks, all: marks.all.map((it) => ({ ...it, label: choice.labelOf(it) })) };
-  const shapes = <Drawing {...{ viewer, tools, beneath }} marks={drawn} classes={choice.classes} />;
+  const displayedMarks = { ...marks, all: marks.all.map((it) => ({ ...it, label: choice.labelOf(it) })) };
+  const shapes = <Drawing {...{ viewer, tools, beneath }} marks={displayedMarks} classes={choice.classes} />;
   const action = `${isAdjudicating ? "decide" : "save"}${isEmpty ? "Nothing" : ""}` as const;
   const changesAnswer = !isAdjudicating && (marks.changed || !hasAnswered(scan, pseudonym));
-  const further = queue && (
+  const queueLinks = queue && (
     <>
       <Button kind="link" aria-disabled={advance.isPending} onClick={() => advance.isPending || advance.mutate()}>
         {t("skip")}
@@ -149,7 +152,7 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
     </>
   );
   return (
-    <div className={css.editor} onKeyDown={press}>
+    <div className={css.editor} onKeyDown={handleKey}>
       <Form
         sticky
         alerts={alerts}
@@ -158,7 +161,7 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
         other={queue && { submit: t(`${action}AndNext`), onSubmit: saveAndNext, ref: nextButton }}
         cancel={work.changed ? t("discardDraft") : undefined}
         onCancel={discard}
-        further={further}
+        further={queueLinks}
       >
         <div className={isAdjudicating ? css.beside : undefined}>
           <LightTable viewer={viewer} tools={<Toolbar {...{ tools, choice }} />} panes={[{ shapes }]} />

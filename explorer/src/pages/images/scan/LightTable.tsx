@@ -17,7 +17,7 @@ export const TABLE_ID = "light-table";
 
 interface Props {
   viewer: Viewer;
-  /** `shapes` are SVG elements in the pane's coordinates. */
+  /** One entry for each pane. `shapes` holds SVG elements, in the pane's coordinates. */
   panes: { title?: ReactNode; shapes: ReactNode }[];
   /** The editor's controls. If they are present, the first pane takes the keyboard focus. */
   tools?: ReactNode;
@@ -29,8 +29,8 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
   const { id, view, views, index, pixels: query } = viewer;
   const [pointer, setPointer] = useState<Point>();
   const pixels = query?.data;
-  const name = (at: number): string =>
-    [t("viewNo", { number: at + 1 }), t.code("view", views[at]?.view ?? "")].filter(Boolean).join(": ");
+  const name = (viewIndex: number): string =>
+    [t("viewNo", { number: viewIndex + 1 }), t.code("view", views[viewIndex]?.view ?? "")].filter(Boolean).join(": ");
   const facts = [
     `${view.format.toUpperCase()}, ${view.width} × ${view.height}`,
     view.bit_depth && t("bits", { bits: view.bit_depth }),
@@ -52,9 +52,9 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
         <div className={css.bar}>
           {views.length > 1 && (
             <select aria-label={t("view")} value={index} onChange={(it) => viewer.choose(Number(it.target.value))}>
-              {views.map((_, at) => (
-                <option key={at} value={at}>
-                  {name(at)}
+              {views.map((_, index) => (
+                <option key={index} value={index}>
+                  {name(index)}
                 </option>
               ))}
             </select>
@@ -64,8 +64,8 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
         {pixels && tools}
         {pixels ? (
           <div className={css.panes}>
-            {panes.map(({ title, shapes }, at) => (
-              <div key={at}>
+            {panes.map(({ title, shapes }, paneIndex) => (
+              <div key={paneIndex}>
                 {title && <div className={css.title}>{title}</div>}
                 <Pane viewer={viewer} pixels={pixels} label={name(index)} focus={Boolean(tools)} onPoint={setPointer}>
                   {viewer.overlay && shapes}
@@ -84,7 +84,7 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
           <a
             href={`${baseUrl}/v1/records/${type}/${id.id}/files/${view.sha256}?member=${id.member}`}
             download
-            hidden={failure(query) === "unknown-file"}
+            hidden={errorCodeOf(query) === "unknown-file"}
           >
             {t("original")}
           </a>
@@ -97,17 +97,17 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
   );
 }
 
-const failure = (pixels: Viewer["pixels"]): string => (pixels?.error instanceof ApiError ? pixels.error.code : "");
+const errorCodeOf = (pixels: Viewer["pixels"]): string => (pixels?.error instanceof ApiError ? pixels.error.code : "");
 
 function ImagePlaceholder({ viewer: { id, pixels, view } }: { viewer: Viewer }): ReactElement {
   const t = useText("scan");
   const { member } = useSession();
   if (!pixels) return <p>{t("otherFormat", { format: view.format.toUpperCase() })}</p>;
   if (!pixels.error) return <Loading />;
-  if (failure(pixels) === "unknown-file") return <p>{t("notServed")}</p>;
-  if (failure(pixels) === "file-not-here" && id.member === member) return <p>{t("notUploaded")}</p>;
+  if (errorCodeOf(pixels) === "unknown-file") return <p>{t("notServed")}</p>;
+  if (errorCodeOf(pixels) === "file-not-here" && id.member === member) return <p>{t("notUploaded")}</p>;
   return (
-    <ErrorNote error={pixels.error} retry={failure(pixels) === "no-preview" ? undefined : () => pixels.refetch()} />
+    <ErrorNote error={pixels.error} retry={errorCodeOf(pixels) === "no-preview" ? undefined : () => pixels.refetch()} />
   );
 }
 
@@ -116,7 +116,7 @@ function Controls({ viewer }: { viewer: Viewer }): ReactElement {
   const format = useFormat();
   const { levels, adjust } = viewer;
   // Inverting keeps the same range of values visible, so the direction of the brightness slider is reversed.
-  const brighter = levels.invert ? 200 : -200;
+  const brightnessScale = levels.invert ? 200 : -200;
   return (
     <>
       <div className={css.group}>
@@ -134,10 +134,10 @@ function Controls({ viewer }: { viewer: Viewer }): ReactElement {
           type="range"
           min={-100}
           max={100}
-          // A narrow range of values needs finer steps.
+          // Use finer steps at high contrast, where only a narrow range of values is visible.
           step={2 ** -Math.max(-1, Math.floor(levels.contrast / 10) - 2)}
-          value={(levels.centre - 0.5) * brighter}
-          onChange={(it) => adjust({ centre: 0.5 + it.target.valueAsNumber / brighter })}
+          value={(levels.centre - 0.5) * brightnessScale}
+          onChange={(it) => adjust({ centre: 0.5 + it.target.valueAsNumber / brightnessScale })}
         />
       </label>
       <label className={css.group}>

@@ -21,31 +21,37 @@ interface Props {
 export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) => void }): ReactElement {
   const t = useText("scan");
   const { viewer, marks } = props;
-  const [added, setAdded] = useState<number>();
+  const [addedIndex, setAddedIndex] = useState<number>();
   const addBox = useRef<HTMLButtonElement>(null);
   /** Adds a shape in the middle of the visible area. */
-  function add(make: typeof boxAround): void {
+  function add(createShape: typeof boxAround): void {
     const { pane, view, toImage } = viewer;
     const point = (x: number, y: number) => snap(toImage({ x: x * pane.width, y: y * pane.height }), view);
-    setAdded(marks.all.length);
-    onAdd(make([point(0.5, 0.4), point(0.6, 0.6), point(0.4, 0.6)]));
+    setAddedIndex(marks.all.length);
+    onAdd(createShape([point(0.5, 0.4), point(0.6, 0.6), point(0.4, 0.6)]));
   }
-  function remove(at: number): void {
-    marks.remove(at);
-    setAdded(undefined);
+  function remove(index: number): void {
+    marks.remove(index);
+    setAddedIndex(undefined);
     addBox.current?.focus();
   }
   function removeAll(): void {
     marks.set([]);
     marks.select(undefined);
-    setAdded(undefined);
+    setAddedIndex(undefined);
     addBox.current?.focus();
   }
   return (
     <div className={css.list}>
       {marks.all.length === 0 && <Empty>{t("noShapes")}</Empty>}
-      {marks.all.map((mark, at) => (
-        <Row key={at} {...props} {...{ mark, at }} focus={at === added} onRemove={() => remove(at)} />
+      {marks.all.map((mark, index) => (
+        <Row
+          key={index}
+          {...props}
+          {...{ mark, at: index }}
+          focus={index === addedIndex}
+          onRemove={() => remove(index)}
+        />
       ))}
       <Actions>
         <Button ref={addBox} onClick={() => add(boxAround)}>
@@ -59,17 +65,17 @@ export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) =>
 }
 
 function Row(props: Props & { mark: DraftMark; at: number; focus: boolean; onRemove: () => void }): ReactElement {
-  const { viewer, marks, mark, at } = props;
+  const { viewer, marks, mark, at: index } = props;
   const { labels, classes, labelled, labelOf, meaningChangeOf } = props.choice;
   const t = useText("scan", "common");
   const { shape } = mark;
   const view = viewer.views[mark.image];
   const problem = view ? problemOf(shape, view) : "outside";
   const error = problem && t(`problem.${problem}`, { width: view?.width ?? 0, height: view?.height ?? 0 });
-  const name = t("shapeNo", { number: at + 1 });
+  const name = t("shapeNo", { number: index + 1 });
   const language = useLanguage();
   const meaningChange = meaningChangeOf(mark);
-  const relabel =
+  const meaningError =
     meaningChange &&
     t("otherMeaning", {
       code: mark.label,
@@ -81,14 +87,14 @@ function Row(props: Props & { mark: DraftMark; at: number; focus: boolean; onRem
     required: true,
     autoFocus: props.focus,
     value: labelOf(mark),
-    onChange: (label: string) => marks.update(at, labelled(label), `${at} label`),
+    onChange: (label: string) => marks.update(index, labelled(label), `${index} label`),
   };
   return (
     <fieldset
       className={css.row}
       aria-label={name}
-      data-selected={at === marks.selected || undefined}
-      onFocus={() => marks.select(at)}
+      data-selected={index === marks.selected || undefined}
+      onFocus={() => marks.select(index)}
     >
       <div>
         <ShowButton viewer={viewer} marks={[mark]} text={name} />
@@ -97,8 +103,8 @@ function Row(props: Props & { mark: DraftMark; at: number; focus: boolean; onRem
       {labels ? (
         <Select
           {...label}
-          ref={(select) => select?.setCustomValidity(relabel ?? "")}
-          error={relabel}
+          ref={(select) => select?.setCustomValidity(meaningError ?? "")}
+          error={meaningError}
           options={[...new Set([...labels, mark.label])].filter(Boolean).map((it) => [it, classes.fullName(it)])}
         />
       ) : (
@@ -114,12 +120,12 @@ function Row(props: Props & { mark: DraftMark; at: number; focus: boolean; onRem
               shape={shape}
               print={(it) => writeNumber(it.box?.[side] ?? "", language)}
               parse={(text) => {
-                const [number = "", other] = readNumber(text, language);
-                return DECIMAL.test(number) && !other ? { box: { ...shape.box, [side]: number } } : undefined;
+                const [number = "", alternative] = readNumber(text, language);
+                return DECIMAL.test(number) && !alternative ? { box: { ...shape.box, [side]: number } } : undefined;
               }}
               unreadable={t("notDecimal")}
               problem={error}
-              onShape={(shape) => marks.update(at, { shape }, `${at} ${side}`)}
+              onShape={(shape) => marks.update(index, { shape }, `${index} ${side}`)}
             />
           ))
         ) : (
@@ -130,7 +136,7 @@ function Row(props: Props & { mark: DraftMark; at: number; focus: boolean; onRem
             parse={parseCorners}
             unreadable={t("notCorners")}
             problem={error}
-            onShape={(shape) => marks.update(at, { shape }, `${at} corners`)}
+            onShape={(shape) => marks.update(index, { shape }, `${index} corners`)}
           />
         )}
       </div>
@@ -144,9 +150,9 @@ interface ShapeFieldProps extends Pick<ComponentProps<typeof Input>, "label" | "
   shape: Shape;
   print: (shape: Shape) => string;
   parse: (text: string) => Shape | undefined;
-  /** The error for a text that does not parse. */
+  /** The error message to show if the text cannot be parsed. */
   unreadable: string;
-  /** The error of the whole shape. */
+  /** An error message about the whole shape, for example that it is outside the image. */
   problem?: string;
   onShape: (shape: Shape) => void;
 }

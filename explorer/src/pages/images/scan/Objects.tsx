@@ -1,4 +1,4 @@
-/** The objects of a scan, on the light table and as a list. */
+/** Shows the annotated objects of a scan, as outlines on the image and as a table. */
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../../text";
 import { Note } from "../../../ui/feedback";
@@ -34,7 +34,7 @@ export function Overlay({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
   return <Shapes {...{ viewer, items }} />;
 }
 
-/** Zooms the light table to some shapes of one view. */
+/** A button that zooms the image viewer to `marks`, which must all be in the same view. */
 export function ShowButton({ viewer, marks, text }: { viewer: Viewer; marks: Mark[]; text: string }): ReactElement {
   const t = useText("scan");
   function show(): void {
@@ -48,7 +48,7 @@ export function ShowButton({ viewer, marks, text }: { viewer: Viewer; marks: Mar
   );
 }
 
-/** Names the annotators whose answer has no shape. */
+/** Lists the annotators who examined the scan but drew no shape. */
 export function SawNothing({ scan }: { scan: ScanData }): ReactElement | false {
   const t = useText("scan");
   const format = useFormat();
@@ -63,14 +63,14 @@ export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
   const format = useFormat();
   const authorOf = useAnnotationAuthor(scan);
   const classes = useClasses(scan);
-  const compared = (scan.review?.annotators ?? 0) > 1 && Boolean(scan.review?.objects.length);
+  const hasComparison = (scan.review?.annotators ?? 0) > 1 && Boolean(scan.review?.objects.length);
   function status({ marks, settled, unanimous, consensus }: MatchedObject): ReactElement {
     if (marks.some((it) => isFinal(scan, it))) return <Status tone="valid">{t("object.decided")}</Status>;
     if (!settled && !unanimous) return <Status tone="suspended">{t("object.disputed")}</Status>;
     if (settled && !consensus) return <Status tone="ended">{t("object.rejected")}</Status>;
     if (!unanimous)
       return <Status tone="valid">{t(scan.content?.adjudication ? "object.decided" : "object.majority")}</Status>;
-    if (compared) return <Status tone="valid">{t("object.unanimous")}</Status>;
+    if (hasComparison) return <Status tone="valid">{t("object.unanimous")}</Status>;
     const accepted = marks.some((it) => it.review === "accepted");
     return <Status tone={accepted ? "valid" : "neutral"}>{t(accepted ? "object.accepted" : "object.proposed")}</Status>;
   }
@@ -100,7 +100,7 @@ export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
           },
           viewer.views.length > 1 && { title: t("view"), text: (it) => it.image + 1 },
           { title: t("labelBy"), cell: labels },
-          compared && {
+          hasComparison && {
             title: t("overlap"),
             numeric: true,
             text: (it) => (isCompared(it) ? format.number(it.overlap, { style: "percent" }) : "–"),

@@ -1,4 +1,7 @@
-/** Tells an annotator that others have answered. Their answers stay hidden until the annotator asks for them. */
+/**
+ * Tells an annotator that other people have already annotated the scan. Their shapes stay hidden until the annotator
+ * asks for them.
+ */
 import { type ReactElement, useState } from "react";
 import { useSession } from "../../../api/session";
 import { useText } from "../../../text";
@@ -12,11 +15,11 @@ export function Others({ scan, marks }: { scan: ScanData; marks: Marks }): React
   const t = useText("scan");
   const { pseudonym } = useSession().account;
   const [hasRequested, setHasRequested] = useState(false);
-  const existing = objectsOf(scan).flatMap((it) => effectiveMarks(it).slice(0, 1).map(markOf));
+  const existingShapes = objectsOf(scan).flatMap((it) => effectiveMarks(it).slice(0, 1).map(markOf));
   if (countOtherAnnotators(scan, pseudonym) === 0) return null;
   function copy(): void {
     setHasRequested(true);
-    if (existing.length > 0) marks.set(existing);
+    if (existingShapes.length > 0) marks.set(existingShapes);
   }
   return (
     <Note>
@@ -27,7 +30,7 @@ export function Others({ scan, marks }: { scan: ScanData; marks: Marks }): React
           <Button kind="link" onClick={copy}>
             {t("startFromExisting")}
           </Button>
-          <p role="status">{hasRequested && existing.length === 0 && t("noneExisting")}</p>
+          <p role="status">{hasRequested && existingShapes.length === 0 && t("noneExisting")}</p>
         </>
       )}
     </Note>

@@ -12,19 +12,19 @@ export interface LabelledShape {
   colour: string;
   /** The number or title that identifies the shape in the page's list. */
   number: number | string;
-  /** Absent if the owner withholds it. */
+  /** The label's text; absent if the scan's owner withholds it. */
   label?: string;
 }
 
 /** The width of one character in the labels' monospace font, in screen pixels. */
 const CHARACTER_WIDTH = 7.2;
 const LINE_HEIGHT = 18;
-/** The maximum length of a label on the image. A label's description can be a whole sentence. */
+/** Labels on the image are shortened to this many characters, because a description can be a whole sentence. */
 const MAX_LABEL = 32;
 
 const shortened = (text: string): string => (text.length > MAX_LABEL ? `${text.slice(0, MAX_LABEL - 1)}…` : text);
 
-/** A sample of a class's colour. It always appears beside the class's name. */
+/** A small sample of a label's colour. It always appears beside the label's name. */
 export function Swatch({ colour }: { colour: string }): ReactElement {
   return <i className={css.swatch} style={{ background: colour }} />;
 }
@@ -70,8 +70,8 @@ export function Labels({ viewer, items }: { viewer: Viewer; items: LabelledShape
       .find((it) => !placed.some((other) => intersect(it, other)));
     if (fitting) placed.push(fitting);
   }
-  return placed.map(({ text, colour, ...bounds }, at) => (
-    <g key={at} className={css.tag} color={colour}>
+  return placed.map(({ text, colour, ...bounds }, index) => (
+    <g key={index} className={css.tag} color={colour}>
       <rect {...bounds} />
       <text x={bounds.x + 4} y={bounds.y + 13}>
         {text}
@@ -89,8 +89,8 @@ export const distinct = (items: LabelledShape[]): LabelledShape[] => [
 export function Shapes({ viewer, items }: { viewer: Viewer; items: LabelledShape[] }): ReactElement {
   return (
     <>
-      {items.map((it, at) => (
-        <Outline key={at} viewer={viewer} {...it} />
+      {items.map((it, index) => (
+        <Outline key={index} viewer={viewer} {...it} />
       ))}
       <Labels viewer={viewer} items={distinct(items)} />
     </>

@@ -1,4 +1,4 @@
-/** One image on the light table, which the pointer and the keyboard zoom and pan. */
+/** One pane of the image viewer. The user can zoom and pan it with the pointer or the keyboard. */
 import { type KeyboardEvent, type ReactElement, type ReactNode, useEffect, useLayoutEffect, useRef } from "react";
 import type { Point } from "./geometry";
 import { paint, type Pixels } from "./pixels";
@@ -28,7 +28,7 @@ interface Props {
 export function Pane({ viewer, pixels, label, focus, onPoint, children }: Props): ReactElement {
   const pane = useRef<HTMLDivElement>(null);
   const canvas = useRef<HTMLCanvasElement>(null);
-  const dragged = useRef<Point>(undefined);
+  const dragPosition = useRef<Point>(undefined);
   const { view, levels, scale, zoom, setPane, zoomBy } = viewer;
 
   useLayoutEffect(() => {
@@ -44,7 +44,7 @@ export function Pane({ viewer, pixels, label, focus, onPoint, children }: Props)
 
   useLayoutEffect(() => void (canvas.current && paint(canvas.current, pixels, levels)), [canvas, pixels, levels]);
 
-  // React's own wheel listener is passive, so it cannot stop the page from scrolling.
+  // Add a native wheel listener. React's listener is passive, so it cannot stop the page from scrolling.
   useEffect(() => {
     const element = pane.current;
     function onWheel(event: WheelEvent): void {
@@ -58,7 +58,7 @@ export function Pane({ viewer, pixels, label, focus, onPoint, children }: Props)
     return () => element?.removeEventListener("wheel", onWheel);
   }, [pane, zoom, zoomBy]);
 
-  function press(event: KeyboardEvent): void {
+  function handleKey(event: KeyboardEvent): void {
     const actions: Record<string, () => void> = {
       "+": () => zoomBy(ZOOM_STEP),
       "=": () => zoomBy(ZOOM_STEP),
@@ -89,21 +89,21 @@ export function Pane({ viewer, pixels, label, focus, onPoint, children }: Props)
       role="application"
       aria-label={label}
       tabIndex={0}
-      onKeyDown={press}
+      onKeyDown={handleKey}
       onPointerDown={(event) => {
         if (event.button > 1 || !event.isPrimary) return;
         event.currentTarget.setPointerCapture(event.pointerId);
-        dragged.current = positionIn(event.currentTarget, event);
+        dragPosition.current = positionIn(event.currentTarget, event);
       }}
       onPointerMove={(event) => {
         if (!event.isPrimary) return;
-        const at = positionIn(event.currentTarget, event);
-        const before = dragged.current;
-        if (!before) return onPoint(viewer.toImage(at));
-        dragged.current = at;
-        viewer.pan({ x: at.x - before.x, y: at.y - before.y });
+        const position = positionIn(event.currentTarget, event);
+        const before = dragPosition.current;
+        if (!before) return onPoint(viewer.toImage(position));
+        dragPosition.current = position;
+        viewer.pan({ x: position.x - before.x, y: position.y - before.y });
       }}
-      onLostPointerCapture={() => (dragged.current = undefined)}
+      onLostPointerCapture={() => (dragPosition.current = undefined)}
       onPointerLeave={() => onPoint(undefined)}
     >
       <canvas

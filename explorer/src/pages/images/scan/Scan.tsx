@@ -45,16 +45,18 @@ export default function Scan({ member, id }: Id): ReactElement {
   const query = useScan({ member, id }, version);
   const scan = query.data;
   const { reference, captured, place, images = [] } = scan?.content ?? {};
-  const [first, ...rest] = images.every((it) => it.sha256 && it.format && it.width && it.height) ? images : [];
+  const [firstView, ...otherViews] = images.every((it) => it.sha256 && it.format && it.width && it.height)
+    ? images
+    : [];
 
   const { pseudonym } = session.account;
-  const current = first && scan?.review && !scan.record.withdrawn;
-  const edits = current && member === session.member && session.can(...SCANS.authors);
+  const isCurrent = firstView && scan?.review && !scan.record.withdrawn;
+  const canEdit = isCurrent && member === session.member && session.can(...SCANS.authors);
   const allowed = {
-    compare: first && (scan?.review?.annotators ?? 0) > 1 && scan?.annotations.some((it) => it.author),
+    compare: firstView && (scan?.review?.annotators ?? 0) > 1 && scan?.annotations.some((it) => it.author),
     // The adjudicator cannot annotate: their shapes are the final decision, which only a new adjudication can change.
-    annotate: edits && !scan.annotations.some((it) => it.author === pseudonym && isFinal(scan, it)),
-    adjudicate: edits && countOtherAnnotators(scan, pseudonym) >= OTHERS_FOR_ADJUDICATION,
+    annotate: canEdit && !scan.annotations.some((it) => it.author === pseudonym && isFinal(scan, it)),
+    adjudicate: canEdit && countOtherAnnotators(scan, pseudonym) >= OTHERS_FOR_ADJUDICATION,
   };
   const mode = MODES.find((it) => it === filters.value.mode && allowed[it]);
   const setMode = (mode = ""): void => filters.set({ mode });
@@ -75,7 +77,7 @@ export default function Scan({ member, id }: Id): ReactElement {
   ) : (
     <>
       {MODES.filter((it) => allowed[it]).map(button)}
-      {current &&
+      {isCurrent &&
         member !== session.member &&
         session.can("annotator") &&
         scan.annotations.length > 0 &&
@@ -96,8 +98,8 @@ export default function Scan({ member, id }: Id): ReactElement {
     >
       <Loaded query={query}>
         {(scan) =>
-          first ? (
-            <Images {...{ scan, version, mode, setMode }} views={[first, ...rest]} edits={Boolean(edits)} />
+          firstView ? (
+            <Images {...{ scan, version, mode, setMode }} views={[firstView, ...otherViews]} edits={Boolean(canEdit)} />
           ) : (
             <>
               <Summary {...{ scan, version }} viewable={false} blind={false} />
@@ -120,16 +122,16 @@ interface ImagesProps {
   edits: boolean;
 }
 
-function Images({ scan, version, views, mode, setMode, edits }: ImagesProps): ReactElement {
+function Images({ scan, version, views, mode, setMode, edits: canEdit }: ImagesProps): ReactElement {
   const t = useText("scan");
   const viewer = useViewer(scan.record, views);
   const { pseudonym } = useSession().account;
   const [proposed, setProposed] = useState(false);
   const [revealed, setRevealed] = useState(false);
   // A user who could become the second annotator sees the first annotator's shapes only on request.
-  const blind = edits && scan.review?.state === "proposed" && !revealed && !hasAnswered(scan, pseudonym);
-  const needsThird =
-    edits && scan.review?.state === "contested" && countOtherAnnotators(scan, pseudonym) < OTHERS_FOR_ADJUDICATION;
+  const blind = canEdit && scan.review?.state === "proposed" && !revealed && !hasAnswered(scan, pseudonym);
+  const needsThirdPerson =
+    canEdit && scan.review?.state === "contested" && countOtherAnnotators(scan, pseudonym) < OTHERS_FOR_ADJUDICATION;
   async function onSaved(outcome: string): Promise<void> {
     await reload();
     announce(t.code("outcome", outcome));
@@ -144,7 +146,7 @@ function Images({ scan, version, views, mode, setMode, edits }: ImagesProps): Re
       <Summary {...{ scan, version, blind }} viewable />
       {proposed && <Note tone="suspended">{t("outcome.proposed")}</Note>}
       <Stack>
-        {needsThird && <Note>{t("needsThird")}</Note>}
+        {needsThirdPerson && <Note>{t("needsThird")}</Note>}
         {blind && (
           <Note>
             <p>{t("blind")}</p>

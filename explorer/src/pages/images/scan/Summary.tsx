@@ -1,4 +1,4 @@
-/** The verdict of a scan's page: how far the scan is reviewed, and with which result. */
+/** The summary at the top of a scan's page: the state of the review and its result. */
 import type { ReactElement } from "react";
 import { usePerson } from "../../../api/session";
 import { Notices } from "../../../records/Notices";
@@ -14,7 +14,7 @@ interface Props {
   scan: ScanData;
   version?: number;
   viewable: boolean;
-  /** Whether the user must not learn the first annotator's answer. */
+  /** Whether to hide the first annotator's result, so that the user can annotate independently. */
   blind: boolean;
 }
 
@@ -52,35 +52,37 @@ function Result({ scan: { record, content, review, annotations } }: { scan: Scan
     );
   }
   const { annotation, categories } = factsOf(record);
-  const agreed =
+  const endorsementText =
     annotation === "agreed" &&
     t("partnersAgree", { partners: format.list(record.public.endorsed_by.map(members.name)) });
-  // Without the node's comparison, only the ledger's public fact is known.
+  // If the node has not compared the annotations, fall back to the annotation status that is public on the ledger.
   if (!review || review.state === "none") {
-    const tone = annotation === "reviewed" || agreed ? "valid" : "neutral";
+    const tone = annotation === "reviewed" || endorsementText ? "valid" : "neutral";
     return (
-      <Verdict tone={tone}>{agreed || t.code("verdict", content?.adjudication ? "adjudicated" : annotation)}</Verdict>
+      <Verdict tone={tone}>
+        {endorsementText || t.code("verdict", content?.adjudication ? "adjudicated" : annotation)}
+      </Verdict>
     );
   }
   const { state, annotators, overlap, objects, consensus } = review;
-  const open = objects.filter((it) => !it.settled).length;
+  const unsettledCount = objects.filter((it) => !it.settled).length;
   const isSettled = state === "reviewed" || state === "adjudicated";
   const foundNothing = isSettled ? consensus.length === 0 : state === "proposed" && annotations.length === 0;
   if (isSettled && foundNothing && categories.length > 0) {
     return (
-      <Verdict tone="suspended" then={agreed}>
+      <Verdict tone="suspended" then={endorsementText}>
         {t("threatUnseen")}
       </Verdict>
     );
   }
-  const measured =
+  const overlapText =
     typeof overlap === "number" &&
     !foundNothing &&
     t("measured", { annotators, overlap: format.number(overlap, { style: "percent" }) });
   return (
-    <Verdict tone={toneOf(state)} then={[measured, agreed].filter(Boolean).join(" ")}>
-      {state === "contested" && open > 0
-        ? t("disagree", { open, total: objects.length })
+    <Verdict tone={toneOf(state)} then={[overlapText, endorsementText].filter(Boolean).join(" ")}>
+      {state === "contested" && unsettledCount > 0
+        ? t("disagree", { open: unsettledCount, total: objects.length })
         : t.code(foundNothing ? "nothing" : "verdict", state)}
     </Verdict>
   );

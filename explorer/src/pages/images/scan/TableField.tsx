@@ -1,4 +1,4 @@
-/** The editor's choice of a label table. */
+/** The editor's drop-down list for choosing a label table. */
 import type { ReactElement } from "react";
 import { useText } from "../../../text";
 import { Note } from "../../../ui/feedback";

@@ -7,7 +7,7 @@ import css from "./scan.module.css";
 import type { TableChoice } from "./table";
 import { TOOLS, type Tools } from "./tools";
 
-/** A larger table gets a drop-down list instead of a button for each label. */
+/** With more labels than this, the toolbar shows a drop-down list instead of one button per label. */
 const MAX_BUTTONS = 24;
 
 interface Props {
@@ -60,8 +60,8 @@ function LabelPicker({ tools, choice: { labels = [], classes, offered } }: Props
         <Swatch colour={classes.colour(tools.label ?? "")} />
         <select aria-label={t("label")} value={tools.label} onChange={(it) => tools.pickLabel(it.target.value)}>
           <option value="">{t("label")}</option>
-          {labels.map((it, at) => (
-            <option key={it} value={it}>{`${at + 1} ${classes.fullName(it)}`}</option>
+          {labels.map((it, index) => (
+            <option key={it} value={it}>{`${index + 1} ${classes.fullName(it)}`}</option>
           ))}
         </select>
       </>
@@ -69,14 +69,14 @@ function LabelPicker({ tools, choice: { labels = [], classes, offered } }: Props
   }
   return (
     <>
-      {labels.map((label, at) => (
+      {labels.map((label, index) => (
         <Button
           key={label}
           title={classes.fullName(label)}
           aria-pressed={label === tools.label}
           onClick={() => tools.pickLabel(label)}
         >
-          <kbd>{at + 1}</kbd> <Swatch colour={classes.colour(label)} /> <span>{classes.name(label)}</span>
+          <kbd>{index + 1}</kbd> <Swatch colour={classes.colour(label)} /> <span>{classes.name(label)}</span>
         </Button>
       ))}
     </>

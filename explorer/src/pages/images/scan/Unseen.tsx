@@ -1,4 +1,7 @@
-/** Keeps a user from saving "nothing there" for a view that the light table has not shown, unless the user confirms. */
+/**
+ * Asks for a confirmation before the user saves a scan without any shapes, if some of its views have not been
+ * displayed.
+ */
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../../text";
 import { Note } from "../../../ui/feedback";
@@ -8,7 +11,7 @@ import type { Viewer } from "./viewer";
 export function Unseen({ viewer }: { viewer: Viewer }): ReactElement | null {
   const t = useText("scan");
   const format = useFormat();
-  // The editor refuses to save while the chosen view loads.
+  // Ignore the current view while it is loading, because the editor already refuses to save during that time.
   const unseen = viewer.unseen.filter((it) => it !== viewer.index || !viewer.pixels?.isPending);
   if (unseen.length === 0) return null;
   const views = format.list(unseen.map((it) => format.number(it + 1)));

@@ -21,25 +21,29 @@ export interface Classes {
   colour: (code: string) => string;
 }
 
-/** A label's position in `codes` decides its colour, so that it has the same colour in every scan of its table. */
+/**
+ * Assigns names and colours to labels. The colour depends on the label's position in `codes`, so it is the same in all
+ * scans that use the same label table.
+ */
 export function classesOf(codes: string[], descriptions: Record<string, string> = {}): Classes {
-  const described = new Map(Object.entries(descriptions));
-  const uses = new Map<string, number>();
-  for (const text of described.values()) uses.set(text, (uses.get(text) ?? 0) + 1);
-  const fullName = (code: string): string => (described.has(code) ? `${described.get(code)} (${code})` : code);
+  const descriptionByCode = new Map(Object.entries(descriptions));
+  const descriptionCounts = new Map<string, number>();
+  for (const text of descriptionByCode.values()) descriptionCounts.set(text, (descriptionCounts.get(text) ?? 0) + 1);
+  const fullName = (code: string): string =>
+    descriptionByCode.has(code) ? `${descriptionByCode.get(code)} (${code})` : code;
   return {
     fullName,
     name(code) {
-      const text = described.get(code);
-      return text && uses.get(text) === 1 ? text : fullName(code);
+      const text = descriptionByCode.get(code);
+      return text && descriptionCounts.get(text) === 1 ? text : fullName(code);
     },
     colour: (code) => COLOURS[codes.indexOf(code) % COLOURS.length] ?? UNLABELLED,
   };
 }
 
-/** Returns the classes of a scan's stored annotations. */
+/** Returns the names and colours for the labels of a scan's stored annotations. */
 export function useClasses({ labels, annotations }: ScanData): Classes {
   const table = useLabelTables().data?.tables.find((it) => it.sha256 === labels?.table?.sha256);
-  const used = [...new Set(annotations.map((it) => it.label))].sort();
-  return classesOf(table?.labels ?? used, table?.descriptions ?? labels?.descriptions);
+  const usedCodes = [...new Set(annotations.map((it) => it.label))].sort();
+  return classesOf(table?.labels ?? usedCodes, table?.descriptions ?? labels?.descriptions);
 }

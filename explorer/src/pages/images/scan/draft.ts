@@ -1,4 +1,4 @@
-/** The user's work in the editor, with undo for its shapes. It stays in the tab's storage until it is saved. */
+/** The user's unsaved work in the editor, which is kept in the tab's storage. Changes to shapes can be undone. */
 import { useState } from "react";
 import { useSession } from "../../../api/session";
 import { useDraft } from "../../../ui/state";
@@ -7,7 +7,7 @@ import type { Mark, ScanData } from "./record";
 
 const MAX_UNDO = 200;
 
-/** An annotator saves one answer. An adjudicator saves the scan's final shapes. */
+/** The user's task. An annotator saves their own shapes; an adjudicator saves the scan's final shapes. */
 export type Task = "annotate" | "adjudicate";
 
 /**
@@ -31,14 +31,17 @@ export interface Marks {
   all: DraftMark[];
   /** Whether the shapes differ from those with which the editor starts. */
   changed: boolean;
-  /** Consecutive changes with the same `step`, such as the keystrokes in one field, are undone together. */
+  /**
+   * Replaces all shapes. Consecutive changes with the same `step`, such as the keystrokes in one field, are undone
+   * together.
+   */
   set: (marks: DraftMark[], step?: string) => void;
-  update: (at: number, changes: Partial<DraftMark>, step?: string) => void;
-  remove: (at: number) => void;
+  update: (markIndex: number, changes: Partial<DraftMark>, step?: string) => void;
+  remove: (markIndex: number) => void;
   undo?: () => void;
   redo?: () => void;
   selected?: number;
-  select: (at: number | undefined) => void;
+  select: (markIndex: number | undefined) => void;
 }
 
 interface Binding<T> {
@@ -53,7 +56,7 @@ export interface EditorDraft {
   /** The keys of the objects on which the adjudicator has decided. */
   decided: Binding<string[]>;
   reason: Binding<string>;
-  /** Whether anything would be lost without a save. */
+  /** Whether the draft has unsaved changes. */
   changed: boolean;
   clear: () => void;
 }
@@ -62,11 +65,11 @@ export const markOf = ({ image, label, shape }: Mark): Mark => ({ image, label, 
 
 export function useEditorDraft(scan: ScanData, task: Task): EditorDraft {
   const { pseudonym } = useSession().account;
-  const own: DraftMark[] = scan.annotations.filter((it) => it.author === pseudonym).map(markOf);
-  const start = task === "adjudicate" ? proposalFor(scan) : { marks: own, decided: [] };
+  const ownMarks: DraftMark[] = scan.annotations.filter((it) => it.author === pseudonym).map(markOf);
+  const start = task === "adjudicate" ? proposalFor(scan) : { marks: ownMarks, decided: [] };
   const initial = { ...start, table: "", reason: "" };
-  // `decided` is fixed at the user's first change. An object that appears later is not among the draft's shapes, so it
-  // must not count as decided.
+  // Store `decided` in the draft as soon as the user changes anything. Otherwise an object that a colleague adds later
+  // could count as decided, although the draft has no shape for it.
   const draft = useDraft(`${task}:${scan.record.id}`, initial, "decided");
   return {
     marks: useMarks(draft.bind("marks"), start.marks),
@@ -100,13 +103,13 @@ function useMarks({ value: all, onChange }: Binding<DraftMark[]>, start: DraftMa
   return {
     ...{ all, set, selected, select },
     changed: JSON.stringify(all.map(markOf)) !== JSON.stringify(start.map(markOf)),
-    update: (at, changes, step) =>
+    update: (markIndex, changes, step) =>
       set(
-        all.map((it, index) => (index === at ? { ...it, ...changes } : it)),
+        all.map((it, index) => (index === markIndex ? { ...it, ...changes } : it)),
         step,
       ),
-    remove(at) {
-      set(all.toSpliced(at, 1));
+    remove(markIndex) {
+      set(all.toSpliced(markIndex, 1));
       select(undefined);
     },
     undo: before && (() => restore(before, past.slice(0, -1), [...future, all])),

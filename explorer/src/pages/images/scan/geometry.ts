@@ -13,13 +13,13 @@ export const DECIMAL = /^(0|[1-9]\d{0,6})(\.\d{1,9})?$/;
 export const clamp = (value: number, low: number, high: number): number => Math.min(Math.max(value, low), high);
 export const distance = (a: Point, b: Point): number => Math.hypot(a.x - b.x, a.y - b.y);
 
-/** Returns the nearest pixel corner of the image. */
+/** Rounds a point to whole pixels, and clamps it to the image. */
 export const snap = ({ x, y }: Point, image: Size): Point => ({
   x: clamp(Math.round(x), 0, image.width),
   y: clamp(Math.round(y), 0, image.height),
 });
 
-/** The corners of a box run clockwise from its top left. */
+/** Returns a shape's corners. For a box, they are in clockwise order from the top left. */
 export function cornersOf({ box, polygon }: Shape): Point[] {
   if (polygon) return polygon.map(({ x, y }) => ({ x: Number(x), y: Number(y) }));
   const x = Number(box.x);
@@ -52,16 +52,16 @@ export const polygonThrough = (points: Point[]): Shape => ({
 });
 
 /** Moves a shape, at most to the edge of the image. */
-export function moved(shape: Shape, by: Point, image: Size): Shape {
+export function moved(shape: Shape, offset: Point, image: Size): Shape {
   const corners = cornersOf(shape);
   const { x, y, width, height } = boundsOf(corners);
-  const across = clamp(by.x, -x, image.width - x - width);
-  const down = clamp(by.y, -y, image.height - y - height);
-  const points = corners.map((it) => snap({ x: it.x + across, y: it.y + down }, image));
+  const dx = clamp(offset.x, -x, image.width - x - width);
+  const dy = clamp(offset.y, -y, image.height - y - height);
+  const points = corners.map((it) => snap({ x: it.x + dx, y: it.y + dy }, image));
   return shape.box ? boxAround(points) : polygonThrough(points);
 }
 
-/** Moves one corner. A box keeps the opposite corner. */
+/** Moves one corner. In a box, the opposite corner stays in place. */
 export function reshaped(shape: Shape, corner: number, to: Point, image: Size): Shape {
   if (shape.polygon) return { polygon: shape.polygon.with(corner, { x: String(to.x), y: String(to.y) }) };
   return boxAround([snap(cornersOf(shape)[(corner + 2) % 4] ?? to, image), to]);
@@ -70,7 +70,7 @@ export function reshaped(shape: Shape, corner: number, to: Point, image: Size): 
 /** Returns the reason for which the node would refuse a shape. */
 export function problemOf(shape: Shape, image: Size): "outside" | "flat" | undefined {
   const corners = cornersOf(shape);
-  // The sum of two decimals may exceed the edge by a rounding error.
+  // Allow a small tolerance, because floating-point rounding can put `x + width` just beyond the edge.
   if (corners.some(({ x, y }) => x > image.width + 1e-9 || y > image.height + 1e-9)) return "outside";
   const [a] = corners;
   const b = a && corners.find((it) => distance(it, a) > 0);

@@ -12,13 +12,13 @@ export interface MatchedObject extends ScanObject {
 export function objectsOf({ review, annotations }: ScanData): MatchedObject[] {
   const byId = new Map(annotations.map((it) => [it.id, it]));
   const find = (ids: string[]): Annotation[] => ids.flatMap((id) => byId.get(id) ?? []);
-  const single = ({ id, image, review }: Annotation): ScanObject => ({
+  const asSeparateObject = ({ id, image, review }: Annotation): ScanObject => ({
     ...{ image, annotations: [id], overlap: 1, unanimous: true, settled: true },
     consensus: review === "rejected" ? undefined : id,
   });
-  return (review?.objects.length ? review.objects : annotations.map(single)).map((object, at) => ({
+  return (review?.objects.length ? review.objects : annotations.map(asSeparateObject)).map((object, index) => ({
     ...object,
-    number: at + 1,
+    number: index + 1,
     marks: find(object.annotations),
     accepted: find(object.annotations.filter((id) => id === object.consensus || review?.consensus.includes(id))),
   }));

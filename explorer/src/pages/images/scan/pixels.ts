@@ -1,4 +1,7 @@
-/** The grey values of a view, and their mapping to the screen. A browser's own decoder would reduce them to 8 bits. */
+/**
+ * Decodes an image's grey values and maps them to the screen. The browser's decoder is not used, because it would
+ * reduce them to 8 bits.
+ */
 // Do not upgrade to fast-png 8. It inflates with fflate, which loses data in runs of more than 128 KiB of literals, and
 // noisy scans have such runs.
 import { decode, type DecodedPng } from "fast-png";
@@ -7,17 +10,20 @@ import { type } from "../../../records/scans/scans";
 import { type Bounds, clamp, type Point, type Size } from "./geometry";
 import { type Id, type View } from "./record";
 
-/** The node's widest preview, and the largest canvas that every browser draws. */
+/**
+ * The node renders previews up to `MAX_WIDTH` pixels wide. Every browser can draw a canvas of up to `MAX_PIXELS`
+ * pixels.
+ */
 const MAX_WIDTH = 8192;
 const MAX_PIXELS = 16_000_000;
 const WHITE = 65_535;
 /** The share of the pixels that may exceed the recorded bit depth, such as those of defective detector cells. */
 const MAX_OUTLIER_SHARE = 0.01;
-/** The share of the darkest, and of the brightest pixels that automatic levels ignore. */
+/** Automatic levels ignore this fraction of the pixels at the dark end, and the same fraction at the bright end. */
 const TRIMMED_SHARE = 0.0001;
 
 export interface Pixels extends DecodedPng {
-  /** The values that are black and white before any adjustment. */
+  /** Before any adjustment, the value `low` is shown as black and `high` as white. */
   low: number;
   high: number;
   /** Whether the values need more bits than the record states. */
@@ -29,7 +35,7 @@ export interface Pixels extends DecodedPng {
 export interface Levels {
   /** The value that appears as middle grey, from 0 (`low`) to 1 (`high`). */
   centre: number;
-  /** Every 10 steps halve the range of values between black and white. */
+  /** The contrast. Each increase of 10 halves the range of values between black and white. */
   contrast: number;
   invert: boolean;
 }
@@ -41,7 +47,8 @@ export async function loadPixels({ member, id }: Id, view: View): Promise<Pixels
   const width = clamp(Math.floor(Math.sqrt((MAX_PIXELS * view.width) / view.height)), 16, MAX_WIDTH);
   const params = { path: { type, id, sha256: view.sha256 }, query: { member, width, depth: 16 } };
   const png = decode(await ok(api.GET("/v1/records/{type}/{id}/files/{sha256}", { params, parseAs: "arrayBuffer" })));
-  // The node never enlarges a file, and rounds the height of a reduced one.
+  // Compare with the expected preview size. The node never enlarges an image, and rounds the height when it scales one
+  // down.
   const contradicts =
     png.width !== Math.min(width, view.width) || Math.abs(png.height - (png.width * view.height) / view.width) >= 1;
   return { ...png, ...rangeOf(png, view.bit_depth), contradicts };
@@ -53,8 +60,8 @@ function histogram({ data, width, channels, depth }: DecodedPng, area: Bounds): 
   for (let row = area.y; row < area.y + area.height; row++) {
     const start = (row * width + area.x) * channels;
     const end = start + area.width * channels;
-    for (let at = start; at < end; at++) {
-      const value = data[at] ?? 0;
+    for (let offset = start; offset < end; offset++) {
+      const value = data[offset] ?? 0;
       counts[value] = (counts[value] ?? 0) + 1;
     }
   }
@@ -63,7 +70,10 @@ function histogram({ data, width, channels, depth }: DecodedPng, area: Bounds): 
 
 const sum = (counts: Uint32Array): number => counts.reduce((total, it) => total + it, 0);
 
-/** Returns the lowest and the highest value, without the few samples at either end that a detector's faults cause. */
+/**
+ * Returns the lowest and the highest value. A few outliers at each end are ignored, because they may come from
+ * defective detector cells.
+ */
 function extremes(counts: Uint32Array): [low: number, high: number] {
   const total = sum(counts);
   const ignored = total > 100 ? Math.ceil(total * TRIMMED_SHARE) : 0;
@@ -76,21 +86,25 @@ function extremes(counts: Uint32Array): [low: number, high: number] {
  * Returns the values to show as black and white. They follow from the recorded bit depth, unless the pixels contradict
  * it. The node's thumbnails use the same rule.
  */
-function rangeOf(png: DecodedPng, recorded = 0): Pick<Pixels, "low" | "high" | "exceedsDepth"> {
+function rangeOf(png: DecodedPng, recordedBits = 0): Pick<Pixels, "low" | "high" | "exceedsDepth"> {
   if (png.depth < 16) return { low: 0, high: 255, exceedsDepth: false };
   const counts = histogram(png, { x: 0, y: 0, width: png.width, height: png.height });
   // Ignore saturated pixels, because they are possible at every bit depth.
   counts[0] = counts[WHITE] = 0;
   const fits = ({ low, high }: { low: number; high: number }): boolean =>
     sum(counts) - sum(counts.subarray(low, high + 1)) <= MAX_OUTLIER_SHARE * png.data.length;
-  const lower = (bits: number) => ({ low: 0, high: 2 ** bits - 1 });
+  const rangeForBits = (bits: number) => ({ low: 0, high: 2 ** bits - 1 });
   // If zero means white in a TIFF file, the node inverts the values over all 16 bits. They are then at the top of the
   // range.
-  const stated =
-    recorded > 0 && recorded < 16 ? [lower(recorded), { low: WHITE + 1 - 2 ** recorded, high: WHITE }] : [];
-  // Many records state the 16 bits of the file, although the detector has 12.
-  const range = [...stated, lower(12), ...(recorded === 16 ? [] : [lower(14)])].find(fits) ?? lower(16);
-  return { ...range, exceedsDepth: stated.length > 0 && !stated.includes(range) };
+  const recordedRanges =
+    recordedBits > 0 && recordedBits < 16
+      ? [rangeForBits(recordedBits), { low: WHITE + 1 - 2 ** recordedBits, high: WHITE }]
+      : [];
+  // Also try 12 bits: many records state the file's depth of 16 bits, although the detector uses only 12.
+  const range =
+    [...recordedRanges, rangeForBits(12), ...(recordedBits === 16 ? [] : [rangeForBits(14)])].find(fits) ??
+    rangeForBits(16);
+  return { ...range, exceedsDepth: recordedRanges.length > 0 && !recordedRanges.includes(range) };
 }
 
 /** Converts a point in the original image to a pixel of the preview, which may be smaller. */
@@ -102,8 +116,8 @@ const locate = (pixels: Pixels, image: Size, { x, y }: Point): Point => ({
 /** Returns the grey value, or the red, green and blue values. */
 export function valuesAt(pixels: Pixels, image: Size, point: Point): number[] {
   const { x, y } = locate(pixels, image, point);
-  const at = (y * pixels.width + x) * pixels.channels;
-  return [...pixels.data.subarray(at, at + pixels.channels)];
+  const offset = (y * pixels.width + x) * pixels.channels;
+  return [...pixels.data.subarray(offset, offset + pixels.channels)];
 }
 
 /** Returns the levels that stretch the values in a rectangle over the full range from black to white. */
@@ -135,12 +149,12 @@ export function paint(canvas: HTMLCanvasElement, pixels: Pixels, levels: Levels)
   const { data, channels } = pixels;
   const image = new ImageData(pixels.width, pixels.height);
   const rgba = image.data;
-  const next = channels < 3 ? 0 : 1;
+  const channelStep = channels < 3 ? 0 : 1;
   let target = 0;
   for (let source = 0; source < data.length; source += channels, target += 4) {
     rgba[target] = lookup[data[source] ?? 0] ?? 0;
-    rgba[target + 1] = lookup[data[source + next] ?? 0] ?? 0;
-    rgba[target + 2] = lookup[data[source + 2 * next] ?? 0] ?? 0;
+    rgba[target + 1] = lookup[data[source + channelStep] ?? 0] ?? 0;
+    rgba[target + 2] = lookup[data[source + 2 * channelStep] ?? 0] ?? 0;
     rgba[target + 3] = 255;
   }
   canvas.getContext("2d")?.putImageData(image, 0, 0);

@@ -61,7 +61,7 @@ export interface ScanData {
   record: StoredRecord;
   /** Absent if this node does not hold the document. */
   content?: Content;
-  /** Absent for an earlier version. */
+  /** The node's comparison of the annotations; absent for an earlier version. */
   review?: Review;
   /** The table and the descriptions of the labels; absent for an earlier version. */
   labels?: Schemas["ScanLabels"];
@@ -80,7 +80,7 @@ export const isFinal = ({ content }: Pick<ScanData, "content">, { id }: Annotati
 export const hasAnswered = ({ authors }: ScanData, pseudonym?: string | null): boolean =>
   authors.some((it) => it === pseudonym);
 
-/** Returns the number of the scan's annotators, without the person with this pseudonym. */
+/** Counts the scan's annotators, excluding the person with `pseudonym`. */
 export const countOtherAnnotators = (scan: ScanData, pseudonym?: string | null): number =>
   (scan.review?.annotators ?? 0) - Number(scan.review?.authors.some((it) => it === pseudonym) ?? false);
 
@@ -98,8 +98,8 @@ export async function readScan({ member, id }: Id, version?: number): Promise<Sc
   const content = (record.record ?? undefined) as Content | undefined;
   const annotations = content?.annotations?.filter((it) => it.shape) ?? [];
   const shapeAuthors = annotations.filter((it) => !isFinal({ content }, it)).flatMap((it) => it.author ?? []);
-  const answered = review?.authors ?? content?.answers?.flatMap((it) => it.author ?? []) ?? [];
-  return { record, content, review, labels, annotations, authors: [...new Set([...answered, ...shapeAuthors])] };
+  const answerAuthors = review?.authors ?? content?.answers?.flatMap((it) => it.author ?? []) ?? [];
+  return { record, content, review, labels, annotations, authors: [...new Set([...answerAuthors, ...shapeAuthors])] };
 }
 
 /** Loads a scan. Each read is reported to the owner, so ledger events do not refetch this query. */
@@ -114,8 +114,8 @@ export function useScan(id: Id, version?: number): UseQueryResult<ScanData> {
 export const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: [SCANS.section] });
 
 /**
- * Returns a function that names an annotator: by account name if the pseudonym can be resolved, and otherwise by a
- * number.
+ * Returns a function that formats an annotator's pseudonym: as the account name if that is known, and otherwise as a
+ * numbered annotator.
  */
 export function useAuthor({ authors }: ScanData): (pseudonym: string | undefined) => string {
   const t = useText("scan");
@@ -123,7 +123,7 @@ export function useAuthor({ authors }: ScanData): (pseudonym: string | undefined
   return (it) => (it ? (person(it) ?? t("annotatorNo", { number: authors.indexOf(it) + 1 })) : t("unnamed"));
 }
 
-/** Returns a function that names the annotator or adjudicator who drew an annotation. */
+/** Returns a function that maps an annotation to the display name of the annotator or adjudicator who drew it. */
 export function useAnnotationAuthor(scan: ScanData): (annotation: Annotation) => string {
   const t = useText("scan");
   const person = usePerson();

@@ -16,7 +16,7 @@ export interface TableChoice {
   current?: Taxonomy;
   chosen?: Taxonomy;
   choose: (name: string) => void;
-  /** The codes of the chosen table; absent if the node lacks its file. */
+  /** The label codes of the chosen table; absent if this node does not hold the table's file. */
   labels?: string[];
   classes: Classes;
   /** Creates a shape's label from a code of the chosen table. */
@@ -49,16 +49,16 @@ function defaultOf(tables: LabelTable[]): LabelTable | undefined {
 
 export function useTableChoice(scan: ScanData, tables: LabelTable[], work: EditorDraft): TableChoice {
   const { member } = useSession();
-  const stored = useClasses(scan);
-  // The table chosen for a scan that has none is remembered for the next such scans. Changing an existing table affects
-  // only that scan.
+  const storedClasses = useClasses(scan);
+  // If a scan has no table yet, remember the user's choice as the default for other scans without a table. If it has
+  // one, the choice applies only to that scan.
   const remembered = useDraft("label-table", { table: "" });
   const current = scan.labels?.table ?? scan.content?.taxonomy;
-  const usable = tables.filter((it) => it.owner === member || it.owner === COMMON);
-  const isListed = !current || usable.some((it) => nameOf(it) === nameOf(current));
-  const offered = isListed ? usable : [current, ...usable];
-  const wanted = current ? work.table.value : remembered.value.table;
-  const chosen = offered.find((it) => nameOf(it) === wanted) ?? current ?? defaultOf(usable);
+  const usableTables = tables.filter((it) => it.owner === member || it.owner === COMMON);
+  const isCurrentUsable = !current || usableTables.some((it) => nameOf(it) === nameOf(current));
+  const offered = isCurrentUsable ? usableTables : [current, ...usableTables];
+  const requestedName = current ? work.table.value : remembered.value.table;
+  const chosen = offered.find((it) => nameOf(it) === requestedName) ?? current ?? defaultOf(usableTables);
   const chosenTable = chosen && tables.find((it) => nameOf(it) === nameOf(chosen));
   const changesTable = current && chosen && nameOf(current) !== nameOf(chosen);
   const meaningChangeOf: TableChoice["meaningChangeOf"] = ({ label, sense }) => {
@@ -76,6 +76,6 @@ export function useTableChoice(scan: ScanData, tables: LabelTable[], work: Edito
     chosen: chosen && { table: chosen.table, version: chosen.version },
     choose: current ? work.table.onChange : remembered.bind("table").onChange,
     labels: chosen ? chosenTable?.labels : [],
-    classes: chosenTable ? classesOf(chosenTable.labels, chosenTable.descriptions) : stored,
+    classes: chosenTable ? classesOf(chosenTable.labels, chosenTable.descriptions) : storedClasses,
   };
 }

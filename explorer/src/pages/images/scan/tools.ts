@@ -9,7 +9,7 @@ export type Tool = "select" | "box" | "polygon";
 export type KeyPress = KeyboardEvent | ReactKeyboardEvent;
 
 export const TOOLS: Record<string, Tool> = { v: "select", b: "box", p: "polygon" };
-/** Digits that follow each other within this time form one label number. */
+/** Digits typed within this many milliseconds of each other form one number: 1 and then 2 selects label 12. */
 const DIGITS_MS = 700;
 
 export interface Tools {
@@ -32,18 +32,18 @@ export interface Tools {
 export function useTools(viewer: Viewer, marks: Marks, { labels, labelled, labelOf }: TableChoice): Tools {
   const [tool, setTool] = useState<Tool>("box");
   const [picked, setPicked] = useState<Label>({ label: "" });
-  const [open, setOpen] = useState({ image: 0, corners: [] as Point[] });
+  const [openPolygon, setOpenPolygon] = useState({ image: 0, corners: [] as Point[] });
   const digits = useRef({ number: 0, time: 0 });
-  // The user may have switched to another table after picking the label.
+  // Use the picked label only if the current table contains it. The user may have switched tables since picking it.
   const label = labels?.includes(picked.label) ? labelOf(picked) : "";
-  const corners = open.image === viewer.index ? open.corners : [];
-  const setCorners = (corners: Point[]): void => setOpen({ image: viewer.index, corners });
+  const corners = openPolygon.image === viewer.index ? openPolygon.corners : [];
+  const setCorners = (corners: Point[]): void => setOpenPolygon({ image: viewer.index, corners });
   const { selected, redo } = marks;
   const selectedMark = selected === undefined ? undefined : marks.all[selected];
   const remove = selected === undefined ? undefined : () => marks.remove(selected);
   const undo = corners.length > 0 ? () => setCorners(corners.slice(0, -1)) : marks.undo;
 
-  /** A shape without a label stays selected, so that the next number key labels it. */
+  /** Adds a shape. If it has no label yet, it stays selected, so that the user can press a digit to choose one. */
   function add(shape: Shape): void {
     marks.set([...marks.all, { image: viewer.index, ...labelled(label), shape }]);
     marks.select(label ? undefined : marks.all.length);
@@ -64,8 +64,8 @@ export function useTools(viewer: Viewer, marks: Marks, { labels, labelled, label
     if (selected !== undefined) marks.update(selected, labelled(label), `${selected} label`);
   }
   function typeDigit(digit: number, time: number): void {
-    const longer = digits.current.number * 10 + digit;
-    const number = time - digits.current.time < DIGITS_MS && labels?.[longer - 1] ? longer : digit;
+    const combinedNumber = digits.current.number * 10 + digit;
+    const number = time - digits.current.time < DIGITS_MS && labels?.[combinedNumber - 1] ? combinedNumber : digit;
     digits.current = { number, time };
     const label = labels?.[number - 1];
     if (label) pickLabel(label);

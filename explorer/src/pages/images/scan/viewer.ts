@@ -22,7 +22,7 @@ export interface Viewer {
   index: number;
   view: View;
   choose: (index: number) => void;
-  /** Absent for a format of which the node has no preview. */
+  /** The query for the view's pixels; absent if the node cannot render a preview of the file's format. */
   pixels?: UseQueryResult<Pixels>;
   /** The indexes of the views whose pixels have not been shown. */
   unseen: number[];
@@ -35,7 +35,7 @@ export interface Viewer {
   toImage: (point: Point) => Point;
   /** Zooms around a point of the pane, by default its centre. */
   zoomBy: (factor: number, around?: Point) => void;
-  /** Moves the image by screen pixels. */
+  /** Moves the image by an offset in screen pixels. */
   pan: (by: Point) => void;
   fit: () => void;
   /** Zooms to a part of a view. */
@@ -57,7 +57,7 @@ export function useViewer(id: StoredRecord, views: [View, ...View[]]): Viewer {
   const [levels, setLevels] = useState(NEUTRAL);
   const [overlay, setOverlay] = useState(true);
   const enabled = hasPreview(view.format);
-  // Each request is reported to the owner as a read of the file.
+  // Never refetch automatically, because each request is reported to the owner as a read of the file.
   const pixels = useQuery({
     queryKey: ["pixels", id.member, id.id, view.sha256, view.bit_depth, id.withdrawn],
     queryFn: () => loadPixels(id, view),
@@ -70,17 +70,17 @@ export function useViewer(id: StoredRecord, views: [View, ...View[]]): Viewer {
   if (pixels.data && !seen.includes(view.sha256)) setSeen([...seen, view.sha256]);
 
   const fitScale = Math.min(pane.width / view.width, pane.height / view.height);
-  const limit = (zoom: number): number => clamp(zoom, 1, Math.max(1, MAX_SCALE / fitScale));
+  const clampZoom = (zoom: number): number => clamp(zoom, 1, Math.max(1, MAX_SCALE / fitScale));
   /**
    * Clamps the camera. An image that is smaller than the pane is centred, and a larger one leaves no gap at the edges.
    */
-  function bounded({ x, y, zoom: wanted }: typeof FIT_CAMERA): typeof FIT_CAMERA {
-    const zoom = limit(wanted);
-    const within = (centre: number, side: keyof Size): number => {
+  function clampCamera({ x, y, zoom: requestedZoom }: typeof FIT_CAMERA): typeof FIT_CAMERA {
+    const zoom = clampZoom(requestedZoom);
+    const clampCentre = (centre: number, side: keyof Size): number => {
       const half = Math.min(0.5, pane[side] / (2 * fitScale * zoom * view[side]));
       return clamp(centre, half, 1 - half);
     };
-    return { x: within(x, "width"), y: within(y, "height"), zoom };
+    return { x: clampCentre(x, "width"), y: clampCentre(y, "height"), zoom };
   }
   /**
    * Zooms around a point, and then pans. It uses an updater function, because several events may arrive before the next
@@ -88,14 +88,14 @@ export function useViewer(id: StoredRecord, views: [View, ...View[]]): Viewer {
    */
   const move = (factor: number, around: Point, by: Point): void =>
     setCamera((stored) => {
-      const before = bounded(stored);
-      const zoom = limit(before.zoom * factor);
+      const before = clampCamera(stored);
+      const zoom = clampZoom(before.zoom * factor);
       const shift = (axis: keyof Point, side: keyof Size): number =>
         ((around[axis] - pane[side] / 2) * (1 / before.zoom - 1 / zoom) - by[axis] / zoom) / (fitScale * view[side]);
       return { x: before.x + shift("x", "width"), y: before.y + shift("y", "height"), zoom };
     });
 
-  const { x, y, zoom } = bounded(camera);
+  const { x, y, zoom } = clampCamera(camera);
   const scale = fitScale * zoom;
   const middle = { x: pane.width / 2, y: pane.height / 2 };
   const origin = { x: middle.x - x * view.width * scale, y: middle.y - y * view.height * scale };
@@ -108,7 +108,7 @@ export function useViewer(id: StoredRecord, views: [View, ...View[]]): Viewer {
   return {
     ...{ id, views, view, choose, pane, setPane, zoom, scale, toImage, levels, adjust, overlay, setOverlay },
     index: views.indexOf(view),
-    unseen: views.flatMap((it, at) => (seen.includes(it.sha256) ? [] : at)),
+    unseen: views.flatMap((it, index) => (seen.includes(it.sha256) ? [] : index)),
     pixels: enabled ? pixels : undefined,
     toPane: (it) => ({ x: origin.x + it.x * scale, y: origin.y + it.y * scale }),
     zoomBy: (factor, around = middle) => move(factor, around, { x: 0, y: 0 }),

@@ -37,13 +37,13 @@ export default function Batch(): ReactElement {
   const [, navigate] = useLocation();
   const draft = useDraft<BatchMetadata>("scans", { ...BLANK, threats: [NOT_EXAMINED], fileTimes: false, used: "" });
   const faults = useFaults();
-  const running = useRef<AbortController>(null);
-  const keys = useRef(0);
+  const abortController = useRef<AbortController>(null);
+  const nextKey = useRef(0);
   const [items, setItems] = useState<Item[]>([]);
-  const [excess, setExcess] = useState(0);
+  const [rejectedTotal, setRejectedTotal] = useState(0);
   const [progress, setProgress] = useState<{ done: number; total: number }>();
   const isRunning = Boolean(progress);
-  useEffect(() => () => running.current?.abort(), [running]);
+  useEffect(() => () => abortController.current?.abort(), [abortController]);
   useEffect(() => {
     const warn = (event: Event): void => event.preventDefault();
     if (isRunning) addEventListener("beforeunload", warn);
@@ -59,34 +59,34 @@ export default function Batch(): ReactElement {
   /** Adds files to the list, and removes the finished ones. If the list would exceed the limit, no file is added. */
   function add(files: File[]): void {
     if (isRunning || files.length === 0) return;
-    const kept = items.filter((it) => !isDone(it));
-    const count = kept.length + files.length;
-    setExcess(count > MAX_FILES ? count : 0);
+    const unfinishedItems = items.filter((it) => !isDone(it));
+    const count = unfinishedItems.length + files.length;
+    setRejectedTotal(count > MAX_FILES ? count : 0);
     if (count <= MAX_FILES)
-      setItems([...kept, ...files.map((file) => ({ key: keys.current++, file, state: WAITING }))]);
+      setItems([...unfinishedItems, ...files.map((file) => ({ key: nextKey.current++, file, state: WAITING }))]);
   }
 
   async function submit(): Promise<void> {
-    const { signal } = (running.current = new AbortController());
+    const { signal } = (abortController.current = new AbortController());
     const { pseudonym } = account;
     const common = draft.value;
     if (!pseudonym) throw new ApiError("role-required");
-    const open = items.filter((it) => !isDone(it));
+    const pendingItems = items.filter((it) => !isDone(it));
     faults.refused([]);
-    setProgress({ done: 0, total: open.length });
+    setProgress({ done: 0, total: pendingItems.length });
     setItems((all) => all.map((it) => (isDone(it) ? it : { ...it, state: WAITING })));
-    const file = await startRun({ common, member, pseudonym, signal, tooLarge: t("libraryTooLarge") });
-    for (const [at, item] of open.entries()) {
+    const uploadItem = await startRun({ common, member, pseudonym, signal, tooLarge: t("libraryTooLarge") });
+    for (const [at, item] of pendingItems.entries()) {
       const report = (state: State): void => change(item.key, { state });
-      const state = await file(item, report).catch((error: Error): State => {
+      const state = await uploadItem(item, report).catch((error: Error): State => {
         // If the session has expired, stop the batch. The remaining files wait until the user logs in again.
-        if (error instanceof ApiError && error.code === "unauthorized") running.current?.abort();
+        if (error instanceof ApiError && error.code === "unauthorized") abortController.current?.abort();
         return signal.aborted ? WAITING : { is: "failed", error };
       });
-      const shared = state.is === "failed" ? (state.faults?.filter((it) => isCommon(it, common)) ?? []) : [];
-      report(shared.length > 0 ? WAITING : state);
-      if (signal.aborted || (shared.length > 0 && faults.refused(shared))) return;
-      setProgress({ done: at + 1, total: open.length });
+      const commonErrors = state.is === "failed" ? (state.faults?.filter((it) => isCommon(it, common)) ?? []) : [];
+      report(commonErrors.length > 0 ? WAITING : state);
+      if (signal.aborted || (commonErrors.length > 0 && faults.refused(commonErrors))) return;
+      setProgress({ done: at + 1, total: pendingItems.length });
     }
   }
   function finish(): void {
@@ -96,18 +96,18 @@ export default function Batch(): ReactElement {
   }
 
   const prefix = draft.value["/reference"];
-  const open = items.filter((it) => !isDone(it)).length;
+  const pendingCount = items.filter((it) => !isDone(it)).length;
   const failed = items.filter((it) => it.state.is === "failed").length;
   const current = items.find((it) => "share" in it.state);
   const batch = { fileTimes: draft.value.fileTimes, setFileTimes: draft.bind("fileTimes").onChange };
   return (
     <div className={css.form}>
       <Form
-        submit={open > 0 ? t("fileScans", { count: open }) : t("fileAll")}
+        submit={pendingCount > 0 ? t("fileScans", { count: pendingCount }) : t("fileAll")}
         onSubmit={() => submit().finally(finish)}
         // The draft is kept on purpose for the next batch, so the form must not describe it as unsubmitted input.
         draft={{ ...draft, isRestored: false }}
-        cancel={open === 0 && items.length > 0 ? c("close") : undefined}
+        cancel={pendingCount === 0 && items.length > 0 ? c("close") : undefined}
         onCancel={() => navigate("/images")}
       >
         <p>{t("batchLead")}</p>
@@ -124,14 +124,14 @@ export default function Batch(): ReactElement {
             <Field
               label={t("files")}
               hint={t("batchFilesHint", { files: MAX_FILES, limit: MAX_FILE_GIB })}
-              error={excess > 0 ? t("tooManyFiles", { count: excess, files: MAX_FILES }) : undefined}
+              error={rejectedTotal > 0 ? t("tooManyFiles", { count: rejectedTotal, files: MAX_FILES }) : undefined}
             >
               {(control) => (
                 <FileDrop
                   {...control}
                   multiple
                   onFiles={add}
-                  ref={(input) => input?.setCustomValidity(open === 0 ? t("chooseFile") : "")}
+                  ref={(input) => input?.setCustomValidity(pendingCount === 0 ? t("chooseFile") : "")}
                 >
                   <span>{t("drop")}</span>
                 </FileDrop>
@@ -169,16 +169,16 @@ export default function Batch(): ReactElement {
           <>
             <Progress label={t("batchProgress", progress)} {...progress} />
             <Actions>
-              <Button onClick={() => running.current?.abort()}>{c("stop")}</Button>
+              <Button onClick={() => abortController.current?.abort()}>{c("stop")}</Button>
               {/* The file's row can be outside the visible part of the list. */}
               {current && <span className={css.current}>{current.file.name}</span>}
               {current && <Outcome state={current.state} />}
             </Actions>
           </>
         )}
-        {!isRunning && (open < items.length || failed > 0) && (
+        {!isRunning && (pendingCount < items.length || failed > 0) && (
           <div role="status">
-            <Summary {...{ items, failed, prefix }} waiting={open - failed} />
+            <Summary {...{ items, failed, prefix }} waiting={pendingCount - failed} />
           </div>
         )}
       </Form>
@@ -224,7 +224,7 @@ interface ReferenceProps {
   change: (key: number, changes: Partial<Item>) => void;
 }
 
-// The cells are memoized, because each step of one file's progress renders the whole table.
+// The cells are memoized, because every progress update re-renders the whole table.
 const Reference = memo(function Reference({ item, prefix, isRunning, change }: ReferenceProps): ReactElement {
   const t = useText("common");
   const { state } = item;
@@ -256,8 +256,8 @@ const Outcome = memo(function Outcome({ state }: { state: State }): ReactElement
     <>
       <Status tone="ended">{text}</Status>
       {state.why && <p>{t(`why.${state.why}`, { limit: MAX_FILE_GIB })}</p>}
-      {state.faults?.map((fault, at) => (
-        <p key={at}>
+      {state.faults?.map((fault, index) => (
+        <p key={index}>
           <FaultLine fault={fault} />
         </p>
       ))}

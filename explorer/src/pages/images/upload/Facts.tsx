@@ -1,4 +1,4 @@
-/** The fields of a new scan besides its files. In a batch, they apply to every scan. */
+/** The metadata fields of a new scan. In a batch upload, their values apply to every scan. */
 import type { ComponentProps, ReactElement } from "react";
 import { zoneAt } from "../../../records/draft";
 import { isIrregular } from "../../../records/scans/cargo";
@@ -13,7 +13,10 @@ import type { Faults } from "./Faults";
 interface Props {
   draft: { value: Entry; set: (changes: Partial<Entry>) => void };
   faults: Faults;
-  /** In a batch, the reference is a prefix, and the time of capture can come from each file. */
+  /**
+   * Set for a batch upload. The reference field then holds a prefix. With `fileTimes`, each file's modification time is
+   * used as its capture time.
+   */
   batch?: { fileTimes: boolean; setFileTimes: (used: boolean) => void };
 }
 
@@ -69,7 +72,7 @@ export function Facts({ draft, faults: { errorAt, edit }, batch }: Props): React
           value={threats}
           onChange={setThreats}
           notExaminedHint={t("notExaminedHint")}
-          errorAt={(at) => errorAt(`/goods/irregularities/${at}`)}
+          errorAt={(index) => errorAt(`/goods/irregularities/${index}`)}
         />
         <div className={css.grid}>
           <div className={css.wide}>

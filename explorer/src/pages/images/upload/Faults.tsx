@@ -1,4 +1,4 @@
-/** The node's validation errors of a new scan. */
+/** Shows the validation errors that the node returns for a new scan. */
 import { type ReactElement, type RefObject, useRef, useState } from "react";
 import { flushSync } from "react-dom";
 import { useRouter } from "wouter";
@@ -13,7 +13,7 @@ export type Fault = Schemas["FaultAnswer"] & { href?: string };
 export interface Faults {
   all: Fault[];
   /** Shows the errors, and returns whether there are any. */
-  refused: (found?: Fault[]) => boolean;
+  refused: (errors?: Fault[]) => boolean;
   /** Returns the error of a field, by its pointer. */
   errorAt: (pointer: string) => string | undefined;
   /** Drops the errors of a field that the user has changed. */
@@ -30,10 +30,10 @@ export function useFaults(): Faults {
   const [all, setAll] = useState<Fault[]>([]);
   return {
     ...{ all, list },
-    refused(found = []) {
-      flushSync(() => setAll(found));
+    refused(errors = []) {
+      flushSync(() => setAll(errors));
       list.current?.focus();
-      return found.length > 0;
+      return errors.length > 0;
     },
     errorAt(pointer) {
       const fault = all.find((it) => it.pointer === pointer);
@@ -43,7 +43,7 @@ export function useFaults(): Faults {
   };
 }
 
-/** A link that opens a new tab. Leaving the form would forget the chosen files. */
+/** A link that opens in a new tab, because the chosen files would be lost if the user left the form. */
 export function NewTab({ href, children }: { href: string; children: string }): ReactElement {
   return (
     <a href={useRouter().base + href} target="_blank">
@@ -52,15 +52,15 @@ export function NewTab({ href, children }: { href: string; children: string }): 
   );
 }
 
-/** One error with its field. `files` are the scan's views. */
+/** Shows one error after the name of its field. For an error in an image, the name is taken from `files`. */
 export function FaultLine({ fault, files = [] }: { fault: Fault; files?: File[] }): ReactElement {
   const t = useText("upload", "resultEntry", "common");
   const { pointer, hint, href } = fault;
   const file = files[Number(/^\/images\/(\d+)/.exec(pointer)?.[1])];
-  const place = file?.name ?? (isWithin(pointer, "/goods/irregularities") ? t("threat") : t.code("field", pointer));
+  const fieldName = file?.name ?? (isWithin(pointer, "/goods/irregularities") ? t("threat") : t.code("field", pointer));
   return (
     <>
-      {place}: {textOf(t, fault)} <small lang="en">{hint}</small>
+      {fieldName}: {textOf(t, fault)} <small lang="en">{hint}</small>
       {href && <NewTab href={href}>{t("openExisting")}</NewTab>}
     </>
   );
@@ -74,8 +74,8 @@ export function FaultList(props: { faults: Faults; title: string; files?: File[]
         <Note tone="ended">
           <p>{title}</p>
           <ul>
-            {faults.all.map((fault, at) => (
-              <li key={at}>
+            {faults.all.map((fault, index) => (
+              <li key={index}>
                 <FaultLine {...{ fault, files }} />
               </li>
             ))}

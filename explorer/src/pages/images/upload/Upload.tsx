@@ -1,4 +1,4 @@
-/** The form that files a new scan. The node checks the record before any file is sent. */
+/** The form for uploading a new scan. The node validates the record before any file is sent. */
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import { useLocation } from "wouter";
 import { api, ApiError, requireFiled, ok, queries } from "../../../api/client";
@@ -18,11 +18,14 @@ import { Facts } from "./Facts";
 import { type Fault, FaultList, useFaults } from "./Faults";
 import { Views } from "./Views";
 
-/** Finds the scan or proposal that has the reference, so that the user need not upload the files in vain. */
-async function conflicts(member: string, reference: string): Promise<Fault[]> {
+/**
+ * Returns a validation error if a scan or proposal already uses `reference`. Checking this first avoids a wasted
+ * upload.
+ */
+async function findConflicts(member: string, reference: string): Promise<Fault[]> {
   const params = { path: { type }, query: { member, reference, outline: true } };
-  const [known] = (await ok(api.GET("/v1/records/{type}", { params }))).records;
-  if (known) return [{ pointer: "/reference", code: "exists", hint: "", href: scanPath(known) }];
+  const [existingScan] = (await ok(api.GET("/v1/records/{type}", { params }))).records;
+  if (existingScan) return [{ pointer: "/reference", code: "exists", hint: "", href: scanPath(existingScan) }];
   const proposed = await isProposed(type, reference);
   return proposed ? [{ pointer: "/reference", code: "proposed", hint: "", href: "/images/approvals" }] : [];
 }
@@ -34,28 +37,28 @@ export default function Upload(): ReactElement {
   const draft = useDraft<Entry>("scan", { ...BLANK, threats: [NOT_EXAMINED] });
   const [views, setViews] = useState<View[]>([]);
   const faults = useFaults();
-  const { refused } = faults;
+  const { refused: showErrors } = faults;
   const [progress, setProgress] = useState<{ done: number; total: number }>();
-  const running = useRef<AbortController>(null);
-  useEffect(() => () => running.current?.abort(), [running]);
+  const abortController = useRef<AbortController>(null);
+  useEffect(() => () => abortController.current?.abort(), [abortController]);
 
   async function submit(): Promise<void> {
-    const { signal } = (running.current = new AbortController());
+    const { signal } = (abortController.current = new AbortController());
     if (!account.pseudonym) throw new ApiError("role-required");
     const record = documentOf(draft.value, views, account.pseudonym);
     const reference = draft.value["/reference"].trim();
-    if (refused((await send(record, "check"))?.faults) || refused(await conflicts(member, reference))) return;
-    let before = 0;
+    if (showErrors((await send(record, "check"))?.faults) || showErrors(await findConflicts(member, reference))) return;
+    let uploadedBytes = 0;
     const total = views.reduce((sum, it) => sum + it.file.size, 0);
     setProgress({ done: 0, total });
     for (const { file, sha256 = "" } of views) {
-      await upload(file, sha256, (sent) => setProgress({ done: before + sent, total }), signal);
-      before += file.size;
+      await upload(file, sha256, (sent) => setProgress({ done: uploadedBytes + sent, total }), signal);
+      uploadedBytes += file.size;
     }
     if (signal.aborted) return;
     const answer = await send(record);
-    // An upload can take long enough for a colleague to use the reference.
-    if (refused(answer?.error ? await conflicts(member, reference) : answer?.faults)) return;
+    // After an error, check for a conflict again: a colleague may have used the same reference during the upload.
+    if (showErrors(answer?.error ? await findConflicts(member, reference) : answer?.faults)) return;
     const { outcome, id } = requireFiled(answer);
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "filed"));

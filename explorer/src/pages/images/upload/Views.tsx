@@ -21,32 +21,32 @@ interface Props {
 
 export function Views({ views, setViews, errorAt, onEdit }: Props): ReactElement {
   const t = useText("upload");
-  const [refused, setRefused] = useState<string[]>([]);
-  const reading = useRef(new Map<number, AbortController>());
-  const count = useRef(0);
+  const [fileErrors, setFileErrors] = useState<string[]>([]);
+  const readControllers = useRef(new Map<number, AbortController>());
+  const nextKey = useRef(0);
   useEffect(() => {
-    const running = reading.current;
+    const running = readControllers.current;
     return () => running.forEach((it) => it.abort());
-  }, [reading]);
+  }, [readControllers]);
 
   const change = (key: number, changes: Partial<View>): void =>
     setViews((all) => all.map((it) => (it.key === key ? { ...it, ...changes } : it)));
   function remove(key: number): void {
     onEdit();
-    reading.current.get(key)?.abort();
+    readControllers.current.get(key)?.abort();
     setViews((all) => all.filter((it) => it.key !== key));
   }
 
   async function add(file: File | undefined): Promise<void> {
     if (!file) return;
-    const refuse = (why: "empty" | "tooLarge" | "damaged"): void =>
-      setRefused((all) => [...all, t(why, { name: file.name, limit: MAX_FILE_GIB })]);
+    const refuse = (reason: "empty" | "tooLarge" | "damaged"): void =>
+      setFileErrors((all) => [...all, t(reason, { name: file.name, limit: MAX_FILE_GIB })]);
     onEdit();
     if (file.size === 0) return refuse("empty");
     if (file.size > MAX_FILE_GIB * 2 ** 30) return refuse("tooLarge");
-    const key = count.current++;
+    const key = nextKey.current++;
     const controller = new AbortController();
-    reading.current.set(key, controller);
+    readControllers.current.set(key, controller);
     setViews((all) => [...all, { ...UNKNOWN, key, file, share: 0, typed: false, view: "" }]);
     try {
       const header = await readHeader(file);
@@ -64,22 +64,22 @@ export function Views({ views, setViews, errorAt, onEdit }: Props): ReactElement
       <Field
         label={t("files")}
         hint={t("filesHint")}
-        error={[...refused, errorAt("/images")].filter(Boolean).join(" ")}
+        error={[...fileErrors, errorAt("/images")].filter(Boolean).join(" ")}
       >
         {(control) => (
           // Choosing new files clears the errors of the previous choice.
-          <div onChangeCapture={() => setRefused([])} onDropCapture={() => setRefused([])}>
+          <div onChangeCapture={() => setFileErrors([])} onDropCapture={() => setFileErrors([])}>
             <FileDrop {...control} multiple onFile={add} ref={(input) => input?.setCustomValidity(problem)}>
               <span>{t("drop")}</span>
             </FileDrop>
           </div>
         )}
       </Field>
-      {views.map((view, at) => (
+      {views.map((view, index) => (
         <ViewFields
           key={view.key}
           view={view}
-          errorAt={(name) => errorAt(`/images/${at}/${name}`)}
+          errorAt={(name) => errorAt(`/images/${index}/${name}`)}
           onChange={(changes) => {
             onEdit();
             change(view.key, changes);
@@ -107,7 +107,7 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
     value: view[name],
     onChange: (value: string) => onChange({ [name]: value }),
   });
-  const number = { type: "number", min: 1, required: true };
+  const numberProps = { type: "number", min: 1, required: true };
   return (
     <fieldset className={css.view} aria-label={file.name}>
       <Actions>
@@ -128,9 +128,9 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
         {typed && (
           <>
             {format !== "tiff" && <Select {...bind("format")} options={t.options("format")} required />}
-            <Input {...bind("width")} {...number} />
-            <Input {...bind("height")} {...number} />
-            <Input {...bind("bit_depth")} {...number} />
+            <Input {...bind("width")} {...numberProps} />
+            <Input {...bind("height")} {...numberProps} />
+            <Input {...bind("bit_depth")} {...numberProps} />
           </>
         )}
         {!typed && bit_depth === "16" && (
@@ -143,8 +143,8 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
 }
 
 /**
- * Asks how many bits of a 16-bit file the scanner uses. The file's header does not state this. There is no default,
- * because nobody would notice a wrong one.
+ * Asks for the scanner's real bit depth, which the header of a 16-bit file does not state. There is no default, because
+ * a wrong value would go unnoticed.
  */
 export function UsedDepth(props: {
   required?: boolean;

@@ -23,13 +23,13 @@ export const BLANK = {
 };
 export type Field = keyof typeof BLANK;
 
-/** The characters of a reference, as the content of a character class. */
+/** The characters allowed in a reference, for use inside `[...]` in a regular expression. */
 export const REFERENCE_CHARACTERS = "A-Za-z0-9.\\/_:\\-";
 
 /** The largest file that the node accepts. */
 export const MAX_FILE_GIB = 16;
 
-/** `threats` has the values of `ThreatFields`. */
+/** The values of the form. `threats` holds the selection made in `ThreatFields`. */
 export type Entry = typeof BLANK & { threats: string[] };
 
 /** One file of the scan. */
@@ -40,10 +40,10 @@ export interface View extends Header {
   sha256?: string;
   /** The share of the file that has been read. */
   share: number;
-  /** Whether the user types the size, because the browser cannot read it. */
+  /** Whether the user must enter the image's dimensions, because the browser cannot read them from the file. */
   typed: boolean;
   view: string;
-  /** The number of bits that the scanner uses of a 16-bit file, if the user has stated it. */
+  /** For a 16-bit file, the scanner's real bit depth, if the user has entered it. */
   used?: string;
 }
 
@@ -82,7 +82,7 @@ export function documentOf(entry: Entry, views: ViewMetadata[], pseudonym: strin
   };
 }
 
-/** Checks or files a record, which must be new. */
+/** Submits a new record to the node. With the mode `check`, the node only validates it. */
 export async function send(record: object, mode?: "check"): Promise<Schemas["FilingAnswer"] | undefined> {
   const body = { records: [record as never], follows: [0], mode };
   return (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type } }, body }))).results[0];

@@ -15,10 +15,10 @@ import { documentOf, type Entry, MAX_FILE_GIB, REFERENCE_CHARACTERS, send } from
 import type { Fault } from "./Faults";
 import { readHeader } from "./header";
 
-/** The facts that all scans share. `/reference` is the prefix of their references. */
+/** The metadata that all scans of a batch share. `/reference` is the prefix of their references. */
 export type BatchMetadata = Entry & { fileTimes: boolean; used: string };
 
-/** A scan or a proposal. */
+/** A link to a scan or to a proposed scan. */
 type ScanLink = { reference: string; href: string };
 
 export type State =
@@ -41,7 +41,7 @@ export interface Item {
 }
 
 const APPROVALS = "/images/approvals";
-/** The page limit of the search for a duplicate image. Each page has 100 scans. */
+/** The search for a duplicate image reads at most this many pages of 100 scans. */
 const MAX_SEARCHED_PAGES = 1_000;
 
 /**
@@ -57,7 +57,7 @@ export function referenceOf({ file, typed }: Item, prefix: string): string {
   return typed ?? prefix + words.join("-");
 }
 
-/** Whether an error is in a fact that all scans share, so that every other file would fail too. */
+/** Whether an error is in the metadata that all scans share. If so, every other file would fail too. */
 export const isCommon = ({ pointer }: Fault, { fileTimes }: BatchMetadata): boolean =>
   !["/reference", "/images", ...(fileTimes ? ["/captured", "/entered"] : [])].some((it) => isWithin(pointer, it));
 
@@ -66,11 +66,11 @@ interface Run {
   member: string;
   pseudonym: string;
   signal: AbortSignal;
-  /** The error of a library that is too large to search. */
+  /** The error message to use if the library is too large to search for duplicates. */
   tooLarge: string;
 }
 
-/** Starts a run, and returns the function that files one item. */
+/** Prepares a batch upload. Returns a function that uploads one item and stores its record. */
 export async function startRun({ common, member, pseudonym, signal, tooLarge }: Run) {
   const proposals = (await allPending(type)).filter((it) => !it.withdrawal).map((it) => (it.record ?? {}) as Content);
   let covers: Map<string, ScanLink> | undefined;
@@ -80,22 +80,22 @@ export async function startRun({ common, member, pseudonym, signal, tooLarge }: 
    * image.
    */
   async function readCovers(): Promise<Map<string, ScanLink>> {
-    const all = new Map<string, ScanLink>();
+    const scansByCover = new Map<string, ScanLink>();
     const limits = { maxPages: MAX_SEARCHED_PAGES, tooLong: tooLarge, signal };
     for await (const scans of pagesOf((cursor) => scansOf({ member, cursor }), limits))
       for (const it of scans)
-        if (it.cover) all.set(it.cover.sha256, { reference: it.reference ?? "", href: scanPath(it) });
-    return all;
+        if (it.cover) scansByCover.set(it.cover.sha256, { reference: it.reference ?? "", href: scanPath(it) });
+    return scansByCover;
   }
 
-  /** Returns the final state of an item whose image or reference is in use. */
-  async function lookUp(reference: string, sha256: string): Promise<State | undefined> {
+  /** Checks whether the image or the reference is already in use. If so, returns the item's final state. */
+  async function checkDuplicate(reference: string, sha256: string): Promise<State | undefined> {
     const hasImage = (it?: Content): boolean => Boolean(it?.images?.some((image) => image.sha256 === sha256));
     const params = { path: { type }, query: { member, reference } };
     const [scan] = (await ok(api.GET("/v1/records/{type}", { params }))).records;
     if (scan && !scan.withdrawn && hasImage(scan.record as Content))
       return { is: "known", reference, href: scanPath(scan) };
-    // The image can be in the library under another reference only if the node has its file.
+    // Search the library for the image only if the node already stores a file with this digest.
     if (!covers && (await isStored(sha256))) covers = await readCovers();
     const copy = covers?.get(sha256);
     const proposal = proposals.find(hasImage);
@@ -120,24 +120,24 @@ export async function startRun({ common, member, pseudonym, signal, tooLarge }: 
     const record = documentOf(entry, [{ ...header, file, sha256, view: "", used: common.used }], pseudonym);
     const { faults } = (await send(record, "check")) ?? {};
     if (faults?.length) return { is: "failed", faults };
-    const known = await lookUp(reference, sha256);
-    if (known) return known;
+    const duplicateState = await checkDuplicate(reference, sha256);
+    if (duplicateState) return duplicateState;
 
     report({ is: "uploading", share: 0 });
     await upload(file, sha256, (sent) => report({ is: "uploading", share: sent / file.size }), signal);
     signal.throwIfAborted();
     const answer = await send(record);
-    // A colleague may have filed the reference during the upload.
-    const conflict = answer?.error && (await lookUp(reference, sha256));
+    // After an error, check again: a colleague may have used the same reference during the upload.
+    const conflict = answer?.error && (await checkDuplicate(reference, sha256));
     if (conflict) return conflict;
     const { outcome, id } = requireFiled(answer);
     if (outcome === "proposed" || !id) {
       proposals.push(record);
       return { is: "proposed", reference, href: APPROVALS };
     }
-    const found = { reference, href: scanPath({ member, id }) };
-    covers?.set(sha256, found);
-    return { is: outcome === "unchanged" ? "known" : "filed", ...found };
+    const link = { reference, href: scanPath({ member, id }) };
+    covers?.set(sha256, link);
+    return { is: outcome === "unchanged" ? "known" : "filed", ...link };
   };
 }
 

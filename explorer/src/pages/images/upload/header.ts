@@ -11,15 +11,20 @@ export interface Header {
 
 export const UNKNOWN: Header = { format: "", width: "", height: "", bit_depth: "" };
 
-/** A TIFF file's directory can be anywhere, so the whole file is read. */
+/**
+ * The largest TIFF file to parse. The whole file must be loaded, because its image file directory can be at any offset.
+ */
 const MAX_TIFF_BYTES = 256 << 20;
-/** Larger PNG and JPEG files are not decoded. This is also the limit of the node's previews. */
+/**
+ * PNG and JPEG files are decoded to detect damage, but only up to this many pixels. The node's previews have the same
+ * limit.
+ */
 const MAX_PIXELS = 64_000_000;
 const PNG_HEADER_BYTES = 25;
 
-function header(format: string, ...figures: [width: number, height: number, depth: number]): Header {
-  if (!figures.every((it) => Number.isInteger(it) && it > 0)) throw new RangeError("the header has no size");
-  const [width = "", height = "", bit_depth = ""] = figures.map(String);
+function header(format: string, ...dimensions: [width: number, height: number, depth: number]): Header {
+  if (!dimensions.every((it) => Number.isInteger(it) && it > 0)) throw new RangeError("the header has no size");
+  const [width = "", height = "", bit_depth = ""] = dimensions.map(String);
   return { format, width, height, bit_depth };
 }
 
@@ -27,23 +32,28 @@ function header(format: string, ...figures: [width: number, height: number, dept
  * The maximum number of segments (metadata, colour profiles and tables) to skip before the frame header of a JPEG file.
  */
 const MAX_JPEG_SEGMENTS = 1_000;
-/** The markers of frame headers: C0 to CF, without those of tables and the reserved one. */
+/**
+ * Whether a JPEG marker starts a frame header. These are C0 to CF, except C4 and CC (coding tables) and C8 (reserved).
+ */
 const isFrame = (marker: number): boolean => marker >> 4 === 0xc && ![0xc4, 0xc8, 0xcc].includes(marker);
 
 /** The highest frame marker that browsers can decode. C0 is baseline, C1 is extended and C2 is progressive. */
 const PROGRESSIVE = 0xc2;
 
-/** Reads the stored size, to which annotations refer. A browser's decoder would apply the orientation tag. */
+/**
+ * Reads a JPEG file's frame header. Annotations refer to the dimensions stored there, whereas a browser's decoder would
+ * rotate the image according to its orientation tag.
+ */
 async function jpegFrame(file: File): Promise<Record<"marker" | "width" | "height" | "depth", number>> {
-  let at = 2;
+  let offset = 2;
   for (let count = 0; count < MAX_JPEG_SEGMENTS; count++) {
-    const segment = new DataView(await file.slice(at, at + 9).arrayBuffer());
+    const segment = new DataView(await file.slice(offset, offset + 9).arrayBuffer());
     const marker = segment.getUint8(1);
     if (segment.getUint8(0) !== 0xff) break;
     if (isFrame(marker))
       return { marker, width: segment.getUint16(7), height: segment.getUint16(5), depth: segment.getUint8(4) };
     // A marker can be padded with FF.
-    at += marker === 0xff ? 1 : 2 + segment.getUint16(2);
+    offset += marker === 0xff ? 1 : 2 + segment.getUint16(2);
   }
   throw new RangeError("the file has no frame header");
 }
@@ -66,17 +76,18 @@ export async function readHeader(file: File): Promise<Header> {
   }
   if (text.startsWith("\xff\xd8\xff")) {
     const { marker, width, height, depth } = await jpegFrame(file);
-    // Scanners also write 12-bit and lossless JPEG files, which are valid although no browser decodes them.
+    // Decode only the kinds of JPEG that browsers support. Scanners also write 12-bit and lossless files, which are
+    // valid too.
     if (marker <= PROGRESSIVE && depth === 8 && width * height <= MAX_PIXELS) (await createImageBitmap(file)).close();
     return header("jpeg", width, height, depth);
   }
-  const [classic, big] = [
+  const [isClassicTiff, isBigTiff] = [
     ["II*\0", "MM\0*"],
     ["II+\0", "MM\0+"],
   ].map((it) => it.includes(text.slice(0, 4)));
-  if (!classic && !big) return UNKNOWN;
-  // The library does not read BigTIFF.
-  if (big || file.size > MAX_TIFF_BYTES) return { ...UNKNOWN, format: "tiff" };
+  if (!isClassicTiff && !isBigTiff) return UNKNOWN;
+  // The TIFF decoder does not support BigTIFF.
+  if (isBigTiff || file.size > MAX_TIFF_BYTES) return { ...UNKNOWN, format: "tiff" };
   const [page] = decode(await file.arrayBuffer(), { pages: [0], ignoreImageData: true });
   // BitsPerSample is 1 by default.
   return header("tiff", page?.width ?? 0, page?.height ?? 0, page?.bitsPerSample ?? 1);

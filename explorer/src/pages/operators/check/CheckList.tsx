@@ -17,7 +17,10 @@ import css from "./check.module.css";
 import { CHECK_QUERY, checkState, MAX_ENTRIES, PARTS } from "./checking";
 import { Results } from "./Results";
 
-/** Longer text would fill the tab's storage, so it is treated as a file. */
+/**
+ * The longest pasted text that is saved as a draft. Longer text would fill the tab's storage, so it is treated as a
+ * file.
+ */
 const MAX_DRAFT_LENGTH = 500_000;
 const LIMITS = { count: MAX_ENTRIES, size: MAX_FILE_MIB };
 const OPTIONS = { sheet: "", encoding: "", separator: "" };
@@ -54,11 +57,11 @@ export function CheckList(): ReactElement {
   const parties = (reading?.parties?.length ?? 0) > 1 ? (reading?.parties ?? []) : [];
   const party = parties.find((it) => it.column === column) ?? parties.find((it) => it.chosen);
   // Counts the edits, so that a late response for an earlier input is ignored.
-  const edits = useRef(0);
+  const editCount = useRef(0);
 
   /** Changes the input, and removes the results of the earlier input. */
   function updateInput(changes: Partial<typeof checkState>): void {
-    edits.current++;
+    editCount.current++;
     Object.assign(checkState, { request: undefined, problem: undefined }, changes);
     queries.removeQueries({ queryKey: CHECK_QUERY.queryKey });
     render();
@@ -81,12 +84,14 @@ export function CheckList(): ReactElement {
     const buffer = await chosen.arrayBuffer().catch(() => undefined);
     choose(buffer && { name: chosen.name, bytes: new Uint8Array(buffer) }, buffer ? undefined : "unreadable");
   }
-  const pasted = (text: string): Upload => ({ name: t("pasted"), bytes: new TextEncoder().encode(text) });
+  const textAsUpload = (text: string): Upload => ({ name: t("pasted"), bytes: new TextEncoder().encode(text) });
   function bind(name: keyof typeof draft.value): { value: string; onChange: (value: string) => void } {
     function onChange(value: string): void {
-      if (value.length > MAX_DRAFT_LENGTH) return choose(pasted(value));
-      // If the new role belongs to another party in the file, reset the columns so that the node reads that party. A
-      // new scheme clears the decisions, because an accepted identifier may not fit it.
+      if (value.length > MAX_DRAFT_LENGTH) return choose(textAsUpload(value));
+      // A file can have columns for several parties, such as the importer and the exporter. If the new role matches
+      // another party, reset the columns, so that the node reads that party's columns.
+      //
+      // Changing the scheme clears the user's decisions, because an accepted identifier may not fit the new scheme.
       const isOtherParty = name === "role" && parties.some((it) => it.role === value && it !== party);
       updateInput(isOtherParty ? { reading: undefined, column: undefined, parts: undefined } : {});
       if (name === "scheme") checkState.decisions.clear();
@@ -97,25 +102,25 @@ export function CheckList(): ReactElement {
 
   async function submit(): Promise<void> {
     if (!file && !text.trim()) throw new Error(t("noEntries"));
-    const input = file ?? pasted(text);
-    const edit = ++edits.current;
+    const input = file ?? textAsUpload(text);
+    const edit = ++editCount.current;
     const mapping = withoutBlanks({ sheet, encoding, separator });
     const readColumn = (choices: Pick<typeof checkState, "column" | "parts">): Promise<FilePreview> =>
       read("entries", input, { ...choices, mapping, role: question.role || undefined }).catch((error: unknown) => {
-        if (edit === edits.current) setQuestions(questionsOf([error as Error]));
+        if (edit === editCount.current) setQuestions(questionsOf([error as Error]));
         throw error instanceof ApiError && error.code === "too-many-items" ? new Error(t("tooMany", LIMITS)) : error;
       });
-    const first = await readColumn({ column, parts });
+    const firstPreview = await readColumn({ column, parts });
     // The user may have chosen the columns for an earlier input. If they do not fit, let the node detect the columns.
-    const isFitting = !first.problem || !(column ?? parts);
-    const { rows, ...layout } = isFitting ? first : await readColumn({});
-    if (edit !== edits.current) return;
+    const columnsFit = !firstPreview.problem || !(column ?? parts);
+    const { rows, ...layout } = columnsFit ? firstPreview : await readColumn({});
+    if (edit !== editCount.current) return;
     const entries = rows.map((it) => ({ line: it.lines[0] ?? 0, parts: it.understood ?? {}, cells: it.cells ?? [] }));
     view.set({ outcome: "", page: "" });
     setEditing(false);
     updateInput({
       reading: { ...layout, rows: [] },
-      ...(!isFitting && { column: undefined, parts: undefined }),
+      ...(!columnsFit && { column: undefined, parts: undefined }),
       request: layout.problem
         ? undefined
         : { entries, question: withoutBlanks({ ...question, role: layout.role ?? "" }), withFindings },
@@ -128,7 +133,7 @@ export function CheckList(): ReactElement {
     .join(", ");
   if (request && !isEditing) {
     return (
-      <Results key={edits.current} columnsRead={columnsRead} onEdit={() => setEditing(true)}>
+      <Results key={editCount.current} columnsRead={columnsRead} onEdit={() => setEditing(true)}>
         <Notices notices={resultNotices} />
       </Results>
     );
@@ -222,7 +227,7 @@ export function CheckList(): ReactElement {
   );
 }
 
-/** Says which lines and which column the node read, and offers the other columns. */
+/** Shows which heading line and column the node used, and lets the user choose another column. */
 function Column(props: { reading: FilePreview; value?: string; onChange: (column: string) => void }): ReactElement {
   const t = useText("listCheck");
   const { columns, fields, heading_line, notices, problem } = props.reading;

@@ -28,7 +28,7 @@ interface Props {
   onMove: (position: number | undefined) => void;
 }
 
-export function Queue({ checked, open, row, onMove }: Props): ReactElement {
+export function Queue({ checked, open: unconfirmedRows, row, onMove }: Props): ReactElement {
   const t = useText("listCheck", "common");
   const members = useMembers();
   const reasonOf = useReason(checked);
@@ -50,7 +50,7 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
   });
   const { reset } = decision;
   useEffect(reset, [reset, row.position]);
-  const at = open.indexOf(row);
+  const rowIndex = unconfirmedRows.indexOf(row);
   const run = (it: Decision): void => void (decision.isPending || decision.mutate(it));
   function accept(index: number): void {
     const candidate = row.others[index];
@@ -58,27 +58,27 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
     run({ candidate, country: members.find(candidate.member)?.country, remember: remember && mayRemember });
   }
   function skip(step: number): void {
-    onMove(open.at((at + step) % open.length)?.position);
+    onMove(unconfirmedRows.at((rowIndex + step) % unconfirmedRows.length)?.position);
   }
   function onKeyDown(event: KeyboardEvent): void {
     // Ignore key repeats, so that holding a key cannot decide rows that the user has not seen.
     if (event.repeat || event.ctrlKey || event.metaKey || event.altKey) return;
-    const others: Partial<Record<string, () => void>> = {
+    const keyActions: Partial<Record<string, () => void>> = {
       x: () => run("reject"),
       arrowright: () => skip(1),
       arrowleft: () => skip(-1),
       escape: () => onMove(undefined),
     };
     const key = event.key.toLowerCase();
-    const act = KEYS.includes(key) ? () => accept(KEYS.indexOf(key)) : others[key];
-    if (!act) return;
+    const action = KEYS.includes(key) ? () => accept(KEYS.indexOf(key)) : keyActions[key];
+    if (!action) return;
     event.preventDefault();
-    act();
+    action();
   }
   return (
     <section ref={panel} className={css.queue} tabIndex={-1} aria-label={t("queue")} onKeyDown={onKeyDown}>
       <div className={css.entry}>
-        <small>{t("queuePlace", { line: row.line, at: at + 1, count: open.length })}</small>
+        <small>{t("queuePlace", { line: row.line, at: rowIndex + 1, count: unconfirmedRows.length })}</small>
         <strong>
           <Values of={row} />
         </strong>
@@ -111,7 +111,7 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
         <Button aria-keyshortcuts="X" aria-disabled={decision.isPending} onClick={() => run("reject")}>
           <kbd aria-hidden>X</kbd> {t("reject")}
         </Button>
-        {open.length > 1 && (
+        {unconfirmedRows.length > 1 && (
           <Button aria-keyshortcuts="ArrowRight" onClick={() => skip(1)}>
             <kbd aria-hidden>→</kbd> {t("skip")}
           </Button>

@@ -1,4 +1,4 @@
-/** The results of a checked list: the answer and the rows first, then their export and proof. */
+/** The results of a list check: a summary, the rows, and the buttons that download an export or a proof. */
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
 import { useSession } from "../../../api/session";
@@ -40,11 +40,11 @@ const TONES: Record<Outcome, Tone> = {
 };
 
 interface Props {
-  /** Says which columns were read; empty for a list with one column. */
+  /** A description of the columns that were read; empty for a list with one column. */
   columnsRead: string;
   /** Shows the form again. */
   onEdit: () => void;
-  /** The warnings that must be in view with the results. */
+  /** The warnings to show above the rows. */
   children: ReactNode;
 }
 
@@ -55,13 +55,13 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
   const top = useRef<HTMLElement>(null);
   const wasLoaded = useRef(query.isSuccess);
   useEffect(() => {
-    // New results come into view. After Back, the page keeps its position.
+    // Scroll to the results only when they are new. After the browser's Back button, keep the scroll position.
     if (wasLoaded.current || !query.isSuccess) return;
     wasLoaded.current = true;
     top.current?.focus({ preventScroll: true });
     top.current?.firstElementChild?.scrollIntoView({ block: innerWidth < 480 ? "start" : "center" });
   }, [query.isSuccess, top]);
-  function answer(checked: CheckResult): ReactElement {
+  function renderSummary(checked: CheckResult): ReactElement {
     const { rows, eligible, question, effective_ms, known_ms, cut_off } = checked;
     const timesText = t("asked", { day: format.day(effective_ms), time: format.time(cut_off?.now_ms ?? known_ms) });
     const party = checkState.reading?.parties?.find((it) => it.chosen);
@@ -90,7 +90,7 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
   return (
     <section ref={top} className={css.results} tabIndex={-1} aria-label={t("results")}>
       <div className={css.answer}>
-        {query.data && answer(query.data)}
+        {query.data && renderSummary(query.data)}
         <Button onClick={onEdit}>{t("edit")}</Button>
       </div>
       <Outdated list={CHECK_QUERY.queryKey} />
@@ -109,7 +109,7 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
 }
 
 /** Returns the headings of the list, if it has several columns. */
-function ownHeadings(): string[] {
+function inputHeadings(): string[] {
   const headings = checkState.reading?.columns.map((it) => it.heading) ?? [];
   return headings.length > 1 ? headings : [];
 }
@@ -139,10 +139,10 @@ function Files({ checked, columnsRead }: { checked: CheckResult; columnsRead: st
   function cells(): Cell[][] {
     const day = isoDay(effective_ms);
     const time = new Date(checked.cut_off?.now_ms ?? known_ms).toISOString();
-    const named = (it: Authorization): string =>
+    const describeAuthorization = (it: Authorization): string =>
       [it.name, it.member, it.number, standingText(it)].filter(Boolean).join(", ");
     type Column = [title: string, text: (row: Row) => Cell];
-    const own = ownHeadings().map((title, at): Column => [title, (it) => it.cells[at]]);
+    const inputColumns = inputHeadings().map((title, index): Column => [title, (it) => it.cells[index]]);
     const findings: Column = [
       t("findingsExport"),
       (it) =>
@@ -152,7 +152,7 @@ function Files({ checked, columnsRead }: { checked: CheckResult; columnsRead: st
     ];
     const columns: Column[] = [
       [t("line"), (it) => it.line],
-      ...(own.length > 0 ? own : [[t("entry"), (it) => valuesOf(it.parts).join()] satisfies Column]),
+      ...(inputColumns.length > 0 ? inputColumns : [[t("entry"), (it) => valuesOf(it.parts).join()] satisfies Column]),
       [t("eligible"), (it) => t(it.eligible ? "yes" : "no")],
       ...(checked.findings ? [findings] : []),
       [t("result"), (it) => t(`outcome.${it.outcome}`)],
@@ -164,7 +164,7 @@ function Files({ checked, columnsRead }: { checked: CheckResult; columnsRead: st
       [t("issuer"), (it) => it.authorization?.member],
       [t("number"), (it) => it.authorization?.number],
       [t("status"), ({ authorization: it }) => it && standingText(it)],
-      [t("others"), (it) => it.others.map(named).join("; ")],
+      [t("others"), (it) => it.others.map(describeAuthorization).join("; ")],
       [t("columnsRead"), () => columnsRead],
       [t("role"), () => (question.role ? t.code("role", question.role) : t("any"))],
       [t("types"), () => (question.type ? t.code("type", question.type) : t("any"))],
@@ -215,16 +215,19 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
   const rows = rowsWith(view.value.outcome);
   const groups = new Map<string, Row>();
   for (const row of rowsWith("undecided")) groups.set(row.group, groups.get(row.group) ?? row);
-  const open = [...groups.values()];
+  const unconfirmedRows = [...groups.values()];
   const mayForget = useSession().can("officer");
   const pages = Math.ceil(rows.length / PAGE_ROWS);
   const clampPage = (page: number): number => Math.max(1, Math.min(page, pages));
   const page = clampPage(Math.trunc(Number(view.value.page)) || 1);
 
-  // After a decision, the queue shows the next unconfirmed row.
-  const [from, setFrom] = useState<number>();
-  const queued = from === undefined ? undefined : (open.find((it) => it.position >= from) ?? open[0]);
-  const isQueued = Boolean(queued);
+  // The queue shows the first unconfirmed row at or after this position, so it advances after each decision.
+  const [queuePosition, setQueuePosition] = useState<number>();
+  const queuedRow =
+    queuePosition === undefined
+      ? undefined
+      : (unconfirmedRows.find((it) => it.position >= queuePosition) ?? unconfirmedRows[0]);
+  const isQueued = Boolean(queuedRow);
   const wasQueued = useRef(false);
   useEffect(() => {
     if (wasQueued.current && !isQueued) top.current?.focus({ preventScroll: true });
@@ -232,10 +235,10 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
   }, [isQueued, wasQueued]);
   const undo = useMutation({
     mutationFn: (row: Row) => decide(checked, row, "undo"),
-    onSuccess: (_, row) => setFrom(checked.rows.findIndex((it) => it.group === row.group)),
+    onSuccess: (_, row) => setQueuePosition(checked.rows.findIndex((it) => it.group === row.group)),
   });
 
-  function go(name: "first" | "previous" | "next" | "last", to: number): ReactElement {
+  function pageButton(name: "first" | "previous" | "next" | "last", to: number): ReactElement {
     function turn(): void {
       if (clampPage(to) === page) return;
       view.set({ page: String(clampPage(to)) });
@@ -252,7 +255,7 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
       <span>{row.others.map((it) => it.name ?? it.number).join(" · ")}</span>
       <Button
         aria-label={`${t("review")}: ${t("line")} ${row.line}`}
-        onClick={() => setFrom(groups.get(row.group)?.position)}
+        onClick={() => setQueuePosition(groups.get(row.group)?.position)}
       >
         {t("review")}
       </Button>
@@ -260,8 +263,8 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
   );
   const validOther = (row: Row): Authorization | undefined =>
     row.outcome === "not-eligible" ? row.others.find((it) => it.standing === "valid") : undefined;
-  // The first column that was not read is usually the reference of the consignment.
-  const reference = ownHeadings().findIndex((it) => checkState.reading?.unread.includes(it));
+  // Also show the first column that the check did not use, because it usually holds the consignment's reference.
+  const referenceColumn = inputHeadings().findIndex((it) => checkState.reading?.unread.includes(it));
   return (
     <div ref={top} className={css.rows} tabIndex={-1}>
       <div className={css.totals} role="group" aria-label={t("totals")}>
@@ -277,11 +280,11 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
           </button>
         ))}
       </div>
-      {queued && <Queue checked={checked} open={open} row={queued} onMove={setFrom} />}
-      {!queued && open.length > 0 && (
+      {queuedRow && <Queue checked={checked} open={unconfirmedRows} row={queuedRow} onMove={setQueuePosition} />}
+      {!queuedRow && unconfirmedRows.length > 0 && (
         <Actions>
-          <Button kind="primary" onClick={() => setFrom(0)}>
-            {t("reviewAll", { count: open.length })}
+          <Button kind="primary" onClick={() => setQueuePosition(0)}>
+            {t("reviewAll", { count: unconfirmedRows.length })}
           </Button>
         </Actions>
       )}
@@ -291,12 +294,12 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
         rows={rows.slice((page - 1) * PAGE_ROWS, page * PAGE_ROWS)}
         rowKey={(it) => String(it.position)}
         empty={t("noRows")}
-        span={{ from: reference < 0 ? 3 : 4, cell: (it) => it.outcome === "undecided" && candidates(it) }}
+        span={{ from: referenceColumn < 0 ? 3 : 4, cell: (it) => it.outcome === "undecided" && candidates(it) }}
         columns={[
           { title: t("line"), text: (it) => it.line },
-          reference >= 0 && {
-            title: ownHeadings()[reference] ?? "",
-            cell: (it) => <bdi className={css.reference}>{shortened(it.cells[reference] ?? "")}</bdi>,
+          referenceColumn >= 0 && {
+            title: inputHeadings()[referenceColumn] ?? "",
+            cell: (it) => <bdi className={css.reference}>{shortened(it.cells[referenceColumn] ?? "")}</bdi>,
           },
           {
             title: t("entry"),
@@ -351,11 +354,11 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
       )}
       {pages > 1 && (
         <Actions>
-          {go("first", 1)}
-          {go("previous", page - 1)}
+          {pageButton("first", 1)}
+          {pageButton("previous", page - 1)}
           <span role="status">{i("page", { page: format.number(page), pages: format.number(pages) })}</span>
-          {go("next", page + 1)}
-          {go("last", pages)}
+          {pageButton("next", page + 1)}
+          {pageButton("last", pages)}
         </Actions>
       )}
     </div>

@@ -41,7 +41,10 @@ export interface Request {
   withFindings: boolean;
 }
 
-/** The input that does not fit into the tab's storage. It outlives the page, so that Back shows the results again. */
+/**
+ * The state of the check that is too large for the tab's storage. It is kept at module level, so that the results are
+ * still there when the user returns with the Back button.
+ */
 export const checkState: {
   file?: Upload;
   /** The reason why the chosen file was refused. */
@@ -67,7 +70,10 @@ export type Outcome = (typeof OUTCOMES)[number];
  * together.
  */
 export type Row = Schemas["CheckRow"] & Entry & GroupDecision & { position: number; outcome: Outcome };
-/** `findings` says whether the rows have the counts of findings; absent if none were requested. */
+/**
+ * The node's response. `findings` records whether counting the findings succeeded; it is absent if no counts were
+ * requested.
+ */
 type Answer = Schemas["CheckAnswer"] & { findings?: "counted" | "failed" };
 export type CheckResult = Omit<Answer, "rows"> &
   CachedResult & {
@@ -76,12 +82,13 @@ export type CheckResult = Omit<Answer, "rows"> &
     changes_ms?: number | null;
   };
 
-function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number, decided?: GroupDecision): Row {
+function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number, groupDecision?: GroupDecision): Row {
   const { authorization, eligible, match, spelling } = result;
-  const open = match === "invalid" ? "invalid" : match === "none" || decided?.isRejected ? "unknown" : "undecided";
-  const outcome = authorization ? (eligible ? "eligible" : "not-eligible") : open;
+  const unmatchedOutcome =
+    match === "invalid" ? "invalid" : match === "none" || groupDecision?.isRejected ? "unknown" : "undecided";
+  const outcome = authorization ? (eligible ? "eligible" : "not-eligible") : unmatchedOutcome;
   const { line, parts, cells } = entry;
-  return { ...result, line, parts, cells, group: spelling ?? keyOf(entry), ...decided, position, outcome };
+  return { ...result, line, parts, cells, group: spelling ?? keyOf(entry), ...groupDecision, position, outcome };
 }
 
 /**
@@ -109,18 +116,18 @@ const pinnedQuestion = ({ question, effective_ms, known_ms }: CheckResult) => ({
 });
 
 async function check({ entries, question, withFindings }: Request): Promise<CheckResult> {
-  // The next scheduled change of any authorization makes the results outdated.
+  // Get the time of the next scheduled change to any authorization. The results become outdated at that time.
   const { changes_ms } = await ok(api.GET("/v1/aeo/changes", { params: { query: { limit: 0 } } }));
   const answer = await send(question, entries.map(partsToSend), withFindings);
-  const rows = entries.map((it, at) =>
-    rowOf(answer.rows[at] as Schemas["CheckRow"], it, at, checkState.decisions.get(keyOf(it))),
+  const rows = entries.map((it, index) =>
+    rowOf(answer.rows[index] as Schemas["CheckRow"], it, index, checkState.decisions.get(keyOf(it))),
   );
   return { ...answer, rows, question, changes_ms, cutOffSince: answer.cut_off?.since_ms ?? cutOffSince };
 }
 
 /**
- * The query for the results of `checkState.request`. It is never refetched automatically, because every check reports
- * the names that it reads to their owners.
+ * The query for the results of `checkState.request`. It is never refetched automatically, because a check reads
+ * operators' names, and each read is reported to the record's owner.
  */
 export const CHECK_QUERY = {
   queryKey: ["list-check"],
@@ -131,47 +138,47 @@ export const CHECK_QUERY = {
   meta: { list: true },
 };
 
-/** The user's decision about an unconfirmed row. A candidate comes with its issuer's country. */
+/** The user's decision about an unconfirmed row. `country` is the country of the candidate's issuer. */
 export type Decision = { candidate: Authorization; country?: string; remember: boolean } | "reject" | "undo";
 
 /**
- * Applies a decision to all rows of a group, and checks only one of them again. Returns `false` if neither the
- * candidate's identifier nor its number identifies it uniquely.
+ * Applies a decision to all rows of a group. Only one row is checked again, and the others share its result. Returns
+ * `false` if the candidate cannot be found uniquely by its identifier or its authorization number.
  */
 export async function decide(checked: CheckResult, row: Row, decision: Decision): Promise<boolean> {
   const { request } = checkState;
   const { group, parts } = row;
-  const again = async (rows: Parts[]) =>
+  const recheck = async (rows: Parts[]) =>
     (await send(pinnedQuestion(checked), rows, checked.findings === "counted")).rows;
   let result: Schemas["CheckRow"] | undefined = row;
-  let decided: GroupDecision | undefined;
-  if (decision === "reject") decided = { group, isRejected: true };
+  let groupDecision: GroupDecision | undefined;
+  if (decision === "reject") groupDecision = { group, isRejected: true };
   else if (decision === "undo") {
     if (row.isRemembered || row.confirmed)
       await ok(api.POST("/v1/aeo/spellings/delete", { body: { spelling: group } }));
-    [result] = await again([parts]);
+    [result] = await recheck([parts]);
   } else {
     const { identifier, member, number, operator } = decision.candidate;
     const byIdentifier = identifier ? [{ identifier: `${identifier.scheme} ${identifier.value}` }] : [];
-    const tried = [...byIdentifier, { number }, { number, country: decision.country }];
-    const rows = await again(tried);
-    const at = rows.findIndex(
-      (it) => it.authorization && [it.authorization, ...it.others].some((of) => of.operator === operator),
+    const attempts = [...byIdentifier, { number }, { number, country: decision.country }];
+    const rows = await recheck(attempts);
+    const matchIndex = rows.findIndex(
+      (it) => it.authorization && [it.authorization, ...it.others].some((candidate) => candidate.operator === operator),
     );
-    result = rows[at];
-    decided = { group, picked: tried[at], isRemembered: decision.remember };
+    result = rows[matchIndex];
+    groupDecision = { group, picked: attempts[matchIndex], isRemembered: decision.remember };
     const body = { name: row.entry, country: parts.country, member, number };
     if (result && decision.remember) await ok(api.POST("/v1/aeo/spellings", { body }));
   }
   if (!result) return false;
   if (!request || request !== checkState.request) return true;
   for (const key of checked.rows.filter((it) => it.group === group).map(keyOf)) {
-    if (decided) checkState.decisions.set(key, decided);
+    if (groupDecision) checkState.decisions.set(key, groupDecision);
     else checkState.decisions.delete(key);
   }
-  queries.setQueryData<CheckResult>(CHECK_QUERY.queryKey, (all) => {
-    const rows = all?.rows.map((it) => (it.group === group ? rowOf(result, it, it.position, decided) : it));
-    return all && rows && { ...all, rows, eligible: rows.filter((it) => it.eligible).length };
+  queries.setQueryData<CheckResult>(CHECK_QUERY.queryKey, (cached) => {
+    const rows = cached?.rows.map((it) => (it.group === group ? rowOf(result, it, it.position, groupDecision) : it));
+    return cached && rows && { ...cached, rows, eligible: rows.filter((it) => it.eligible).length };
   });
   return true;
 }
@@ -184,15 +191,15 @@ export async function proofOf(checked: CheckResult): Promise<ListProof | undefin
   const pinned = pinnedQuestion(checked);
   const body = { ...pinned, rows: rows.map(partsToSend) };
   const proof = await listProof(body);
-  // The ledger state at those times cannot change, but a private record may have arrived or been erased since. Check
-  // again the rows that may depend on one.
+  // The check's times are pinned, so the ledger state is the same. However, private records may have arrived or been
+  // erased since the check. Recheck the rows whose match may depend on a private record.
   const rowsToRecheck = rows.filter(
     (it) =>
       (it.match !== "identifier" && it.match !== "number") || partsToSend(it).name || it.evidence?.includes("name"),
   );
   if (rowsToRecheck.length === 0) return proof;
-  const again = await send(pinned, rowsToRecheck.map(partsToSend));
+  const rechecked = await send(pinned, rowsToRecheck.map(partsToSend));
   const matchKey = (all: Schemas["CheckRow"][]): string =>
     JSON.stringify(all.map((it) => [it.match, it.authorization?.member, it.authorization?.number]));
-  return matchKey(again.rows) === matchKey(rowsToRecheck) ? proof : undefined;
+  return matchKey(rechecked.rows) === matchKey(rowsToRecheck) ? proof : undefined;
 }

@@ -1,4 +1,4 @@
-/** The pieces of a checked row that the table, the queue and the export share. */
+/** Helpers that display a checked row. The table, the review queue and the export share them. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { irregularitiesPath } from "../../../records/paths";
@@ -22,8 +22,8 @@ export const shortened = (text: string): string =>
 export const valuesOf = (parts: Row["parts"]): string[] =>
   [...new Set(["name", ...PARTS] as const)].flatMap((it) => shortened(parts[it] ?? "") || []);
 
-export function Values({ of }: { of: Row }): ReactElement {
-  const [first, ...others] = valuesOf(of.parts);
+export function Values({ of: row }: { of: Row }): ReactElement {
+  const [first, ...others] = valuesOf(row.parts);
   return (
     <>
       <bdi>{first}</bdi>
@@ -32,11 +32,11 @@ export function Values({ of }: { of: Row }): ReactElement {
   );
 }
 
-export function Company({ of }: { of: Authorization }): ReactElement {
+export function Company({ of: authorization }: { of: Authorization }): ReactElement {
   return (
     <>
-      <OperatorLink of={of} name={of.name} />
-      {of.name && <code className={css.number}>{of.number}</code>}
+      <OperatorLink of={authorization} name={authorization.name} />
+      {authorization.name && <code className={css.number}>{authorization.number}</code>}
     </>
   );
 }
