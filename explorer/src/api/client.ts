@@ -6,14 +6,16 @@ import type { components, paths } from "./schema";
 
 export type Schemas = components["schemas"];
 
-/** The additional channel in the page's address (`/c/<name>/...`); undefined for `main`. */
+/** The name of the channel in the page's URL (`/c/<name>/...`); undefined for `main`. */
 export const channel = /^\/c\/([a-z0-9-]+)/.exec(location.pathname)?.[1];
 export const baseUrl = channel ? `/channels/${channel}` : "";
 
 /** The prefix of the CLI commands that pages show. It selects the current channel. */
 export const CLI_PREFIX = channel ? `precinto --channel ${channel}` : "precinto";
 
-/** An error response of the node, or a failure that the page describes in the same way. */
+/**
+ * An error response from the node. Errors that the browser detects, such as an unreachable node, use this class too.
+ */
 export class ApiError extends Error {
   constructor(
     readonly code: string,
@@ -27,7 +29,9 @@ export class ApiError extends Error {
   }
 }
 
-/** A request is a background request if the user has been idle this long. It does not extend the session. */
+/**
+ * After the user has been idle this long, requests are marked as background requests, which do not extend the session.
+ */
 const IDLE_MS = 10_000;
 let lastInput = Date.now();
 for (const type of ["keydown", "pointerdown"]) addEventListener(type, () => (lastInput = Date.now()), true);
@@ -51,7 +55,7 @@ export let cutOffSince: number | undefined;
  * result stays marked as unconfirmed, even after the outage.
  */
 export interface CachedResult {
-  /** The start of that outage, as Unix time in milliseconds. */
+  /** The time at which the node was cut off, as Unix time in milliseconds. */
   cutOffSince?: number;
 }
 
@@ -68,7 +72,10 @@ export const queries = new QueryClient({
   },
 });
 
-/** The OpenAPI document describes a proof file as a string. Requests for one parse it as an ArrayBuffer. */
+/**
+ * Removes `string` from a response type. The OpenAPI document describes proof files as strings, but the explorer reads
+ * them as `ArrayBuffer`s.
+ */
 type Body<T> = Exclude<T, string>;
 
 /** Returns the body of a successful response, and throws an `ApiError` for anything else. */
@@ -103,7 +110,9 @@ export function requireCommitted(transaction: Schemas["TransactionAnswer"]): Sch
   throw new ApiError(transaction.code ?? "still-pending", transaction.message ?? transaction.id);
 }
 
-/** Maps the codes of record validation errors to the causes that form fields show, where the two names differ. */
+/**
+ * Translates the code of a validation error to the cause code that form fields use. Unlisted codes need no translation.
+ */
 const FAULT_CAUSES: Record<string, string> = { missing: "required", "check-digit": "wrong-check-digit" };
 
 /** Returns the result of filing one record, and throws if the node refused the record. */

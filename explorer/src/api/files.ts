@@ -7,12 +7,18 @@ import { api, ok } from "./client";
 export const CHUNK_BYTES = 262_144;
 const HASH_CHUNK_BYTES = 2 << 20;
 
-/** Returns the file's SHA-256. `crypto.subtle` cannot hash in steps, and exists only over TLS. */
-export async function digestOf(file: Blob, signal: AbortSignal, onProgress: (share: number) => void): Promise<string> {
+/**
+ * Returns the file's SHA-256. Does not use `crypto.subtle`, which cannot hash incrementally and needs a secure context.
+ */
+export async function digestOf(
+  file: Blob,
+  signal: AbortSignal,
+  onProgress: (fraction: number) => void,
+): Promise<string> {
   const state = sha256.create();
-  for (let at = 0; at < file.size; at += HASH_CHUNK_BYTES) {
-    onProgress(at / file.size);
-    state.update(new Uint8Array(await file.slice(at, at + HASH_CHUNK_BYTES).arrayBuffer()));
+  for (let offset = 0; offset < file.size; offset += HASH_CHUNK_BYTES) {
+    onProgress(offset / file.size);
+    state.update(new Uint8Array(await file.slice(offset, offset + HASH_CHUNK_BYTES).arrayBuffer()));
     signal.throwIfAborted();
   }
   return bytesToHex(state.digest());

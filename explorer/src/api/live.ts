@@ -1,9 +1,9 @@
 /**
- * Keeps pages current. One event stream follows the ledger while the tab is visible.
+ * Keeps pages up to date. While the tab is visible, a single event stream receives the ledger's events.
  *
- * A query becomes outdated after an event that concerns it (`sources.ts`), and when the ledger's time passes midnight
- * or a deadline in the query's result. The query is then refetched, or the `Outdated` component shows a notice. Pages
- * need no code for either case.
+ * A query becomes outdated when an event affects it (see `sources.ts`). It also becomes outdated when the ledger's time
+ * passes midnight, or passes a deadline in the query's result. The query is then refetched, or the `Outdated` component
+ * shows a notice. Pages need no code for either case.
  */
 import { hashKey, type Query, type QueryKey } from "@tanstack/react-query";
 import { useSyncExternalStore } from "react";
@@ -14,7 +14,7 @@ import { type LedgerEvent, nextDeadline, sourceOf } from "./sources";
 declare module "@tanstack/react-query" {
   interface Register {
     queryMeta: {
-      /** Overrides `Source.follows`. */
+      /** Whether the query is refetched automatically. Overrides `Source.follows`. */
       follows?: boolean;
       /** Whether the query is a list or a search, which shows its own `Outdated` notice. */
       list?: boolean;
@@ -22,7 +22,7 @@ declare module "@tanstack/react-query" {
   }
 }
 
-/** A burst of events causes one refetch in this period. */
+/** Refetches are batched at this interval, so that a burst of events causes only one. */
 const BATCH_MS = 500;
 const REOPEN_MS = 3_000;
 /**
@@ -30,24 +30,27 @@ const REOPEN_MS = 3_000;
  * or a scheduled change takes effect.
  */
 const MAX_LIST_AGE_MS = 600_000;
-/** The delay before each poll for a partner's record that a query is waiting for. */
+/** The delays between successive polls while a query waits for a partner's record to arrive. */
 const POLL_DELAYS_MS = [2_000, 10_000, 60_000];
-/** A steady stream of events causes at most one poll in this period. */
+/** The minimum time between two polls, even if events keep arriving. */
 const MIN_POLL_INTERVAL_MS = 10_000;
 
 interface Freshness {
   /** The ledger's head when the last request started. */
   asked: Head;
-  /** The head when the request for the shown result started. */
+  /** The ledger's head at the time when the currently shown result was requested. */
   shown: Head;
-  /** The height of the last event that concerns the query, and the ledger time after which the result is outdated. */
+  /**
+   * `height` is the height of the last event that affects the query. `time_ms` is the ledger time at which the result
+   * expires.
+   */
   limit: Head;
   /**
-   * Set while the query waits for a record: the browser's time of the next poll, and the number of polls since the last
-   * event.
+   * Set while the query waits for a record. `at` is the time of the next poll, by the browser's clock. `count` is the
+   * number of polls since the last event.
    */
   poll?: { at: number; count: number };
-  /** The browser's time of the last poll. */
+  /** The time of the last poll, by the browser's clock. */
   lastPollMs?: number;
 }
 
@@ -79,13 +82,14 @@ cache.subscribe((change) => {
   freshness.limit.time_ms = Math.min(endOfDay, expiresMs, nextDeadline(query.state.data, time_ms));
 });
 
-// These pages compare days themselves, so they must render again after midnight although the result is the same.
+// Render after every refetch, even if the result is unchanged. The pages that use these queries compare dates with
+// today's date, so their content can change at midnight.
 for (const key of ["aeo", "agreements"]) queries.setQueryDefaults([key], { notifyOnChangeProps: "all" });
 
 function hasChanged(query: Query, since: "asked" | "shown"): boolean {
-  const { limit, [since]: then } = freshnessOf(query);
-  const hasPassed = then.time_ms <= limit.time_ms && limit.time_ms < head.time_ms;
-  return query.state.fetchStatus === "idle" && (limit.height > then.height || hasPassed);
+  const { limit, [since]: headAtRequest } = freshnessOf(query);
+  const hasExpired = headAtRequest.time_ms <= limit.time_ms && limit.time_ms < head.time_ms;
+  return query.state.fetchStatus === "idle" && (limit.height > headAtRequest.height || hasExpired);
 }
 
 /**
@@ -98,8 +102,11 @@ const needsRefetch = (query: Query): boolean =>
   Boolean(query.meta?.follows ?? sourceOf(query)?.follows) && hasChanged(query, "asked");
 
 function awaitRecord(freshness: Freshness): void {
-  const at = Math.max(Date.now() + (POLL_DELAYS_MS[0] ?? 0), (freshness.lastPollMs ?? 0) + MIN_POLL_INTERVAL_MS);
-  freshness.poll = { at: Math.min(at, freshness.poll?.at ?? at), count: 0 };
+  const nextPollMs = Math.max(
+    Date.now() + (POLL_DELAYS_MS[0] ?? 0),
+    (freshness.lastPollMs ?? 0) + MIN_POLL_INTERVAL_MS,
+  );
+  freshness.poll = { at: Math.min(nextPollMs, freshness.poll?.at ?? nextPollMs), count: 0 };
 }
 
 /** Refetches a query that is waiting for a record if its next poll is due, and schedules the following poll. */
@@ -108,8 +115,8 @@ function pollForRecord(query: Query): void {
   const now = Date.now();
   if (!freshness.poll || now < freshness.poll.at || query.state.fetchStatus !== "idle") return;
   const count = freshness.poll.count + 1;
-  const pause = POLL_DELAYS_MS[count];
-  freshness.poll = pause ? { at: now + pause, count } : undefined;
+  const delayMs = POLL_DELAYS_MS[count];
+  freshness.poll = delayMs ? { at: now + delayMs, count } : undefined;
   freshness.lastPollMs = now;
   void queries.invalidateQueries({ queryKey: query.queryKey, exact: true });
 }
@@ -135,10 +142,10 @@ export const refreshLists = (): Promise<void> => queries.resetQueries({ predicat
 export const refreshPage = (): Promise<void> =>
   queries.invalidateQueries({ predicate: (it) => (interrupted ? Boolean(sourceOf(it)) : isOutdated(it)) });
 
-/** Follows the events after `height` until the returned function is called. */
+/** Subscribes to the ledger's events after block `height`. Returns a function that unsubscribes. */
 export function follow(height: number): () => void {
   let from = String(height + 1);
-  let lastOpen = Date.now();
+  let lastOpenMs = Date.now();
   let stream: EventSource | undefined;
 
   function receive({ data, lastEventId }: MessageEvent<string>): void {
@@ -169,10 +176,10 @@ export function follow(height: number): () => void {
     stream?.close();
     openOrCloseStream();
   }
-  const reopening = setInterval(openOrCloseStream, REOPEN_MS);
-  const batching = setInterval(() => {
-    if (document.hidden || stream?.readyState === EventSource.OPEN) lastOpen = Date.now();
-    interrupted = Date.now() - lastOpen > REOPEN_MS;
+  const reopenTimer = setInterval(openOrCloseStream, REOPEN_MS);
+  const batchTimer = setInterval(() => {
+    if (document.hidden || stream?.readyState === EventSource.OPEN) lastOpenMs = Date.now();
+    interrupted = Date.now() - lastOpenMs > REOPEN_MS;
     void queries.invalidateQueries({ predicate: needsRefetch });
     cache.getAll().forEach(pollForRecord);
     for (const listener of listeners) listener();
@@ -180,8 +187,8 @@ export function follow(height: number): () => void {
   document.addEventListener("visibilitychange", openOrCloseStream);
   openOrCloseStream();
   return () => {
-    clearInterval(reopening);
-    clearInterval(batching);
+    clearInterval(reopenTimer);
+    clearInterval(batchTimer);
     document.removeEventListener("visibilitychange", openOrCloseStream);
     stream?.close();
   };

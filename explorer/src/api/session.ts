@@ -13,7 +13,7 @@ export interface Session {
   /** Genesis hash of the channel. */
   genesis: string;
   members: Schemas["MemberAnswer"][];
-  /** Removed members, which old records still name. */
+  /** Members that have been removed from the channel. Old records still refer to them. */
   former: Governance["former_members"];
   /** Whether the account has one of these roles. */
   can: (...roles: Role[]) => boolean;
@@ -29,7 +29,7 @@ export function useSession(): Session {
 
 /**
  * Returns a function that resolves a pseudonym to an account name. The name is undefined if the account belongs to
- * another node, or if the user's role may not resolve the pseudonym.
+ * another node, or if the user's role does not permit the lookup.
  */
 export function usePerson(): (pseudonym: string | null | undefined) => string | undefined {
   const { data } = useQuery({

@@ -5,7 +5,7 @@ import { api, ApiError, ok } from "./client";
 
 const CALLBACK_PATH = "/sso/callback";
 const ATTEMPT_KEY = "sso-attempt";
-const node = { baseUrl: location.origin };
+const NODE_SCOPE = { baseUrl: location.origin };
 
 /** The login that this tab started. */
 interface Attempt {
@@ -20,7 +20,7 @@ export interface Provider {
   origin: string;
 }
 
-/** The provider's own refusal (RFC 6749, section 4.1.2.1). */
+/** An error response from the identity provider (RFC 6749, section 4.1.2.1). */
 export class ProviderError extends Error {
   constructor(
     readonly code: string,
@@ -36,7 +36,7 @@ export const currentPath = (): string => location.pathname + location.search + l
 export const LOGIN_OPTIONS = {
   queryKey: ["sso"],
   async queryFn() {
-    const { enabled, name, public_url, ...others } = await ok(api.GET("/v1/sso", node));
+    const { enabled, name, public_url, ...others } = await ok(api.GET("/v1/sso", NODE_SCOPE));
     const provider: Provider | null =
       enabled && name && public_url ? { name, origin: new URL(public_url).origin } : null;
     return { ...others, provider };
@@ -45,7 +45,7 @@ export const LOGIN_OPTIONS = {
 
 /** Redirects the browser to the identity provider. */
 export async function startLogin(): Promise<void> {
-  const url = new URL((await ok(api.POST("/v1/sso/start", node))).url);
+  const url = new URL((await ok(api.POST("/v1/sso/start", NODE_SCOPE))).url);
   const attempt: Attempt = { state: url.searchParams.get("state"), path: currentPath() };
   sessionStorage.setItem(ATTEMPT_KEY, JSON.stringify(attempt));
   location.assign(url);
@@ -69,14 +69,16 @@ export function finishLogin(): Promise<Error | undefined> | undefined {
   const error = params.get("error");
   // Anybody can craft a link with an error text, so the text is shown only if `state` matches this tab's login attempt.
   if (error && state && state === attempt?.state) {
-    const refusal = (): Error => new ProviderError(error, params.get("error_description") ?? "");
+    const providerError = (): Error => new ProviderError(error, params.get("error_description") ?? "");
     // Report the refusal to the node, which logs it. If the cause is on the node's side, the node also lists it as a
     // problem.
-    return api.POST("/v1/sso/finish", { ...node, body: { code: "", state, error } }).then(refusal, refusal);
+    return api
+      .POST("/v1/sso/finish", { ...NODE_SCOPE, body: { code: "", state, error } })
+      .then(providerError, providerError);
   }
   if (!code || !state) return Promise.resolve(new ApiError("sso-failed"));
   const body = { code, state, iss: params.get("iss") ?? undefined };
-  return ok(api.POST("/v1/sso/finish", { ...node, body })).then(
+  return ok(api.POST("/v1/sso/finish", { ...NODE_SCOPE, body })).then(
     () => undefined,
     (error: Error) => error,
   );

@@ -20,45 +20,45 @@ import { Translations } from "./Translations";
 
 interface Props extends MappingState {
   kind: MappedKind;
-  /** A field whose errors no longer apply, because an option outside the mapping has changed. */
+  /** A field whose errors are hidden as outdated, because the user has changed an import option that affects it. */
   outdated?: string;
   onChange: (mapping: Mapping) => void;
   /** Content to show below the proposed mappings. */
   children?: ReactNode;
 }
 
-/** The choice that ignores a column. No field has this name. */
+/** The drop-down value that means "ignore this column". It cannot collide with a field name. */
 const IGNORED = "-";
 const MAX_UNTRANSLATED = 50;
 
-export function Columns({ kind, outdated, onChange, children, ...facts }: Props): ReactElement {
+export function Columns({ kind, outdated, onChange, children, ...state }: Props): ReactElement {
   const t = useText("import", "common");
   const words = useFieldWords(kind);
   const cause = useCause();
   const [converting, setConverting] = useState<string>();
-  const [unfolded, setUnfolded] = useState<string[]>([]);
-  const { mapping, readWith, reading } = facts;
-  const columns = fileColumns(facts);
-  const sources = sourcesOf(facts, columns);
+  const [reviewNames, setReviewNames] = useState<string[]>([]);
+  const { mapping, readWith, reading } = state;
+  const columns = fileColumns(state);
+  const sources = sourcesOf(state, columns);
   const titles = new Map(sources.map((it) => [it.field, words.title(it.field)]));
   const errors = errorsOf(reading);
   const filledBy = (column: FileColumn): Source[] => sources.filter((it) => it.columns.includes(column));
   const errorsAt = (column?: FileColumn): RowError[] => errors.filter((it) => column && isNamed(column, it.field));
-  const set = (field: string, rule: Rule | undefined): void => onChange(withRule(mapping, field, rule));
+  const setRule = (field: string, rule: Rule | undefined): void => onChange(withRule(mapping, field, rule));
 
   /** Maps a column to another field, or removes its mapping. */
-  function assign(column: FileColumn, before: Source | undefined, choice: string): void {
+  function assign(column: FileColumn, previousSource: Source | undefined, choice: string): void {
     const ignore = (mapping.ignore ?? []).filter((it) => !isNamed(column, it));
     if (choice === IGNORED) ignore.push(column.name);
     let next: Mapping = { ...mapping, ignore: ignore.length > 0 ? ignore : undefined };
-    if (before?.rule) {
-      const rest = columnsOf(before.rule).filter((it) => !isNamed(column, it));
-      next = withRule(next, before.field, rest.length > 0 ? withColumns(before.rule, rest) : undefined);
+    if (previousSource?.rule) {
+      const rest = columnsOf(previousSource.rule).filter((it) => !isNamed(column, it));
+      next = withRule(next, previousSource.field, rest.length > 0 ? withColumns(previousSource.rule, rest) : undefined);
     }
     onChange(choice && choice !== IGNORED ? withRule(next, choice, { column: column.name }) : next);
   }
 
-  function choice(column: FileColumn, source: Source | undefined, at: number): ReactElement {
+  function fieldSelect(column: FileColumn, source: Source | undefined, index: number): ReactElement {
     const isShared = filledBy(column).length > 1;
     // A field that the user has mapped to another column is disabled. The arrow keys select every option that they
     // pass, and would otherwise overwrite that mapping.
@@ -75,9 +75,9 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
       </optgroup>
     );
     return (
-      <div key={at} className={css.choice}>
+      <div key={index} className={css.choice}>
         <select
-          aria-label={t("fieldOf", { column: at > 0 ? `${column.label} (${at + 1})` : column.label })}
+          aria-label={t("fieldOf", { column: index > 0 ? `${column.label} (${index + 1})` : column.label })}
           value={source?.field ?? (column.isIgnored ? IGNORED : "")}
           onChange={(it) => assign(column, source, it.target.value)}
         >
@@ -94,19 +94,19 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
 
   /** Shows the first error of a column, until the user changes how the column or the file is read. */
   function firstError(column: FileColumn): ReactElement | undefined {
-    const options = (it: Mapping): string => JSON.stringify({ ...it, fields: undefined, draft: undefined });
-    const steps = (rule?: Rule): string => JSON.stringify({ ...rule, column: undefined });
+    const optionsKey = (it: Mapping): string => JSON.stringify({ ...it, fields: undefined, draft: undefined });
+    const stepsKey = (rule?: Rule): string => JSON.stringify({ ...rule, column: undefined });
     const isCurrent = ({ field, rule }: Source): boolean =>
-      field !== outdated && steps(rule) === steps(ruleOf(readWith, field));
-    const isUnchanged = [mapping, facts.shown ?? mapping].some((it) => options(it) === options(readWith));
-    const found = isUnchanged && filledBy(column).some(isCurrent) ? errorsAt(column) : [];
-    const [first] = found;
+      field !== outdated && stepsKey(rule) === stepsKey(ruleOf(readWith, field));
+    const isUnchanged = [mapping, state.shown ?? mapping].some((it) => optionsKey(it) === optionsKey(readWith));
+    const columnErrors = isUnchanged && filledBy(column).some(isCurrent) ? errorsAt(column) : [];
+    const [first] = columnErrors;
     return (
       first && (
         <p className={css.refusal}>
           {t("line")} {first.line}: {first.value && <q>{first.value}</q>}{" "}
           {cause(first) ?? <span lang="en">{first.reason}</span>}{" "}
-          {found.length > 1 && `(${t("moreErrors", { count: found.length - 1 })})`}
+          {columnErrors.length > 1 && `(${t("moreErrors", { count: columnErrors.length - 1 })})`}
         </p>
       )
     );
@@ -121,14 +121,14 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
     );
   }
 
-  /** Returns the samples, and the values that the node refused. */
-  function values({ columns: [column] }: Source): string[] {
+  /** Returns the sample values of a field's first column, followed by the values in it that the node refused. */
+  function knownValues({ columns: [column] }: Source): string[] {
     const refused = errorsAt(column).map((it) => it.value);
     return [...new Set([...(column?.samples ?? []), ...refused.filter(Boolean)])].slice(0, MAX_UNTRANSLATED);
   }
 
-  const converted = sources.find((it) => it.field === converting);
-  const parts = { sources, words, mapping, onChange: set };
+  const editedSource = sources.find((it) => it.field === converting);
+  const parts = { sources, words, mapping, onChange: setRule };
   const table = (label: string, rows: FileColumn[]): ReactElement => (
     <div className={css.mapping}>
       <Table<FileColumn>
@@ -150,7 +150,7 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
             title: t("field"),
             cell(it) {
               const [first, ...others] = filledBy(it);
-              return [first, ...others].map((source, at) => choice(it, source, at));
+              return [first, ...others].map((source, index) => fieldSelect(it, source, index));
             },
           },
         ]}
@@ -159,31 +159,33 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
   );
   // A column stays in the upper table after its problem is resolved, so that no row moves while the user works.
   const needsReview = (it: FileColumn): boolean => Boolean(filledBy(it).some((it) => it.isProposed) || firstError(it));
-  const opened = columns.filter((it) => !unfolded.includes(it.name) && needsReview(it)).map((it) => it.name);
-  if (opened.length > 0) setUnfolded([...unfolded, ...opened]);
-  const open = columns.filter((it) => unfolded.includes(it.name));
-  const folded = columns.filter((it) => !open.includes(it));
+  const newReviewNames = columns.filter((it) => !reviewNames.includes(it.name) && needsReview(it)).map((it) => it.name);
+  if (newReviewNames.length > 0) setReviewNames([...reviewNames, ...newReviewNames]);
+  const reviewColumns = columns.filter((it) => reviewNames.includes(it.name));
+  const collapsedColumns = columns.filter((it) => !reviewColumns.includes(it));
   return (
     <Stack>
       <OtherFields {...parts} columns={columns} conversion={conversion} />
       <Translations {...parts} />
-      {open.length > 0 && <Section title={t("columnsToCheck")}>{table(t("columnsToCheck"), open)}</Section>}
+      {reviewColumns.length > 0 && (
+        <Section title={t("columnsToCheck")}>{table(t("columnsToCheck"), reviewColumns)}</Section>
+      )}
       {children}
-      {folded.length > 0 && (
+      {collapsedColumns.length > 0 && (
         <details>
-          <summary>{t("otherColumns", { count: folded.length })}</summary>
-          {table(t("step.columns"), folded)}
+          <summary>{t("otherColumns", { count: collapsedColumns.length })}</summary>
+          {table(t("step.columns"), collapsedColumns)}
         </details>
       )}
-      {converted?.rule && (
+      {editedSource?.rule && (
         <Conversion
-          title={words.title(converted.field)}
-          rule={converted.rule}
+          title={words.title(editedSource.field)}
+          rule={editedSource.rule}
           columns={columns.map((it) => [it.name, it.label])}
-          values={values(converted)}
-          choices={words.choices(converted.field, converted.drafted?.allowed)}
-          others={sources.filter((it) => it.rule && it !== converted).map((it) => [it.field, words.title(it.field)])}
-          onChange={(rule) => set(converted.field, rule)}
+          values={knownValues(editedSource)}
+          choices={words.choices(editedSource.field, editedSource.drafted?.allowed)}
+          others={sources.filter((it) => it.rule && it !== editedSource).map((it) => [it.field, words.title(it.field)])}
+          onChange={(rule) => setRule(editedSource.field, rule)}
           onClose={() => setConverting(undefined)}
         />
       )}

@@ -1,6 +1,6 @@
 /**
- * The imported rows that need an officer's decision: reinstatements without a date, and authorization numbers that the
- * ledger has under another identifier.
+ * The imported rows that need an officer's decision: reinstatements without a date, and authorization numbers that are
+ * already recorded for a different operator identifier.
  */
 import { type ReactElement, useState } from "react";
 import { api, ApiError, requireCommitted, ok, type Schemas, WAIT } from "../api/client";
@@ -34,14 +34,15 @@ export function UndatedReinstatements(props: {
   const { member } = useSession();
   const numbers = (option: string): string[] => (props.answers[option] as string[] | undefined) ?? [];
   const decision = (row: PreviewRow): string => DECISIONS.find((it) => numbers(it).includes(numberOf(row))) ?? "";
-  // A row whose decision was just removed has no error until the next preview.
+  // Select the rows only once. Otherwise a row would disappear when its decision is cleared, because it has no error
+  // until the next preview.
   const [rows] = useState(() => props.rows.filter((it) => it.errors[0]?.code === "status-undated" || decision(it)));
   function decide(number: string, chosen: string): void {
-    const decided = (option: string): string[] =>
+    const updatedNumbers = (option: string): string[] =>
       numbers(option)
         .filter((it) => it !== number)
         .concat(option === chosen ? [number] : []);
-    props.onChange(Object.fromEntries(DECISIONS.map((it) => [it, decided(it)])));
+    props.onChange(Object.fromEntries(DECISIONS.map((it) => [it, updatedNumbers(it)])));
   }
   return (
     rows.length > 0 && (
@@ -76,9 +77,12 @@ export function UndatedReinstatements(props: {
 
 type ConflictRow = PreviewRow & { recorded: Schemas["ImportRecordedAnswer"] };
 
-const ENDED = ["revoked", "withdrawn", "annulled"];
+const ENDED_STATUSES = ["revoked", "withdrawn", "annulled"];
 
-/** The rows whose number the ledger has under another identifier. `onResolved` requests the preview again. */
+/**
+ * The rows whose authorization number is already recorded for a different operator identifier. `onResolved` requests
+ * the preview again.
+ */
 export function NumberConflicts({
   rows,
   onResolved,
@@ -90,16 +94,16 @@ export function NumberConflicts({
   const i = useText("import");
   const { member } = useSession();
   const identifier = useIdentifier();
-  const [merged, setMerged] = useState<ConflictRow>();
-  const [mistyped, setMistyped] = useState<ConflictRow>();
+  const [rowToAlias, setRowToAlias] = useState<ConflictRow>();
+  const [rowToAnnul, setRowToAnnul] = useState<ConflictRow>();
   const conflicts = rows.filter((it): it is ConflictRow => Boolean(it.recorded));
   const remedies = (row: ConflictRow): ReactElement => (
     <Actions>
-      {row.understood?.identifier && <Button onClick={() => setMerged(row)}>{t("sameFirm")}</Button>}
-      {ENDED.includes(row.recorded.standing) ? (
+      {row.understood?.identifier && <Button onClick={() => setRowToAlias(row)}>{t("sameFirm")}</Button>}
+      {ENDED_STATUSES.includes(row.recorded.standing) ? (
         <small>{t("takenEnded", { number: row.recorded.number })}</small>
       ) : (
-        <Button onClick={() => setMistyped(row)}>{t("mistyped")}</Button>
+        <Button onClick={() => setRowToAnnul(row)}>{t("mistyped")}</Button>
       )}
     </Actions>
   );
@@ -120,16 +124,16 @@ export function NumberConflicts({
             { title: t("decision"), cell: remedies },
           ]}
         />
-        {merged && <AddAliasDialog row={merged} onDone={onResolved} onClose={() => setMerged(undefined)} />}
-        {mistyped && <AnnulDialog row={mistyped} onClose={() => setMistyped(undefined)} />}
+        {rowToAlias && <AddAliasDialog row={rowToAlias} onDone={onResolved} onClose={() => setRowToAlias(undefined)} />}
+        {rowToAnnul && <AnnulDialog row={rowToAnnul} onClose={() => setRowToAnnul(undefined)} />}
       </Section>
     )
   );
 }
 
 /** Parses an identifier in the node's format, `<scheme> <identifier>`. */
-function parseIdentifier(written?: string | null): Schemas["IdentifierForm"] {
-  const [scheme = "", identifier = ""] = written?.split(" ") ?? [];
+function parseIdentifier(text?: string | null): Schemas["IdentifierForm"] {
+  const [scheme = "", identifier = ""] = text?.split(" ") ?? [];
   return { scheme, identifier };
 }
 
@@ -151,8 +155,8 @@ function AddAliasDialog({
   const [operator, setOperator] = useState(() => parseIdentifier(row.recorded.identifier ?? alias.scheme));
   const [publish, setPublish] = useState(false);
   async function submit(): Promise<void> {
-    // Check the typed identifier first. An alias that points to another operator would make the firm eligible through
-    // the wrong authorization.
+    // First check the identifier that the user entered. An alias that points to another operator would make the firm
+    // eligible through the wrong authorization.
     const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [operator] } }));
     if (tags[0] !== row.recorded.operator) throw new ApiError("other-identifier", t("notRecorded", { number }));
     requireCommitted(

@@ -50,7 +50,7 @@ interface Props {
   /** Values that the column is known to have. */
   values: string[];
   choices: Options;
-  /** The other fields. */
+  /** The other mapped fields. The user can choose one as the rule's `when` condition. */
   others: Options;
   onChange: (rule: Rule) => void;
   onClose: () => void;
@@ -68,13 +68,13 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
   const unlisted = values.filter((value) => !pairs.some(([from]) => from === value));
 
   async function apply(): Promise<void> {
-    const all: Pair[] = pairs.map(([from, to]) => [from.trim(), to.trim()]);
-    if (keepsOthers && all.length > 0) all.push([ANY, ANY]);
-    const duplicate = all.find(([from], at) => all.findIndex((it) => it[0] === from) !== at);
+    const trimmedPairs: Pair[] = pairs.map(([from, to]) => [from.trim(), to.trim()]);
+    if (keepsOthers && trimmedPairs.length > 0) trimmedPairs.push([ANY, ANY]);
+    const duplicate = trimmedPairs.find(([from], index) => trimmedPairs.findIndex((it) => it[0] === from) !== index);
     if (duplicate) throw new Error(t("twice", { value: duplicate[0] }));
-    onChange({ ...rule, codes: all.length > 0 ? Object.fromEntries(all) : undefined });
+    onChange({ ...rule, codes: trimmedPairs.length > 0 ? Object.fromEntries(trimmedPairs) : undefined });
   }
-  const count = (step: "pad" | "take" | "scale" | "round"): ReactElement => (
+  const numberInput = (step: "pad" | "take" | "scale" | "round"): ReactElement => (
     <Input
       type="number"
       min={{ pad: 1, take: 1, scale: -9, round: 0 }[step]}
@@ -84,7 +84,7 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
       onChange={(it) => setRule({ ...rule, [step]: it === "" ? undefined : Number(it) })}
     />
   );
-  const side = (title: string, side: 0 | 1, choices?: Options) => ({
+  const pairColumn = (title: string, side: 0 | 1, choices?: Options) => ({
     title,
     cell: ([at, pair]: [number, Pair]) => (
       <CodeInput
@@ -95,28 +95,28 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
       />
     ),
   });
-  const joined = columnsOf(rule);
-  const appended = (at: number): ReactElement => {
-    const name = joined[at] ?? "";
+  const joinedColumns = columnsOf(rule);
+  const joinedColumnSelect = (index: number): ReactElement => {
+    const name = joinedColumns[index] ?? "";
     const isListed = !name || props.columns.some(([it]) => it === name);
     return (
       <Select
-        key={at}
-        label={t("rule.columns", { count: at + 1 })}
+        key={index}
+        label={t("rule.columns", { count: index + 1 })}
         blank={t("noColumn")}
         options={isListed ? props.columns : [[name, name], ...props.columns]}
         value={name}
-        onChange={(it) => setRule(withColumns(rule, joined.toSpliced(at, 1, it).filter(Boolean)))}
+        onChange={(it) => setRule(withColumns(rule, joinedColumns.toSpliced(index, 1, it).filter(Boolean)))}
       />
     );
   };
   const when = others.find(([name]) => fieldKey(name) === fieldKey(rule.when ?? ""))?.[0] ?? "";
   return (
     <FormDialog title={`${t("convert")}: ${title}`} submit={t("apply")} onSubmit={apply} onClose={onClose}>
-      {joined.length > 0 && (
+      {joinedColumns.length > 0 && (
         <>
           <Row>
-            {joined.map((_, at) => appended(at + 1))}
+            {joinedColumns.map((_, index) => joinedColumnSelect(index + 1))}
             {rule.columns && (
               <Input label={t("rule.join")} value={rule.join ?? " "} onChange={(join) => setRule({ ...rule, join })} />
             )}
@@ -128,8 +128,8 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
               empty={t("noTranslations")}
               rows={[...pairs.entries()]}
               columns={[
-                side(t("from"), 0),
-                side(t("to"), 1, choices),
+                pairColumn(t("from"), 0),
+                pairColumn(t("to"), 1, choices),
                 {
                   title: t("remove"),
                   cell: ([at]) => (
@@ -154,12 +154,12 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
             {pairs.length > 0 && <Check label={t("keepOthers")} checked={keepsOthers} onChange={setKeepsOthers} />}
           </div>
           <Row>
-            {count("pad")}
-            {count("take")}
-            {count("scale")}
+            {numberInput("pad")}
+            {numberInput("take")}
+            {numberInput("scale")}
           </Row>
           <Row>
-            {count("round")}
+            {numberInput("round")}
             <Input
               label={t("rule.prefix")}
               value={rule.prefix ?? ""}

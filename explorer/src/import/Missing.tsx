@@ -11,17 +11,17 @@ import type { Absence } from "./reading";
 
 const MAX_SHOWN = 200;
 /**
- * A table with more rows starts collapsed, because it would hide the preview. It starts expanded if the import will
- * suspend authorizations.
+ * Above this many rows, the table starts collapsed so that the preview stays in view. It always starts expanded if the
+ * import will suspend authorizations.
  */
 const MAX_EXPANDED_ROWS = 10;
 
 /**
- * Lists the missing authorizations. Calls `onConfirm` with their number when the user confirms that the file is
+ * Lists the missing authorizations. Calls `onConfirm` with their count when the user confirms that the file is
  * complete.
  */
 export function MissingAuthorizations({
-  of,
+  of: absence,
   onConfirm,
 }: {
   of: Absence;
@@ -30,22 +30,22 @@ export function MissingAuthorizations({
   const t = useText("importStatuses");
   const c = useText("common");
   const i = useText("import");
-  const rows = of.authorizations.filter((it) => it.standing !== "suspended");
-  const counts = { count: rows.length, all: of.in_force };
-  const suspends = rows.some((it) => it.request);
+  const rows = absence.authorizations.filter((it) => it.standing !== "suspended");
+  const counts = { count: rows.length, all: absence.in_force };
+  const willSuspend = rows.some((it) => it.request);
   return (
     rows.length > 0 && (
       <Section title={t("missing")}>
         <Note tone="suspended">
           <p>
             {t("lacks", counts)}{" "}
-            {of.problem ? t.code("problem", of.problem.code) : t(suspends ? "willSuspend" : "stay")}
+            {absence.problem ? t.code("problem", absence.problem.code) : t(willSuspend ? "willSuspend" : "stay")}
           </p>
-          {of.problem?.code === "truncated-list" && (
+          {absence.problem?.code === "truncated-list" && (
             <Button onClick={() => onConfirm(rows.length)}>{t("isComplete", counts)}</Button>
           )}
         </Note>
-        <details open={rows.length <= MAX_EXPANDED_ROWS || suspends}>
+        <details open={rows.length <= MAX_EXPANDED_ROWS || willSuspend}>
           <summary>{t("showMissing")}</summary>
           <Table
             label={t("missing")}

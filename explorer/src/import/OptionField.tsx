@@ -6,7 +6,7 @@ import { useOptionLabel } from "./causes";
 
 export type Answer = string | number | boolean | string[] | undefined;
 
-/** The options that have a fixed set of values, each with the prefix of the message keys for those values. */
+/** The options that have a fixed set of values. Maps each option to the message key prefix of its value labels. */
 const CHOICES: Partial<Record<string, string>> = {
   days: "days",
   decimal: "decimal",
@@ -17,9 +17,9 @@ const CHOICES: Partial<Record<string, string>> = {
   equal_rows: "decision",
   first_day: "firstDay",
 };
-const LISTS = ["empty", "ignore", "harmless"];
+const LIST_OPTIONS = ["empty", "ignore", "harmless"];
 const SWITCHES = ["restore", "accept_irregular_rfc"];
-const TEXTS = ["date_format", "sheet", "encoding", "separator", "heading_row"];
+const TEXT_OPTIONS = ["date_format", "sheet", "encoding", "separator", "heading_row"];
 
 const ENCODINGS = [
   ...["utf-8", "utf-16le", "windows-1250", "windows-1251", "windows-1252", "windows-1256", "iso-8859-15"],
@@ -28,7 +28,7 @@ const ENCODINGS = [
 
 /** Whether `OptionField` has a control for the option. For all other options, the page provides its own field. */
 export const hasControl = (option: string): boolean =>
-  [...Object.keys(CHOICES), ...LISTS, ...SWITCHES, ...TEXTS, "zone"].includes(option);
+  [...Object.keys(CHOICES), ...LIST_OPTIONS, ...SWITCHES, ...TEXT_OPTIONS, "zone"].includes(option);
 
 interface Props {
   option: string;
@@ -48,7 +48,7 @@ export function OptionField({ option, values = [], value, isRequired, error, onC
   if (SWITCHES.includes(option)) {
     return <Check label={label} checked={value === true} onChange={(it) => onChange(it || undefined)} />;
   }
-  if (LISTS.includes(option)) {
+  if (LIST_OPTIONS.includes(option)) {
     const chosen = Array.isArray(value) ? value : [];
     const set = (it: string[]): void => onChange(it.length > 0 ? it : undefined);
     if (values.length > 0)
@@ -62,25 +62,25 @@ export function OptionField({ option, values = [], value, isRequired, error, onC
     value: text,
     onChange: (it: string) => onChange(it === "" ? undefined : option === "heading_row" ? Number(it) : it),
   };
-  function list(options: Options, unset: string): ReactElement {
+  function dropDown(options: Options, defaultLabel: string): ReactElement {
     const isListed = !text || options.some(([it]) => it === text);
     return (
       <Select
         {...field}
-        blank={isRequired ? t("choose") : unset}
+        blank={isRequired ? t("choose") : defaultLabel}
         options={isListed ? options : [[text, text], ...options]}
       />
     );
   }
-  const plain = (all: string[]): Options => all.map((it) => [it, it]);
+  const toOptions = (all: string[]): Options => all.map((it) => [it, it]);
   const prefix = CHOICES[option];
   if (prefix) {
     const options: Options = values.length > 0 ? values.map((it) => [it, t.code(prefix, it)]) : t.options(prefix);
-    return list(options, t(prefix === "decision" ? "undecided" : "unambiguous"));
+    return dropDown(options, t(prefix === "decision" ? "undecided" : "unambiguous"));
   }
   if (option === "zone")
-    return list(plain([...new Set(["UTC", ...Intl.supportedValuesOf("timeZone")])]), t("unstated"));
-  if (values.length > 0) return list(plain(values), t("automatic"));
+    return dropDown(toOptions([...new Set(["UTC", ...Intl.supportedValuesOf("timeZone")])]), t("unstated"));
+  if (values.length > 0) return dropDown(toOptions(values), t("automatic"));
   if (option === "date_format") return <Input hint={t("dateFormatHint")} {...field} />;
   if (option === "heading_row") return <Input placeholder={t("automatic")} type="number" min={1} {...field} />;
   if (option !== "encoding") return <Input placeholder={t("automatic")} {...field} />;

@@ -26,8 +26,8 @@ const OPTIONS = [
 const PROMPTED_OPTIONS = ["typed_dates", "typed_numbers", "harmless"] as const;
 
 /**
- * The form of file options. `errors` are the row errors of the last preview. An unset option that would fix some of
- * these errors shows the first one.
+ * The form in which the user sets how the file is read. `errors` are the row errors of the last preview. If setting an
+ * option would fix some of them, the first such error is shown at that option.
  */
 export function Options(props: Props & { kind: MappedKind; errors: RowError[]; children: ReactNode }): ReactElement {
   const { kind, errors, mapping, onChange, children } = props;

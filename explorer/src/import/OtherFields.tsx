@@ -25,14 +25,14 @@ const UNIQUE_FIELDS = ["identifier", "number", "reference"];
 export function OtherFields({ sources, columns, words, conversion, onChange }: Props): ReactElement {
   const t = useText("import", "common");
   const format = useFormat();
-  // A field that the user has added or edited here stays, so that its control keeps the focus.
+  // Fields that the user has added or edited here stay in the table, so that their controls keep the focus.
   const [pinned, setPinned] = useState<string[]>([]);
   const pin = (field: string): void => setPinned([...new Set([...pinned, field])]);
   const isFilled = (it: Source): boolean => it.columns.length > 0 && it.columns.length === columnsOf(it.rule).length;
   const isListed = (it: Source): boolean =>
     pinned.includes(it.field) || (!isFilled(it) && (it.isRequired || !!it.rule));
   const listed = sources.filter(isListed);
-  const others = sources.filter((it) => !it.rule && !isListed(it));
+  const addableSources = sources.filter((it) => !it.rule && !isListed(it));
 
   function title({ field, isRequired, drafted }: Source): ReactElement {
     const condition = drafted?.state === "conditional" ? drafted.condition : undefined;
@@ -50,7 +50,7 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
     );
   }
 
-  function derivation(field: string, digest: string[]): ReactElement {
+  function derivationControl(field: string, digest: string[]): ReactElement {
     const isUsed = (column: FileColumn): boolean => digest.some((it) => isNamed(column, it));
     const inOrder = (names: string[]): string[] => columns.map((it) => it.name).filter((it) => names.includes(it));
     return (
@@ -66,11 +66,11 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
     );
   }
 
-  function constant({ field, rule, isRequired, drafted }: Source): ReactNode {
-    if (rule?.digest) return derivation(field, rule.digest);
+  function constantControl({ field, rule, isRequired, drafted }: Source): ReactNode {
+    if (rule?.digest) return derivationControl(field, rule.digest);
     if (UNIQUE_FIELDS.includes(field) && !rule) {
-      return ((drafted?.offers ?? []) as Rule[]).map((offer, at) => (
-        <Button key={at} onClick={() => onChange(field, offer)}>
+      return ((drafted?.offers ?? []) as Rule[]).map((offer, index) => (
+        <Button key={index} onClick={() => onChange(field, offer)}>
           {offer.column ? t("useColumn", { column: offer.column }) : t("derive")}
         </Button>
       ));
@@ -112,9 +112,9 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
     );
   }
 
-  function column(source: Source): ReactElement {
+  function columnSelect(source: Source): ReactElement {
     const { field, rule } = source;
-    const absent = columnsOf(rule).find((name) => !columns.some((it) => isNamed(it, name)));
+    const missingColumn = columnsOf(rule).find((name) => !columns.some((it) => isNamed(it, name)));
     function choose(name: string): void {
       pin(field);
       const steps = columnsOf(rule).length > 0 ? rule : {};
@@ -123,12 +123,12 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
     return (
       <select
         aria-label={t("sourceOf", { field: words.title(field) })}
-        aria-invalid={absent !== undefined}
-        value={absent ?? source.columns[0]?.name ?? ""}
+        aria-invalid={missingColumn !== undefined}
+        value={missingColumn ?? source.columns[0]?.name ?? ""}
         onChange={(it) => choose(it.target.value)}
       >
         <option value="">{t("noColumn")}</option>
-        {absent && <option value={absent}>{t("notInFile", { column: absent })}</option>}
+        {missingColumn && <option value={missingColumn}>{t("notInFile", { column: missingColumn })}</option>}
         {columns.map((column) => (
           <option key={column.name} value={column.name}>
             {column.label}
@@ -138,10 +138,10 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
     );
   }
 
-  const add = others.length > 0 && (
-    <AddField options={others.map((it) => [it.field, words.title(it.field)])} onAdd={pin} />
+  const addFieldControl = addableSources.length > 0 && (
+    <AddField options={addableSources.map((it) => [it.field, words.title(it.field)])} onAdd={pin} />
   );
-  if (listed.length === 0) return <>{add}</>;
+  if (listed.length === 0) return <>{addFieldControl}</>;
   return (
     <Section title={t("otherFields")}>
       <div className={css.mapping}>
@@ -157,24 +157,24 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
               cell: (source) => (
                 <div className={css.choice}>
                   {source.rule?.digest && source.isProposed && <ProposedBadge />}
-                  {constant(source)}
+                  {constantControl(source)}
                   {source.rule?.value !== undefined && source.isProposed && <ProposedBadge />}
                   {source.rule?.value !== undefined && conversion(source)}
                 </div>
               ),
             },
-            { title: t("orColumn"), cell: column },
+            { title: t("orColumn"), cell: columnSelect },
           ]}
         />
       </div>
-      {add}
+      {addFieldControl}
     </Section>
   );
 }
 
 /**
- * Adds a field to the table. The choice needs a button, because each arrow key press changes the value of a closed
- * drop-down list.
+ * Adds a field to the table. The user confirms with a button, because a closed drop-down list changes its value on
+ * every arrow key press.
  */
 function AddField({ options, onAdd }: { options: Options; onAdd: (field: string) => void }): ReactElement {
   const t = useText("import");

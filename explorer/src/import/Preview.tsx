@@ -40,7 +40,7 @@ function changeOf(row: PreviewRow): string {
   if (isEarlier(row)) return "earlier";
   const status = row.status_change;
   if (status && (status.request || row.verdict === "status")) return status.code;
-  // A row whose authorization is unchanged may still bring a name.
+  // Even if the authorization is unchanged, the row may supply the operator's name.
   return row.verdict === "unchanged" && row.document ? "name" : (row.verdict ?? row.comparison?.verdict ?? "record");
 }
 
@@ -58,7 +58,7 @@ function countChanges(rows: PreviewRow[]): Count[] {
   return counts.filter(([, count]) => count > 0);
 }
 
-/** The number or reference of the example in a template. */
+/** The authorization number or record reference in the example row of an import template. */
 const EXAMPLE = "EXAMPLE-1";
 
 const TONES: Record<string, Tone> = { unchanged: "neutral", earlier: "suspended", withdrawn: "suspended" };
@@ -105,46 +105,46 @@ export function Preview({ kind, reading, statuses, answers, onUpdatePreview, onB
   // A changed option takes effect only in a new preview, so the import is not offered until the preview is updated.
   const [changes, setChanges] = useState<Answers>();
   const [restore, setRestore] = useState(false);
-  const [isOwn, setOwn] = useState(false);
-  const repeated = rows.filter((it) => it.partner);
+  const [partnerRowsConfirmed, setPartnerRowsConfirmed] = useState(false);
+  const partnerRows = rows.filter((it) => it.partner);
   const [harmless, setHarmless] = useState(false);
   const unknownColumns = rows.some((it) => it.verdict === "new") ? unknown : [];
   const tasks = useMemo(() => plan(reading, restore), [reading, restore]);
-  const writes = countRows(tasks.filter(isPending));
-  const absent = tasks.length - rows.length;
-  const omitted = countRows(tasks.filter((it) => it.omitted && !isPending(it)));
-  const earlier = countRows(rows.filter((it) => isEarlier(it) && !isBad(it)));
+  const writeCount = countRows(tasks.filter(isPending));
+  const suspensionCount = tasks.length - rows.length;
+  const omittedCount = countRows(tasks.filter((it) => it.omitted && !isPending(it)));
+  const earlierCount = countRows(rows.filter((it) => isEarlier(it) && !isBad(it)));
   const warnings = new Set(rows.flatMap((row) => row.comparison?.warnings?.map((it) => it.hint) ?? []));
-  // The summary, the button and the result all count the valid rows that change something.
+  // Count only the valid rows that change something, so that the summary, the import button and the result agree.
   const willWrite = tasks.map(isPending);
   const bad = rows.filter(isBad);
-  const rowsToWrite = rows.filter((it, at) => !isBad(it) && willWrite[at]);
+  const rowsToWrite = rows.filter((it, index) => !isBad(it) && willWrite[index]);
   const total = countRows(rows);
-  const good = total - countRows(bad);
-  const skippedCounts = countChanges(rows.filter((it, at) => !isBad(it) && !willWrite[at]));
-  if (bad.length > 0) skippedCounts.unshift(["bad", total - good]);
-  const list = (counts: Count[]): string =>
+  const validCount = total - countRows(bad);
+  const skippedCounts = countChanges(rows.filter((it, index) => !isBad(it) && !willWrite[index]));
+  if (bad.length > 0) skippedCounts.unshift(["bad", total - validCount]);
+  const formatCounts = (counts: Count[]): string =>
     counts.map(([name, count]) => t(`count.${name}` as Key<"import">, { count })).join(", ");
   const hasExample = rows.some((it) => (it.understood?.number ?? textAt(documentOf(it), "/reference")) === EXAMPLE);
-  const nameless = rows.filter((it) => it.verdict === "new" && it.understood?.name && !it.document).length;
+  const unsavedNameCount = rows.filter((it) => it.verdict === "new" && it.understood?.name && !it.document).length;
   const columns = { authorizations: useAuthorizationColumns(), "control-result": useRecordColumns(answers, reading) }[
     kind
   ];
   return (
     <>
-      <Verdict tone={good === 0 ? "ended" : good - omitted < total ? "suspended" : "valid"}>
+      <Verdict tone={validCount === 0 ? "ended" : validCount - omittedCount < total ? "suspended" : "valid"}>
         {rowsToWrite.length > 0
-          ? t("summary", { good: countRows(rowsToWrite), total, list: list(countChanges(rowsToWrite)) })
-          : t(writes > 0 ? "onlySuspensions" : good === omitted ? "noneGood" : "nothingToImport")}
+          ? t("summary", { good: countRows(rowsToWrite), total, list: formatCounts(countChanges(rowsToWrite)) })
+          : t(writeCount > 0 ? "onlySuspensions" : validCount === omittedCount ? "noneGood" : "nothingToImport")}
       </Verdict>
-      {skippedCounts.length > 0 && <p>{t("summarySkipped", { list: list(skippedCounts) })}</p>}
+      {skippedCounts.length > 0 && <p>{t("summarySkipped", { list: formatCounts(skippedCounts) })}</p>}
       {statuses && <StatusPreview rows={rows} reason={statuses} />}
       {reading.absence && (
         <MissingAuthorizations of={reading.absence} onConfirm={(count) => onUpdatePreview({ expect_missing: count })} />
       )}
       {hasExample && <Note tone="suspended">{t("hasExample", { example: EXAMPLE })}</Note>}
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
-      {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
+      {unsavedNameCount > 0 && <Note tone="suspended">{t("namesNotSaved", { count: unsavedNameCount })}</Note>}
       <Notices notices={notices} />
       <NumberConflicts rows={rows} onResolved={() => onUpdatePreview(changes ?? {})} />
       <UndatedReinstatements
@@ -164,18 +164,18 @@ export function Preview({ kind, reading, statuses, answers, onUpdatePreview, onB
           {t("warning")} <span lang="en">{warning}</span>
         </Note>
       ))}
-      {earlier > 0 && (
+      {earlierCount > 0 && (
         <Note tone="suspended">
-          <p>{t("earlierRows", { count: earlier })}</p>
+          <p>{t("earlierRows", { count: earlierCount })}</p>
           <Check label={t("restore")} checked={restore} onChange={setRestore} />
         </Note>
       )}
-      {writes > 0 && !changes ? (
+      {writeCount > 0 && !changes ? (
         <Form
           submit={
-            writes > absent
-              ? t("import", { count: countRows(rowsToWrite) || writes - absent })
-              : t("suspendMissing", { count: absent })
+            writeCount > suspensionCount
+              ? t("import", { count: countRows(rowsToWrite) || writeCount - suspensionCount })
+              : t("suspendMissing", { count: suspensionCount })
           }
           onSubmit={async () => onImport(restore)}
           cancel={t("back")}
@@ -192,16 +192,16 @@ export function Preview({ kind, reading, statuses, answers, onUpdatePreview, onB
               />
             </>
           )}
-          {repeated.length > 0 && (
+          {partnerRows.length > 0 && (
             <Check
               required
-              label={t("partnerRows", { count: repeated.length, number: repeated[0]?.understood?.number ?? "" })}
-              checked={isOwn}
-              onChange={setOwn}
+              label={t("partnerRows", { count: partnerRows.length, number: partnerRows[0]?.understood?.number ?? "" })}
+              checked={partnerRowsConfirmed}
+              onChange={setPartnerRowsConfirmed}
             />
           )}
           {bad.length > 0 && (
-            <Check required label={t("skipBad", { count: total - good })} checked={skip} onChange={setSkip} />
+            <Check required label={t("skipBad", { count: total - validCount })} checked={skip} onChange={setSkip} />
           )}
         </Form>
       ) : (
@@ -219,7 +219,10 @@ export interface PreviewColumn {
   cell: (row: PreviewRow) => ReactNode;
 }
 
-/** All rows, or only the bad ones. A bad row shows its errors in place of its values. */
+/**
+ * The table of previewed rows, with filters for invalid and changed rows. An invalid row shows its errors in place of
+ * its values.
+ */
 export function PreviewRows(props: { rows: PreviewRow[]; bad: PreviewRow[]; columns: PreviewColumn[] }): ReactElement {
   const t = useText("import");
   const c = useText("common");
@@ -280,7 +283,7 @@ function useAuthorizationColumns(): PreviewColumn[] {
   const o = useText("operators");
   const format = useFormat();
   /** Formats a field's value from the import file in the page's language. */
-  function shown(field: string, value: string): string {
+  function formatValue(field: string, value: string): string {
     if (field === "valid_from" || field === "valid_until") return value ? format.day(value) : c("noEnd");
     if (field === "status_since") return value && format.day(value);
     if (field === "consent" || field === "publish") return c(value === "yes" ? "yes" : "no");
@@ -292,12 +295,12 @@ function useAuthorizationColumns(): PreviewColumn[] {
   }
   const text = (row: PreviewRow, field: string): string => row.understood?.[field] ?? "";
   const identifier = useIdentifier();
-  const keptText = useUnchangedPeriodText();
+  const unchangedPeriodText = useUnchangedPeriodText();
   const day = (row: PreviewRow, field: string): ReactNode => text(row, field) && <Day at={text(row, field)} />;
-  const answer = (field: "consent" | "publish"): PreviewColumn => ({
+  const yesNoColumn = (field: "consent" | "publish"): PreviewColumn => ({
     title: t(`short.${field}`),
     // An XML file has neither `consent` nor `publish`.
-    cell: (row) => (text(row, field) ? shown(field, text(row, field)) : t("unstated")),
+    cell: (row) => (text(row, field) ? formatValue(field, text(row, field)) : t("unstated")),
   });
   return [
     {
@@ -310,11 +313,15 @@ function useAuthorizationColumns(): PreviewColumn[] {
           {row.amendment && <small>{t.code("amendment", row.amendment)}</small>}
           {row.differences?.map(({ field, from, to }) => (
             <small key={field}>
-              {t("difference", { field: t.code("field", field), from: shown(field, from), to: shown(field, to) })}
+              {t("difference", {
+                field: t.code("field", field),
+                from: formatValue(field, from),
+                to: formatValue(field, to),
+              })}
             </small>
           ))}
           {row.kept?.map((it) => (
-            <strong key={it.from_ms}>{keptText(it)}</strong>
+            <strong key={it.from_ms}>{unchangedPeriodText(it)}</strong>
           ))}
           {row.name_status && <small>{t.code("nameStatus", row.name_status)}</small>}
           {row.name_refusal && <small lang="en">{`${row.name_refusal.detail}; ${row.name_refusal.hint}`}</small>}
@@ -335,14 +342,14 @@ function useAuthorizationColumns(): PreviewColumn[] {
       cell: (row) => (
         <>
           {text(row, "types")}
-          <small>{shown("roles", text(row, "roles"))}</small>
+          <small>{formatValue("roles", text(row, "roles"))}</small>
         </>
       ),
     },
     { title: t("field.valid_from"), cell: (row) => day(row, "valid_from") },
     { title: t("field.valid_until"), cell: (row) => day(row, "valid_until") || c("noEnd") },
-    answer("consent"),
-    answer("publish"),
+    yesNoColumn("consent"),
+    yesNoColumn("publish"),
   ];
 }
 
@@ -360,24 +367,24 @@ function useRecordColumns(mapping: Mapping, { fields }: FilePreview): PreviewCol
   });
   function goods(row: PreviewRow): ReactNode {
     const lines = listAt(documentOf(row), "/lines");
-    return lines.slice(0, MAX_GOODS_SHOWN).map((_, at) => {
+    return lines.slice(0, MAX_GOODS_SHOWN).map((_, index) => {
       const [hs, origin, mass, worth] = ["hs", "origin", "net_mass", "value"].map((it) =>
-        value(row, `/lines/${at}/${it}`),
+        value(row, `/lines/${index}/${it}`),
       );
-      const more = at === MAX_GOODS_SHOWN - 1 && lines.length > MAX_GOODS_SHOWN && "…";
-      return <div key={at}>{[hs, origin, mass && `${mass} kg`, worth, more].filter(Boolean).join(" · ")}</div>;
+      const more = index === MAX_GOODS_SHOWN - 1 && lines.length > MAX_GOODS_SHOWN && "…";
+      return <div key={index}>{[hs, origin, mass && `${mass} kg`, worth, more].filter(Boolean).join(" · ")}</div>;
     });
   }
   // The fields that the mapping takes from columns, except those that the other cells show.
-  const mapped = Object.keys(mapping.fields ?? {})
+  const mappedPointers = Object.keys(mapping.fields ?? {})
     .filter((it) => columnsOf(ruleOf(mapping, it)).length > 0 && !SHOWN_FIELDS.test(fieldKey(it)))
     .map((it) => `/${fields.find(({ name }) => fieldKey(name) === fieldKey(it))?.name ?? it}`);
-  const others = (row: PreviewRow): ReactNode =>
-    mapped.map((it) => value(row, it) && <div key={it}>{`${words.label(it)}: ${value(row, it)}`}</div>);
+  const otherFieldsCell = (row: PreviewRow): ReactNode =>
+    mappedPointers.map((it) => value(row, it) && <div key={it}>{`${words.label(it)}: ${value(row, it)}`}</div>);
   return [
     ...["/reference", "/controlled", "/result"].map(field),
     { title: words.label("/lines"), cell: goods },
-    ...(mapped.length > 0 ? [{ title: t("mappedFields"), cell: others }] : []),
+    ...(mappedPointers.length > 0 ? [{ title: t("mappedFields"), cell: otherFieldsCell }] : []),
     { title: t("differences"), cell: ({ comparison }) => comparison?.changes && <Changes of={comparison} /> },
     { title: t("allFields"), cell: (row) => <WholeRecord document={documentOf(row)} /> },
   ];

@@ -29,8 +29,8 @@ const COLUMN_STEP_OPTIONS = ["fields", "defaults"];
 const MAX_ENTRIES = 50;
 
 /**
- * Returns one question for each option that would fix one of the problems. If the option takes a list, the values from
- * all of its problems are merged.
+ * Groups problems by the import option that would fix them, and returns one question per option. If the option takes a
+ * list, the question offers the values from all problems in the group.
  */
 export function questionsOf(problems: (ImportProblem | Error | null | undefined)[]): Question[] {
   const questions = new Map<string, Question>();
@@ -41,10 +41,10 @@ export function questionsOf(problems: (ImportProblem | Error | null | undefined)
         : problem;
     if (!candidate || !candidate.remedy || COLUMN_STEP_OPTIONS.includes(candidate.remedy.option)) continue;
     const { option, values, all } = candidate.remedy;
-    const known = questions.get(option);
-    if (!known) questions.set(option, { ...candidate, remedy: candidate.remedy });
-    else if (all && known.remedy.values.length < MAX_ENTRIES) {
-      known.remedy = { option, all, values: [...new Set([...known.remedy.values, ...values])] };
+    const existing = questions.get(option);
+    if (!existing) questions.set(option, { ...candidate, remedy: candidate.remedy });
+    else if (all && existing.remedy.values.length < MAX_ENTRIES) {
+      existing.remedy = { option, all, values: [...new Set([...existing.remedy.values, ...values])] };
     }
   }
   return [...questions.values()];
@@ -78,16 +78,19 @@ export function Questions({ questions, answers, proposed = [], onChange }: Props
   const t = useText("import");
   const causes = useText("rowErrors");
   const labelOf = useOptionLabel();
-  const [earlier, setEarlier] = useState<Question[]>([]);
+  const [earlierQuestions, setEarlierQuestions] = useState<Question[]>([]);
   const valueOf = ({ remedy }: Question): Answer => (answers as Answers)[remedy.option];
   const isOpen = ({ remedy }: Question): boolean => questions.some((it) => it.remedy.option === remedy.option);
-  const shown = questionsOf([...earlier.filter((it) => valueOf(it) !== undefined || isOpen(it)), ...questions]);
+  const shown = questionsOf([
+    ...earlierQuestions.filter((it) => valueOf(it) !== undefined || isOpen(it)),
+    ...questions,
+  ]);
   function title({ code = "", remedy }: Question): string | false {
     if (t.has(`question.${remedy.option}`)) return t.code("question", remedy.option);
     return causes.has(code) && causes(code as Key<"rowErrors">);
   }
   function answer(question: Question, value: Answer): void {
-    setEarlier(shown);
+    setEarlierQuestions(shown);
     onChange({ [question.remedy.option]: value });
   }
   return (

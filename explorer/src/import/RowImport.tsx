@@ -93,15 +93,16 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   const s = useText("importStatuses");
   const stored = useDraft(`import:${kind}`, INITIAL);
   const { mapping } = stored.value;
-  // This option changes statuses, so the user chooses it again for each file.
+  // Not stored with the mapping: this option changes the statuses of authorizations, so the user must choose it for
+  // each file.
   const [statuses, setStatuses] = useState<string>();
   const [lacksReason, setLacksReason] = useState(false);
   const [switches, setSwitches] = useState<Switches>({});
   const [restoresRecords, setRestoresRecords] = useState(false);
   const [file, setFile] = useState<Upload>();
   // These counters are React keys. A new file or preview remounts the components that remember the user's answers.
-  const [files, setFiles] = useState(0);
-  const [previews, setPreviews] = useState(0);
+  const [fileKey, setFileKey] = useState(0);
+  const [previewKey, setPreviewKey] = useState(0);
   const [previewed, setPreviewed] = useState<PreviewState>();
   const [step, setStep] = useState<Step>("file");
   const [isTyping, setTyping] = useState(false);
@@ -122,14 +123,14 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     previewRequest.reset();
     stored.set({ mapping });
   }
-  function answer(answers: Answers): void {
+  function applyAnswers(answers: Answers): void {
     const changes = splitAnswers(answers);
     setSwitches({ ...switches, ...changes.switches });
     change({ ...mapping, ...changes.options });
   }
   function choose(chosen: Upload | undefined): void {
     setFile(chosen);
-    setFiles((it) => it + 1);
+    setFileKey((it) => it + 1);
     setPreviewed(undefined);
     setSwitches({});
     setStatuses(undefined);
@@ -142,7 +143,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   function preview(request: Omit<PreviewState, "reading">): void {
     function onSuccess(reading: FilePreview): void {
       setPreviewed({ ...request, reading });
-      setPreviews((it) => it + 1);
+      setPreviewKey((it) => it + 1);
       setStep(reading.problem ? "columns" : "preview");
     }
     previewRequest.mutate(request, { onSuccess, onError: () => setStep("columns") });
@@ -157,12 +158,12 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     preview({ file, ...undecided, statuses, mapping: confirmed(shown) });
   }
   /**
-   * Repeats a preview with additional answers. It reuses that preview's mapping, so that no unconfirmed proposal of a
-   * newer draft is included.
+   * Repeats a preview with additional answers. Reuses that preview's mapping, because the current mapping may contain
+   * newer proposals that the user has not confirmed.
    */
   function repeatPreview({ file, mapping, statuses }: PreviewState, answers: Answers): void {
     const changes = splitAnswers(answers);
-    answer(answers);
+    applyAnswers(answers);
     preview({ file, ...switches, ...changes.switches, statuses, mapping: { ...mapping, ...changes.options } });
   }
   function confirm(): void {
@@ -171,10 +172,11 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   }
 
   const isCurrent = (it?: PreviewState): boolean => JSON.stringify(it?.mapping) === JSON.stringify(confirmed(shown));
-  const last: PreviewState | undefined = step !== "columns" || isCurrent(previewed) ? previewed : drafted;
+  const latestPreview: PreviewState | undefined = step !== "columns" || isCurrent(previewed) ? previewed : drafted;
   const error = previewRequest.error ?? drafting.error;
   // A problem applies only to the mapping with which the node read the file.
-  const problem = !previewRequest.isPending && !error && isCurrent(last) ? last?.reading.problem : undefined;
+  const problem =
+    !previewRequest.isPending && !error && isCurrent(latestPreview) ? latestPreview?.reading.problem : undefined;
   const questions = questionsOf([error, ...(draft?.questions ?? []), problem]);
   // A half-typed option would fail, so the next draft waits until the text field loses the focus.
   const onFocus = ({ target }: FocusEvent): void => setTyping(target.matches("input:not([type=checkbox])"));
@@ -185,7 +187,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
         <FileField value={file} hint={kind === "authorizations" ? t("xmlHint") : undefined} onChange={choose} />
       )}
       {step === "file" && <Template kind={kind} />}
-      {last && <FileFormatSummary {...last} zone={last.mapping.zone} />}
+      {latestPreview && <FileFormatSummary {...latestPreview} zone={latestPreview.mapping.zone} />}
       {step === "columns" && (
         <>
           {error && (
@@ -197,20 +199,20 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
               )}
             </div>
           )}
-          {last && problem && (last === previewed || !isQuestion(problem)) && (
-            <div ref={reveal} key={`problem ${previews}`}>
+          {latestPreview && problem && (latestPreview === previewed || !isQuestion(problem)) && (
+            <div ref={reveal} key={`problem ${previewKey}`}>
               {isQuestion(problem) ? (
                 <Problem detail="">{t("needsDecision")}</Problem>
               ) : (
-                <ColumnProblem kind={kind} reading={last.reading} />
+                <ColumnProblem kind={kind} reading={latestPreview.reading} />
               )}
             </div>
           )}
-          {!last && !error ? (
+          {!latestPreview && !error ? (
             <Loading />
           ) : (
             <fieldset
-              key={`file ${files}`}
+              key={`file ${fileKey}`}
               disabled={previewRequest.isPending}
               aria-busy={drafting.isStale && !isTyping}
               onFocus={onFocus}
@@ -221,14 +223,16 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                   questions={questions}
                   answers={{ ...shown, ...switches }}
                   proposed={shown.zone === mapping.zone ? [] : ["zone"]}
-                  onChange={answer}
+                  onChange={applyAnswers}
                 />
-                {last && (
+                {latestPreview && (
                   <Columns
                     {...{ kind, draft, mapping, shown }}
-                    reading={last.reading}
-                    readWith={last.mapping}
-                    outdated={(statuses !== undefined) !== (last.statuses !== undefined) ? "status" : undefined}
+                    reading={latestPreview.reading}
+                    readWith={latestPreview.mapping}
+                    outdated={
+                      (statuses !== undefined) !== (latestPreview.statuses !== undefined) ? "status" : undefined
+                    }
                     onChange={change}
                   >
                     {shown.draft && (
@@ -243,25 +247,25 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                 <MappingFile name={`${kind}.toml`} mapping={shown} onChange={change} />
                 {kind === "authorizations" && (
                   <Section title={s("title")}>
-                    <StatusOption kind="apply" value={statuses} onChange={setStatuses} isRefused={lacksReason} />
+                    <StatusOption kind="apply" value={statuses} onChange={setStatuses} isReasonMissing={lacksReason} />
                     <StatusOption
                       kind="suspend"
                       value={switches.suspend_missing}
-                      onChange={(it) => answer({ suspend_missing: it, expect_missing: undefined })}
-                      isRefused={lacksReason}
+                      onChange={(it) => applyAnswers({ suspend_missing: it, expect_missing: undefined })}
+                      isReasonMissing={lacksReason}
                     />
                   </Section>
                 )}
                 <details open={(Boolean(error) && questions.length === 0) || undefined}>
                   <summary>{t("options")}</summary>
-                  <Options kind={kind} errors={errorsOf(last?.reading)} mapping={mapping} onChange={change}>
+                  <Options kind={kind} errors={errorsOf(latestPreview?.reading)} mapping={mapping} onChange={change}>
                     {kind === "authorizations" &&
                       SWITCHES.map((option) => (
                         <OptionField
                           key={option}
                           option={option}
                           value={switches[option]}
-                          onChange={(on) => answer({ [option]: on })}
+                          onChange={(on) => applyAnswers({ [option]: on })}
                         />
                       ))}
                   </Options>
@@ -277,7 +281,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
         </>
       )}
       {step === "preview" && previewed && (
-        <fieldset key={previews} disabled={previewRequest.isPending}>
+        <fieldset key={previewKey} disabled={previewRequest.isPending}>
           <Stack>
             <Preview
               kind={kind}

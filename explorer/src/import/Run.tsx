@@ -25,14 +25,14 @@ interface Props {
 
 interface State {
   /** The number of rows that the node has not confirmed yet. */
-  open: number;
+  pendingCount: number;
   running: boolean;
   error?: Error;
 }
 
 /**
- * Whether an error leaves the outcome unknown. Such errors get their own text here: the usual one asks the user to
- * check the ledger, but a resumed import does that automatically.
+ * Whether an error leaves the outcome of a write unknown. The usual message for such errors asks the user to check the
+ * ledger. This page shows a different message, because a resumed import checks the ledger automatically.
  */
 const isUnconfirmed = (error: Error): boolean =>
   error instanceof ApiError && ["unreachable", "still-pending"].includes(error.code);
@@ -44,13 +44,13 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
     const tasks = plan(reading, restore);
     return [tasks, countRows(tasks.filter(isPending))] as const;
   });
-  const [{ open, running, error }, setState] = useState<State>({ open: total, running: true });
+  const [{ pendingCount, running, error }, setState] = useState<State>({ pendingCount: total, running: true });
   const controller = useRef<AbortController>(null);
   const run = useCallback(
     async (compareFirst?: () => Promise<FilePreview>): Promise<void> => {
       const { signal } = (controller.current = new AbortController());
       const report = (running: boolean, error?: Error): void =>
-        setState({ open: countRows(tasks.filter(isPending)), running, error });
+        setState({ pendingCount: countRows(tasks.filter(isPending)), running, error });
       try {
         report(true);
         if (compareFirst && tasks.some((it) => it.request ?? it.status?.request))
@@ -73,11 +73,11 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
     return () => removeEventListener("beforeunload", warn);
   }, [running]);
 
-  const done = total - open;
-  if (running || open > 0) {
+  const done = total - pendingCount;
+  if (running || pendingCount > 0) {
     return (
       <>
-        {!running && <Verdict tone="suspended">{t("interrupted", { count: open })}</Verdict>}
+        {!running && <Verdict tone="suspended">{t("interrupted", { count: pendingCount })}</Verdict>}
         {!running && <StatusResult tasks={tasks} />}
         <Progress label={t("progress", { done, total })} done={done} total={total} />
         {error &&
@@ -99,18 +99,18 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
   // Suspending an authorization that is missing from the file (line 0) does not count as an imported row.
   const count = (outcome: Task["outcome"]): number =>
     countRows(tasks.filter((it) => it.outcome === outcome && (it.lines[0] !== 0 || outcome === "refused")));
-  const nameless = tasks.filter((it) => it.outcome === "imported" && it.errors.length > 0).length;
-  const others = (["unchanged", "proposed", "refused", "skipped"] as const).filter((it) => count(it) > 0);
+  const unsavedNameCount = tasks.filter((it) => it.outcome === "imported" && it.errors.length > 0).length;
+  const otherOutcomes = (["unchanged", "proposed", "refused", "skipped"] as const).filter((it) => count(it) > 0);
   return (
     <>
       <Verdict
-        tone={count("refused") + nameless > 0 || tasks.some((it) => it.omitted) ? "suspended" : "valid"}
-        then={others.map((it) => t(`result.${it}`, { count: count(it) })).join(" ")}
+        tone={count("refused") + unsavedNameCount > 0 || tasks.some((it) => it.omitted) ? "suspended" : "valid"}
+        then={otherOutcomes.map((it) => t(`result.${it}`, { count: count(it) })).join(" ")}
       >
         {t("result.imported", { count: count("imported") })}
       </Verdict>
       <StatusResult tasks={tasks} />
-      {nameless > 0 && <Note tone="suspended">{t("nameless", { count: nameless })}</Note>}
+      {unsavedNameCount > 0 && <Note tone="suspended">{t("nameless", { count: unsavedNameCount })}</Note>}
       <Notices notices={reading.notices?.filter((it) => ["skipped-rows", "equal-rows", "notes"].includes(it.code))} />
       <Actions>
         <LinkButton kind="primary" href={list}>

@@ -1,4 +1,4 @@
-/** The mappings that the accounts of a node share, and the template of an import. */
+/** Saved mappings, which all accounts on a node share, and the download of an import template. */
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ApiError, ok, queries, type Schemas } from "../api/client";
@@ -39,25 +39,26 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
   const t = useText("mappings");
   const format = useFormat();
   const { locale } = useLanguage();
-  // Supervisors and auditors may score declarations, but may change no mapping of these kinds.
+  // Supervisors and auditors can use saved mappings to score declarations, but are not allowed to change them.
   const mayChange = useSession().can("officer", "inspector", "analyst");
   const queryKey = ["mappings", kind];
   const params = { path: { kind } };
   const query = useQuery({ queryKey, queryFn: () => ok(api.GET("/v1/mappings/{kind}", { params })), gcTime: 0 });
-  const all = query.data?.mappings.toSorted((a, b) => a.name.localeCompare(b.name, locale)) ?? [];
+  const savedMappings = query.data?.mappings.toSorted((a, b) => a.name.localeCompare(b.name, locale)) ?? [];
   const [choice, setChoice] = useState("");
   const [dialog, setDialog] = useState<"save" | SavedMapping>();
   const [name, setName] = useState("");
-  /** The saved version from which the page's mapping comes. Replacing any other version needs a confirmation. */
+  /** The version that this page last loaded or saved. Overwriting any other version needs a confirmation. */
   const [base, setBase] = useState<SavedMapping>();
   /**
    * The conflicting version that the last attempt found under the same name. The next attempt replaces or deletes this
    * version.
    */
   const [conflict, setConflict] = useState<SavedMapping>();
-  const chosen = all.find((it) => it.name === choice);
-  const origin = (it: SavedMapping): string => t("savedBy", { account: it.saved_by, time: format.time(it.saved_ms) });
-  const use = useMutation({
+  const chosen = savedMappings.find((it) => it.name === choice);
+  const savedByText = (it: SavedMapping): string =>
+    t("savedBy", { account: it.saved_by, time: format.time(it.saved_ms) });
+  const load = useMutation({
     async mutationFn(saved: SavedMapping): Promise<void> {
       onChange(withoutFileOptions(validateMapping(saved.mapping)));
       setBase(saved);
@@ -82,20 +83,20 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
     } catch (error) {
       if (error instanceof ApiError && error.code === "too-many-items") throw new Error(t("tooMany"));
       if (!(error instanceof ApiError && error.code === "not-newest")) throw error;
-      const present = (await query.refetch({ throwOnError: true })).data?.mappings.find((it) => it.name === name);
-      setConflict(present);
-      if (present) throw new Error(t("unchanged"));
+      const stored = (await query.refetch({ throwOnError: true })).data?.mappings.find((it) => it.name === name);
+      setConflict(stored);
+      if (stored) throw new Error(t("unchanged"));
       // A colleague has deleted the mapping.
       return undefined;
     }
   }
-  const found = conflict?.name === name.trim() ? conflict : undefined;
+  const nameConflict = conflict?.name === name.trim() ? conflict : undefined;
   async function save(): Promise<void> {
     if (mapping.draft) throw new Error(t("unconfirmed"));
     const body = { name: name.trim(), mapping: withoutFileOptions(mapping) as never };
     const post = (follows?: number) =>
       send(body.name, ok(api.POST("/v1/mappings/{kind}", { params, body: { ...body, follows } })));
-    const follows = (found ?? (base?.name === body.name ? base : undefined))?.version;
+    const follows = (nameConflict ?? (base?.name === body.name ? base : undefined))?.version;
     const list = (await post(follows)) ?? (await post());
     if (!list) throw new Error(t("unchanged"));
     setBase(list.find((it) => it.name === body.name));
@@ -110,23 +111,23 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
   return (
     <>
       <Row>
-        {all.length > 0 && (
+        {savedMappings.length > 0 && (
           <Select
             label={t("choose")}
-            options={all.map((it) => [it.name, it.name])}
+            options={savedMappings.map((it) => [it.name, it.name])}
             value={chosen?.name ?? ""}
             onChange={setChoice}
           />
         )}
-        {chosen && <Button onClick={() => use.mutate(chosen)}>{t("use")}</Button>}
+        {chosen && <Button onClick={() => load.mutate(chosen)}>{t("use")}</Button>}
         {chosen && mayChange && <Button onClick={() => open(chosen)}>{t("delete")}</Button>}
         {mayChange && <Button onClick={() => open("save")}>{t("saveAs")}</Button>}
       </Row>
-      {chosen && <small>{origin(chosen)}</small>}
+      {chosen && <small>{savedByText(chosen)}</small>}
       {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
-      {use.error && <Problem detail={use.error.message}>{t("unusable")}</Problem>}
+      {load.error && <Problem detail={load.error.message}>{t("unusable")}</Problem>}
       {dialog === "save" && (
-        <FormDialog title={t("saveAs")} submit={t(found ? "replace" : "save")} onSubmit={save} onClose={close}>
+        <FormDialog title={t("saveAs")} submit={t(nameConflict ? "replace" : "save")} onSubmit={save} onClose={close}>
           <Input
             label={t("name")}
             hint={t("shared")}
@@ -136,7 +137,7 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
             value={name}
             onChange={setName}
           />
-          {found && <Note tone="suspended">{`${t("taken")} ${origin(found)}`}</Note>}
+          {nameConflict && <Note tone="suspended">{`${t("taken")} ${savedByText(nameConflict)}`}</Note>}
         </FormDialog>
       )}
       {typeof dialog === "object" && (
@@ -148,7 +149,7 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
           onClose={close}
         >
           <p>{t("deleteHint")}</p>
-          {conflict && <Note tone="suspended">{`${t("changed")} ${origin(conflict)}`}</Note>}
+          {conflict && <Note tone="suspended">{`${t("changed")} ${savedByText(conflict)}`}</Note>}
         </FormDialog>
       )}
     </>

@@ -11,28 +11,28 @@ import { Rows } from "./parts";
 import { changedNumber, type PreviewRow } from "./reading";
 import type { Task } from "./writing";
 
-/** The codes of the changes that an import makes, in the order of the preview. */
-const CHANGES: Record<string, Tone> = {
+/** Maps the code of each status change to its display tone. The preview lists the changes in this order. */
+const CHANGE_TONES: Record<string, Tone> = {
   suspend: "suspended",
   reinstate: "valid",
   revoke: "ended",
   "grant-suspended": "suspended",
 };
-export const CHANGE_CODES = Object.keys(CHANGES);
+export const CHANGE_CODES = Object.keys(CHANGE_TONES);
 
-export const statusTone = (code: string): Tone => CHANGES[code] ?? "neutral";
+export const statusTone = (code: string): Tone => CHANGE_TONES[code] ?? "neutral";
 
 interface OptionProps {
   /** `apply` takes the statuses from the rows. `suspend` suspends the authorizations that are missing from the file. */
   kind: "apply" | "suspend";
-  /** The class of the reason; empty until the user chooses one, and undefined if the option is off. */
+  /** The reason class. Empty until the user chooses one, and undefined if the option is off. */
   value: string | undefined;
   onChange: (value: string | undefined) => void;
-  /** Whether the user has asked for the preview without a reason. */
-  isRefused: boolean;
+  /** Whether the user has requested the preview without choosing a reason class. */
+  isReasonMissing: boolean;
 }
 
-export function StatusOption({ kind, value, onChange, isRefused }: OptionProps): ReactElement {
+export function StatusOption({ kind, value, onChange, isReasonMissing }: OptionProps): ReactElement {
   const t = useText("importStatuses");
   const o = useText("operators");
   return (
@@ -44,7 +44,7 @@ export function StatusOption({ kind, value, onChange, isRefused }: OptionProps):
           <Select
             label={t(kind === "apply" ? "reason" : "missingReason")}
             hint={t("reasonHint")}
-            error={isRefused && !value ? t("needsReason") : undefined}
+            error={isReasonMissing && !value ? t("needsReason") : undefined}
             options={o.options("class")}
             required
             value={value}
@@ -105,25 +105,25 @@ export function StatusResult({ tasks }: { tasks: Task[] }): ReactElement {
   const count = (...codes: string[]): number =>
     tasks.filter(({ status }) => status?.isCommitted && codes.includes(status.code)).length;
   const counts = { suspended: count("suspend", "grant-suspended"), reinstated: count("reinstate") };
-  const proposed = count("revoke");
+  const proposedCount = count("revoke");
   // A new authorization may be on the ledger even if the node has not confirmed it.
-  const exposed = tasks.flatMap(({ status, request, isUnconfirmed, outcome }) => {
+  const unsuspendedNumbers = tasks.flatMap(({ status, request, isUnconfirmed, outcome }) => {
     const mayBeGranted = request ? isUnconfirmed : status?.isGranted || outcome === "imported";
     return status?.code === "grant-suspended" && !status.isCommitted && mayBeGranted ? [status.number] : [];
   });
   return (
     <>
-      {exposed.length > 0 && (
+      {unsuspendedNumbers.length > 0 && (
         <div role="alert">
           <Note tone="ended">
-            <strong>{t("notSuspended", { list: format.list(exposed) })}</strong>
+            <strong>{t("notSuspended", { list: format.list(unsuspendedNumbers) })}</strong>
           </Note>
         </div>
       )}
       {counts.suspended + counts.reinstated > 0 && <p>{t("made", counts)}</p>}
-      {proposed > 0 && (
+      {proposedCount > 0 && (
         <Note tone="suspended">
-          <p>{t("proposed", { count: proposed })}</p>
+          <p>{t("proposed", { count: proposedCount })}</p>
           <Link href="/operators/approvals">{t("toApprovals")}</Link>
         </Note>
       )}

@@ -26,7 +26,7 @@ export default function TableImport(): ReactElement {
   const format = useFormat();
   const { can, member } = useSession();
   const [, navigate] = useLocation();
-  const known = useMembers();
+  const memberDirectory = useMembers();
   const draft = useDraft("import:table", {
     ...{ name: "", kind: "", label: "", effective: isoDay(), source: "" },
     common: !can("officer"),
@@ -36,18 +36,19 @@ export default function TableImport(): ReactElement {
   const [layout, setLayout] = useState(AUTOMATIC_LAYOUT);
   const [refused, setRefused] = useState(false);
   const [questions, setQuestions] = useState<Question[]>([]);
-  const [files, setFiles] = useState(0);
-  const [accepts, setAccepts] = useState(false);
-  const [sent, setSent] = useState<number>();
+  const [fileKey, setFileKey] = useState(0);
+  const [acceptsBadRows, setAcceptsBadRows] = useState(false);
+  const [sentBytes, setSentBytes] = useState<number>();
   const { name, kind, effective, common } = draft.value;
   const label = draft.value.label.trim();
   const isAnswerable = questions.some((it) => hasControl(it.remedy.option));
 
   async function publish(file: Upload, { digest, source, total_rows }: FilePreview): Promise<void> {
     if (!digest) throw new ApiError("internal");
-    // The file goes first, so that the node can check records as soon as the version exists.
-    setSent(0);
-    await upload(new Blob([file.bytes]), digest, setSent);
+    // Upload the file before publishing the version, so that the node can validate records as soon as the version
+    // exists.
+    setSentBytes(0);
+    await upload(new Blob([file.bytes]), digest, setSentBytes);
     const body = { ...draft.value, label, digest, source: source ?? draft.value.source, rows: total_rows };
     let outcome = t("published");
     try {
@@ -59,24 +60,24 @@ export default function TableImport(): ReactElement {
     }
     const params = { path: { sha256: digest }, query: { common } };
     const { members, obstacle } = await ok(api.GET("/v1/table-files/{sha256}/receivers", { params }));
-    const unshared = obstacle === "no-agreement" || obstacle === "awaits-approval" ? obstacle : "other";
+    const unsharedReason = obstacle === "no-agreement" || obstacle === "awaits-approval" ? obstacle : "other";
     const sharing =
       members.length > 0
-        ? table("sharedWith", { members: format.list(members.map(known.name)) })
-        : table(`unshared.${unshared}`);
+        ? table("sharedWith", { members: format.list(members.map(memberDirectory.name)) })
+        : table(`unshared.${unsharedReason}`);
     announce(`${outcome}. ${sharing}`);
     draft.clear();
     navigate(`/tables/${common ? "common" : member}/${name}${effective === isoDay() ? "" : `?on=${effective}`}`);
   }
   function choose(chosen: Upload | undefined): void {
     setFile(chosen);
-    setFiles((it) => it + 1);
+    setFileKey((it) => it + 1);
     setQuestions([]);
     // Reset the sheet. Otherwise the node would not ask which sheet of the new workbook to read.
     if (file && layout.sheet) setLayout({ ...layout, sheet: "" });
   }
   /** Requests the preview. With `skip_bad`, the publisher accepts the bad rows. */
-  async function check(skip_bad = false): Promise<void> {
+  async function requestPreview(skip_bad = false): Promise<void> {
     const columns = [layout.column, kind === "correlation" ? layout.newer : ""].filter(Boolean);
     const mapping = {
       sheet: layout.sheet || undefined,
@@ -85,7 +86,7 @@ export default function TableImport(): ReactElement {
       separator: layout.separator || undefined,
     };
     const version = { kind, name, label, source: draft.value.source, columns, skip_bad };
-    setAccepts(false);
+    setAcceptsBadRows(false);
     try {
       setReading(file && (await read("table", file, { table: version, mapping })));
     } catch (error) {
@@ -101,7 +102,7 @@ export default function TableImport(): ReactElement {
   });
   function back(): void {
     setReading(undefined);
-    setSent(undefined);
+    setSentBytes(undefined);
   }
 
   function preview(file: Upload, reading: FilePreview): ReactElement {
@@ -118,7 +119,9 @@ export default function TableImport(): ReactElement {
               {t("tableGood", { total, label, name })}
             </Verdict>
             <Form submit={t("publish")} onSubmit={() => publish(file, reading)} cancel={t("back")} onCancel={back}>
-              {sent !== undefined && <Progress label={t("uploading")} done={sent} total={file.bytes.length} />}
+              {sentBytes !== undefined && (
+                <Progress label={t("uploading")} done={sentBytes} total={file.bytes.length} />
+              )}
             </Form>
           </>
         ) : (
@@ -127,8 +130,13 @@ export default function TableImport(): ReactElement {
               {t("tableBad")}
             </Verdict>
             {remedy ? (
-              <Form submit={t("updatePreview")} onSubmit={() => check(true)} cancel={t("back")} onCancel={back}>
-                <Check required label={t("acceptRows")} checked={accepts} onChange={setAccepts} />
+              <Form
+                submit={t("updatePreview")}
+                onSubmit={() => requestPreview(true)}
+                cancel={t("back")}
+                onCancel={back}
+              >
+                <Check required label={t("acceptRows")} checked={acceptsBadRows} onChange={setAcceptsBadRows} />
               </Form>
             ) : (
               <Actions>
@@ -159,12 +167,12 @@ export default function TableImport(): ReactElement {
     <Page title={t("title.table")} lead={t("lead.table")}>
       <Steps
         steps={["file", "preview", "publish"]}
-        current={!reading ? "file" : sent === undefined ? "preview" : "publish"}
+        current={!reading ? "file" : sentBytes === undefined ? "preview" : "publish"}
       />
       {file && reading ? (
         preview(file, reading)
       ) : (
-        <Form submit={t("preview")} onSubmit={() => check()}>
+        <Form submit={t("preview")} onSubmit={() => requestPreview()}>
           <FileField value={file} onChange={choose} />
           <div className={css.options}>
             <Input
@@ -180,7 +188,7 @@ export default function TableImport(): ReactElement {
           </div>
           <Input label={table("source")} hint={t("sourceHint")} optional maxLength={200} {...draft.bind("source")} />
           <Questions
-            key={files}
+            key={fileKey}
             questions={questions}
             answers={Object.fromEntries(Object.entries(layout).filter(([, it]) => it))}
             onChange={(changes) => setLayout({ ...layout, ...asTexts(changes) })}

@@ -1,4 +1,4 @@
-/** The values of coded columns, each with its translation. */
+/** The tables in which the user translates a column's values to the codes that its field accepts. */
 import { type ReactElement, useState } from "react";
 import { useText } from "../text";
 import { Button } from "../ui/fields";
@@ -28,15 +28,15 @@ const PAGE_VALUES = 20;
 
 export function Translations({ sources, ...props }: Props & { sources: Source[] }): ReactElement | false {
   const t = useText("import");
-  // The values in a draft are outdated once the field has another column.
-  const coded = sources.filter(
+  // Skip fields that are now mapped to a different column: the draft lists the values of the old column.
+  const codedSources = sources.filter(
     ({ drafted, columns: [column] }) => column && drafted?.codes.length && isNamed(column, drafted.column ?? ""),
   );
   return (
-    coded.length > 0 && (
+    codedSources.length > 0 && (
       <Section title={t("translations")}>
         <div className={css.coded}>
-          {coded.map((it) => (
+          {codedSources.map((it) => (
             <Values key={`${it.field} ${it.drafted?.column}`} source={it} {...props} />
           ))}
         </div>
@@ -49,21 +49,23 @@ function Values({ source, words, mapping, onChange }: Props & { source: Source }
   const t = useText("import");
   const { field, rule, drafted, columns } = source;
   const codes = drafted?.codes ?? [];
-  const open = codes.filter((it) => translationOf(source, it) === undefined);
+  const untranslated = codes.filter((it) => translationOf(source, it) === undefined);
   // The values that were initially untranslated stay at the top, so that no row moves while the user works.
-  const [first] = useState(() => new Set(open.map((it) => it.value)));
+  const [initiallyUntranslated] = useState(() => new Set(untranslated.map((it) => it.value)));
   const [count, setCount] = useState(PAGE_VALUES);
-  const sorted = codes.toSorted((a, b) => Number(first.has(b.value)) - Number(first.has(a.value)));
-  const own = ruleOf(mapping, field)?.codes ?? {};
+  const sorted = codes.toSorted(
+    (a, b) => Number(initiallyUntranslated.has(b.value)) - Number(initiallyUntranslated.has(a.value)),
+  );
+  const userCodes = ruleOf(mapping, field)?.codes ?? {};
   const choices = words.choices(field, drafted?.allowed);
   const title = `${columns[0]?.label} → ${words.title(field)}`;
 
   function translation(code: Code): ReactElement {
     const label = t("translationOf", { value: code.value });
     const value = translationOf(source, code);
-    const set = (to = ""): void => onChange(field, { ...rule, codes: { ...own, [code.value]: to } });
+    const set = (to = ""): void => onChange(field, { ...rule, codes: { ...userCodes, [code.value]: to } });
     const isProposed =
-      Object.hasOwn(rule?.codes ?? {}, code.value) && (mapping.draft || !Object.hasOwn(own, code.value));
+      Object.hasOwn(rule?.codes ?? {}, code.value) && (mapping.draft || !Object.hasOwn(userCodes, code.value));
     return (
       <div className={css.choice}>
         {choices.length > 0 ? (
@@ -88,7 +90,7 @@ function Values({ source, words, mapping, onChange }: Props & { source: Source }
           { title: t("to"), cell: translation },
         ]}
       />
-      {open.length > 0 && <p className={css.refusal}>{t("untranslated", { count: open.length })}</p>}
+      {untranslated.length > 0 && <p className={css.refusal}>{t("untranslated", { count: untranslated.length })}</p>}
       {count < codes.length && (
         <Actions>
           <Button onClick={() => setCount(count + PAGE_VALUES)}>

@@ -1,4 +1,4 @@
-/** The causes of row errors in the page's language, and the labels of the options that fix them. */
+/** Translated explanations of row errors, and the labels of the import options that fix those errors. */
 import { type Key, useText } from "../text";
 import type { FilePreview, RowError } from "./reading";
 
@@ -17,7 +17,10 @@ export function useOptionLabel(): (option: string) => string {
   return (option) => (option === "statuses" ? statuses("apply") : t.code("option", option));
 }
 
-/** Returns an error's cause and remedy; undefined for a code without a translation. */
+/**
+ * Returns a function that describes an error's cause and remedy. That function returns undefined if the error code has
+ * no translation.
+ */
 export function useCause(): (error: RowError) => string | undefined {
   const t = useText("rowErrors");
   const i = useText("import");

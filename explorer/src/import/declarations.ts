@@ -1,4 +1,4 @@
-/** The titles and the usual values of the fields of a table of declarations. */
+/** Field titles and suggested values for importing a table of customs declarations. */
 import schema from "../../../schemas/declaration/1.json";
 import { isIndex } from "../records/json";
 import { useWords } from "../records/words";
@@ -19,12 +19,12 @@ export function useDeclarationWords(): FieldWords {
     const [role = "", part] = field.split("/");
     if (ROLES.includes(role) && (part === "scheme" || part === "value"))
       return t(`operator.${part}`, { role: words.value("/operators/0/role", role) });
-    const steps = field.replace(/^lines\/0\/(.*?)(\/amount)?$/, "$1").split("/");
-    const titles = steps.map((step, at) => {
-      if (isIndex(step)) return String(Number(step) + 1);
-      if (ROLES.includes(step)) return words.value("/operators/0/role", step);
-      if (t.has(`field.${step}`)) return t.code("field", step);
-      return words.label(pointer(steps.slice(0, at + 1).join("/")));
+    const segments = field.replace(/^lines\/0\/(.*?)(\/amount)?$/, "$1").split("/");
+    const titles = segments.map((segment, index) => {
+      if (isIndex(segment)) return String(Number(segment) + 1);
+      if (ROLES.includes(segment)) return words.value("/operators/0/role", segment);
+      if (t.has(`field.${segment}`)) return t.code("field", segment);
+      return words.label(pointer(segments.slice(0, index + 1).join("/")));
     });
     return titles.join(" › ");
   }

@@ -1,4 +1,4 @@
-/** Keeps the draft, the mapping that the node proposes, up to date while the user edits their own mapping. */
+/** Keeps the draft up to date while the user edits their mapping. The draft is the mapping that the node proposes. */
 import { useMutation } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
 import type { Mapping } from "./mapping";

@@ -1,4 +1,4 @@
-/** The titles and the usual values of the fields that an import fills. */
+/** Titles and suggested values for the fields that an import fills. */
 import { ruleAt } from "../records/schema";
 import { useWords } from "../records/words";
 import { useSchemeOptions } from "../shared/operators";
@@ -30,11 +30,11 @@ export function useFieldWords(kind: MappedKind): FieldWords {
   const c = useText("common");
   const o = useText("operators");
   const words = useWords();
-  const declared = useDeclarationWords();
+  const declarationWords = useDeclarationWords();
   const countries = useCountries();
   const schemes = useSchemeOptions();
   const results = useText("resultFields");
-  if (kind === "declarations") return declared;
+  if (kind === "declarations") return declarationWords;
   if (kind === "control-result") {
     const choices = (field: string, allowed: string[] = []): Options =>
       ruleAt(`/${field}`).kind === "country"
@@ -43,7 +43,7 @@ export function useFieldWords(kind: MappedKind): FieldWords {
           allowed.map((it) => [it, results.has(`units.${it}`) ? results.code("units", it) : it]));
     return { title: (field) => words.path(`/${field}`), choices };
   }
-  const answers: Options = [
+  const yesNoOptions: Options = [
     ["yes", c("yes")],
     ["no", c("no")],
   ];
@@ -53,13 +53,13 @@ export function useFieldWords(kind: MappedKind): FieldWords {
     ["types", o.options("type")],
     ["roles", o.options("role")],
     ["status", o.options("standing")],
-    ["consent", answers],
-    ["publish", answers],
+    ["consent", yesNoOptions],
+    ["publish", yesNoOptions],
   ]);
-  function labelled(field: string, allowed: string[] = []): Options {
+  function labelledChoices(field: string, allowed: string[] = []): Options {
     const known = choices.get(field) ?? [];
     const labels = new Map(known);
     return allowed.length > 0 ? allowed.map((it) => [it, labels.get(it) ?? it]) : known;
   }
-  return { title: (field) => t.code("field", field), choices: labelled };
+  return { title: (field) => t.code("field", field), choices: labelledChoices };
 }

@@ -51,12 +51,15 @@ export const normalizeName = (text: string): string =>
 export const sameColumn = (a: string, b: string): boolean =>
   a.startsWith("#") || b.startsWith("#") ? a === b : normalizeName(a) === normalizeName(b);
 
-/** Returns the name of each column in a mapping: its heading, or its position if the heading is empty or repeated. */
+/**
+ * Returns the name by which a mapping refers to each column, and a display label. The name is the column's heading, or
+ * `#<position>` if the heading is empty or repeated.
+ */
 export function columnNames(columns: { heading: string }[]): [name: string, label: string][] {
   const counts = new Map<string, number>();
   for (const { heading } of columns) counts.set(heading, (counts.get(heading) ?? 0) + 1);
-  return columns.map(({ heading }, at) =>
-    heading && counts.get(heading) === 1 ? [heading, heading] : [`#${at + 1}`, `${heading} #${at + 1}`.trim()],
+  return columns.map(({ heading }, index) =>
+    heading && counts.get(heading) === 1 ? [heading, heading] : [`#${index + 1}`, `${heading} #${index + 1}`.trim()],
   );
 }
 
@@ -89,7 +92,10 @@ export function ruleOf({ fields = {} }: Mapping, field: string): Rule | undefine
 export const hasSteps = (rule: Rule = {}): boolean =>
   Object.entries(rule).some(([key, it]) => key !== "column" && key !== "value" && it !== undefined);
 
-/** Returns the mapping with another rule for a field. Without a rule, the node matches the field by its heading. */
+/**
+ * Returns a copy of the mapping with the field's rule replaced. If `rule` is undefined, the node looks for a column
+ * whose heading matches the field.
+ */
 export function withRule(mapping: Mapping, field: string, rule: Rule | undefined): Mapping {
   const entries = Object.entries(mapping.fields ?? {}).filter(([name]) => fieldKey(name) !== fieldKey(field));
   if (rule) entries.push([field, rule.column !== undefined && !hasSteps(rule) ? rule.column : rule]);
@@ -108,7 +114,10 @@ export const withoutFileOptions = (mapping: Mapping): Mapping => ({
 
 export const browserZone = (): string => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** Proposes the browser's zone for times without an offset, unless the mapping names another. */
+/**
+ * Sets the mapping's time zone to the browser's, unless it already has one. The zone applies to times without a UTC
+ * offset.
+ */
 export const withBrowserZone = (mapping: Mapping): Mapping => ({
   zone: browserZone(),
   ...mapping,
@@ -118,18 +127,18 @@ export async function toToml(mapping: Mapping): Promise<string> {
   return (await import("smol-toml")).stringify(mapping);
 }
 
-type Test = (value: unknown) => boolean;
-const isText: Test = (it) => typeof it === "string";
-const isCount: Test = (it) => Number.isInteger(it) && Number(it) >= 0;
-const isTexts: Test = (it) => Array.isArray(it) && it.every(isText);
-const isDecision: Test = (it) => it === "read" || it === "skip";
-const RULE: Record<keyof Rule, Test> = {
+type Validator = (value: unknown) => boolean;
+const isText: Validator = (it) => typeof it === "string";
+const isCount: Validator = (it) => Number.isInteger(it) && Number(it) >= 0;
+const isTexts: Validator = (it) => Array.isArray(it) && it.every(isText);
+const isDecision: Validator = (it) => it === "read" || it === "skip";
+const RULE_VALIDATORS: Record<keyof Rule, Validator> = {
   ...{ column: isText, prefix: isText, when: isText, pad: isCount, take: isCount, round: isCount },
   ...{ columns: isTexts, digest: isTexts, join: isText, scale: Number.isInteger },
   value: (it) => ["string", "number", "boolean"].includes(typeof it),
   codes: (it) => isObject(it) && Object.values(it).every(isText),
 };
-const MAPPING: Record<keyof Mapping, Test> = {
+const MAPPING_VALIDATORS: Record<keyof Mapping, Validator> = {
   ...{ encoding: isText, separator: isText, sheet: isText, heading_row: isCount, date_format: isText, zone: isText },
   days: (it) => ["year-first", "day-first", "month-first"].includes(it as string),
   decimal: (it) => it === "point" || it === "comma",
@@ -141,12 +150,12 @@ const MAPPING: Record<keyof Mapping, Test> = {
   fields: isObject,
 };
 
-function check(table: unknown, tests: Record<string, Test>, path: string): void {
+function check(table: unknown, validators: Record<string, Validator>, path: string): void {
   if (!isObject(table)) throw new Error(`${path} must be a heading or a table`);
   for (const [key, value] of Object.entries(table)) {
     const name = path ? `${path}.${key}` : key;
-    if (!Object.hasOwn(tests, key)) throw new Error(`${name} is an unknown key`);
-    if (!tests[key]?.(value)) throw new Error(`${name} has an invalid value`);
+    if (!Object.hasOwn(validators, key)) throw new Error(`${name} is an unknown key`);
+    if (!validators[key]?.(value)) throw new Error(`${name} has an invalid value`);
   }
 }
 
@@ -158,7 +167,7 @@ const MAX_MAPPING_BYTES = 1 << 20;
 export async function fromToml(file: File): Promise<Mapping> {
   if (file.size > MAX_MAPPING_BYTES) throw new Error("the file is larger than 1 MiB");
   const text = new TextDecoder("utf-8", { fatal: true }).decode(await file.arrayBuffer());
-  // These two options apply to one particular data file, so they are never taken from a mapping file.
+  // Drop `typed_dates` and `typed_numbers`, because they apply only to one particular data file.
   return {
     ...validateMapping((await import("smol-toml")).parse(text)),
     typed_dates: undefined,
@@ -171,9 +180,9 @@ export async function fromToml(file: File): Promise<Mapping> {
  * value.
  */
 export function validateMapping(mapping: Mapping): Mapping {
-  check(mapping, MAPPING, "");
+  check(mapping, MAPPING_VALIDATORS, "");
   for (const [name, source] of Object.entries(mapping.fields ?? {})) {
-    if (!isText(source)) check(source, RULE, `fields.${name}`);
+    if (!isText(source)) check(source, RULE_VALIDATORS, `fields.${name}`);
   }
   return mapping;
 }

@@ -97,7 +97,7 @@ export function FileFormatSummary({
   );
 }
 
-/** A translated sentence, and the node's own detail in English. */
+/** An alert with a translated message, followed by the node's error detail in English. */
 export function Problem({ detail, children }: { detail: string; children: ReactNode }): ReactElement {
   return (
     <div role="alert">
@@ -146,8 +146,8 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
   const shown = errors.slice(0, MAX_ERRORS_SHOWN).map((it) => ({ ...it, cause: causeOf(it) }));
   return (
     <ul className={css.errors}>
-      {shown.map(({ line, position, field, value, reason, hint, cause }, at) => (
-        <li key={at}>
+      {shown.map(({ line, position, field, value, reason, hint, cause }, index) => (
+        <li key={index}>
           {lines.length > 1 && `${t(position ? "position" : "line")} ${position ?? line}: `}
           {field && <strong>{field} </strong>}
           {value && <q>{value}</q>} {cause ?? <span lang="en">{reason}</span>}
@@ -205,14 +205,14 @@ export function Rows<T extends Pick<PreviewRow, "lines" | "position">>({
   const t = useText("import");
   const format = useFormat();
   const [page, setPage] = useState(0);
-  const last = Math.ceil(rows.length / PAGE_ROWS) - 1;
+  const lastPage = Math.ceil(rows.length / PAGE_ROWS) - 1;
   const lines = ({ lines, position }: T): string => {
     const from = position || lines[0];
     const to = position ? position + lines.length - 1 : lines.at(-1);
     return lines.length > 1 ? `${from}–${to}` : String(from);
   };
-  const go = (name: "first" | "previous" | "next" | "last", to: number): ReactElement => {
-    const target = Math.max(0, Math.min(to, last));
+  const pageButton = (name: "first" | "previous" | "next" | "last", to: number): ReactElement => {
+    const target = Math.max(0, Math.min(to, lastPage));
     return (
       <Button aria-disabled={target === page} onClick={() => setPage(target)}>
         {t(`page.${name}`)}
@@ -228,13 +228,13 @@ export function Rows<T extends Pick<PreviewRow, "lines" | "position">>({
         span={span}
         columns={[{ title: t(rows[0]?.position ? "position" : "line"), text: lines }, ...columns]}
       />
-      {last > 0 && (
+      {lastPage > 0 && (
         <Actions>
-          {go("first", 0)}
-          {go("previous", page - 1)}
-          <span role="status">{t("page", { page: format.number(page + 1), pages: format.number(last + 1) })}</span>
-          {go("next", page + 1)}
-          {go("last", last)}
+          {pageButton("first", 0)}
+          {pageButton("previous", page - 1)}
+          <span role="status">{t("page", { page: format.number(page + 1), pages: format.number(lastPage + 1) })}</span>
+          {pageButton("next", page + 1)}
+          {pageButton("last", lastPage)}
         </Actions>
       )}
     </div>

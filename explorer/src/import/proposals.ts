@@ -11,46 +11,54 @@ export const draftField = (draft: Draft | undefined, field: string): DraftField 
 export const needsSource = ({ state }: DraftField): boolean => state === "required" || state === "conditional";
 
 /**
- * Merges the draft's proposals into the user's mapping, and sets the flag `draft` if there are any. The draft may be
- * older than `own`: `readWith` is the mapping from which the node created the draft. `zone` is proposed if the file
- * needs a time zone.
+ * Merges the draft's proposals into the user's mapping, and sets the result's `draft` flag if there are any. `readWith`
+ * is the mapping from which the node created the draft, and may be older than `userMapping`. `zone` is proposed if the
+ * file needs a time zone.
  */
-export function withProposals(own: Mapping, readWith: Mapping, draft: Draft | undefined, zone?: string): Mapping {
-  if (!draft) return own;
-  const taken = [...Object.keys(own.fields ?? {}).flatMap((it) => columnsOf(ruleOf(own, it))), ...(own.ignore ?? [])];
-  const isTaken = (column: string): boolean => taken.some((it) => sameColumn(it, column));
-  let shown = own;
+export function withProposals(
+  userMapping: Mapping,
+  readWith: Mapping,
+  draft: Draft | undefined,
+  zone?: string,
+): Mapping {
+  if (!draft) return userMapping;
+  const usedColumns = [
+    ...Object.keys(userMapping.fields ?? {}).flatMap((it) => columnsOf(ruleOf(userMapping, it))),
+    ...(userMapping.ignore ?? []),
+  ];
+  const isTaken = (column: string): boolean => usedColumns.some((it) => sameColumn(it, column));
+  let shown = userMapping;
   function propose(field: string, rule: Rule): void {
     shown = { ...withRule(shown, field, rule), draft: true };
   }
   for (const { name, state } of draft.fields) {
-    const ownRule = ruleOf(own, name);
+    const userRule = ruleOf(userMapping, name);
     const proposed = state === "proposed" ? ruleOf(draft.mapping as Mapping, name) : undefined;
-    if (proposed && !ownRule) {
+    if (proposed && !userRule) {
       if (!ruleOf(readWith, name) && !columnsOf(proposed).some(isTaken)) propose(name, proposed);
-    } else if (proposed && ownRule?.column && sameColumn(ownRule.column, proposed.column ?? "")) {
-      const codes = { ...proposed.codes, ...ownRule.codes };
-      const hasNew = Object.keys(codes).length > Object.keys(ownRule.codes ?? {}).length;
-      if (hasNew && ownRule.codes?.["*"] === undefined) propose(name, { ...ownRule, codes });
+    } else if (proposed && userRule?.column && sameColumn(userRule.column, proposed.column ?? "")) {
+      const codes = { ...proposed.codes, ...userRule.codes };
+      const hasNew = Object.keys(codes).length > Object.keys(userRule.codes ?? {}).length;
+      if (hasNew && userRule.codes?.["*"] === undefined) propose(name, { ...userRule, codes });
     }
   }
-  const lacksZone = !own.zone && draft.questions.some((it) => it.remedy?.option === "zone");
+  const lacksZone = !userMapping.zone && draft.questions.some((it) => it.remedy?.option === "zone");
   return lacksZone && zone ? { ...shown, zone, draft: true } : shown;
 }
 
 /**
- * Whether a field's rule is an unconfirmed proposal. If the user's own mapping is marked as a draft, all of its rules
- * are.
+ * Whether a field's rule is an unconfirmed proposal. If the user's mapping has the `draft` flag, all of its rules count
+ * as proposals.
  */
-export const isProposed = (own: Mapping, shown: Mapping, field: string): boolean =>
-  Boolean(ruleOf(shown, field) && (own.draft || !ruleOf(own, field)));
+export const isProposed = (userMapping: Mapping, shown: Mapping, field: string): boolean =>
+  Boolean(ruleOf(shown, field) && (userMapping.draft || !ruleOf(userMapping, field)));
 
 export const confirmed = (mapping: Mapping): Mapping => ({ ...mapping, draft: undefined });
 
 /**
- * Returns a key that changes only when a change of the mapping needs a new draft. The key ignores two changes that the
- * current draft already covers: a constant for an unmapped field, and a translation in a column with untranslated
- * values.
+ * Returns a key for the mapping. A new draft is needed only when the key changes. Two kinds of edit leave the key
+ * unchanged, because the current draft stays valid: setting a constant for an unmapped field, and translating a value
+ * in a column that has untranslated values.
  */
 export function draftKey(mapping: Mapping, draft: Draft | undefined): string {
   const rules = Object.keys(mapping.fields ?? {}).flatMap((name) => {

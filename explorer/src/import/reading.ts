@@ -17,7 +17,7 @@ export type DraftField = Schemas["ImportDraftFieldAnswer"];
 /** The kinds of import that use a mapping and write their rows to the ledger. */
 export type RowKind = "authorizations" | "control-result";
 
-/** The tables that have a mapping. Declarations are scored, not written. */
+/** The kinds of import that use a mapping. Declarations are only scored, and are not written to the ledger. */
 export type MappedKind = RowKind | "declarations";
 
 export interface Upload {
@@ -47,8 +47,8 @@ export async function read(
   const body = { ...settings, file: await base64(file.bytes) };
   return ok(api.POST("/v1/imports/{kind}", { params: { path: { kind } }, body: body as never })).catch(
     (error: unknown) => {
-      // Append the hint, which says what to do, to the detail. For an error with a translation, pages do not show the
-      // hint.
+      // Append the hint to the detail, so that the user sees it. Pages omit the separate hint when an error has a
+      // translation.
       throw error instanceof ApiError && error.code === "bad-file"
         ? new ApiError(error.code, `${error.message}; ${error.hint}`, "", false, error.fieldError)
         : error;
@@ -60,9 +60,9 @@ export async function read(
 export async function preview(
   kind: RowKind,
   file: Upload,
-  all: Settings & { expect_missing?: number },
+  options: Settings & { expect_missing?: number },
 ): Promise<FilePreview> {
-  const { expect_missing, ...settings } = all;
+  const { expect_missing, ...settings } = options;
   const reading = await read(kind, file, settings);
   if (kind !== "authorizations" || reading.problem) return reading;
   const numbers = reading.rows.flatMap((it) => it.understood?.number ?? []);
@@ -71,7 +71,10 @@ export async function preview(
   return { ...reading, absence: await ok(api.POST("/v1/aeo/authorizations/missing", { body })) };
 }
 
-/** Returns the number of the authorization whose status a row changes, which may differ from the row's number. */
+/**
+ * Returns the authorization number in a row's status change. It may differ from the authorization number in the row
+ * itself.
+ */
 export const changedNumber = (row: PreviewRow): string =>
   (row.status_change?.request as { number?: string } | undefined)?.number ?? "";
 

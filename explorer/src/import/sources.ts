@@ -15,9 +15,12 @@ export interface FileColumn {
 
 export interface Source {
   field: string;
-  /** The mapping's rule, or else the column whose heading names the field. */
+  /**
+   * The field's rule in the mapping. If the mapping has none, a rule that reads the column whose heading matches the
+   * field.
+   */
   rule?: Rule;
-  /** The columns of the rule that the file has. */
+  /** The columns that the rule reads, except any that are missing from the file. */
   columns: FileColumn[];
   isRequired: boolean;
   isProposed: boolean;
@@ -41,36 +44,38 @@ export const isNamed = (column: Pick<FileColumn, "name" | "position">, name: str
 
 export function fileColumns({ reading, draft, mapping }: MappingState): FileColumn[] {
   const names = columnNames(reading.columns);
-  const all = reading.columns.map(({ heading, samples: first }, at) => {
-    // A draft examines only the first columns of a wide file.
-    const samples = draft?.columns[at]?.samples ?? first;
-    const [name = "", label = ""] = names[at] ?? [];
-    const column = { name, label, heading, samples, position: at + 1 };
+  const all = reading.columns.map(({ heading, samples: previewSamples }, index) => {
+    // Fall back to the preview's samples, because a draft examines only the first columns of a wide file.
+    const samples = draft?.columns[index]?.samples ?? previewSamples;
+    const [name = "", label = ""] = names[index] ?? [];
+    const column = { name, label, heading, samples, position: index + 1 };
     return { ...column, isIgnored: mapping.ignore?.some((it) => isNamed(column, it)) ?? false };
   });
   return all.filter((it) => it.heading || it.samples.length > 0);
 }
 
-/** Returns every field of the import and of the mapping. */
-export function sourcesOf(facts: MappingState, columns: FileColumn[]): Source[] {
-  const { reading, readWith, draft, mapping, shown = mapping } = facts;
+/** Returns a `Source` for every field that appears in the preview, the draft or the mapping. */
+export function sourcesOf(state: MappingState, columns: FileColumn[]): Source[] {
+  const { reading, readWith, draft, mapping, shown = mapping } = state;
   const find = (name: string): FileColumn | undefined =>
     columns.find((it) => it.name === name) ?? columns.find((it) => isNamed(it, name));
-  const mapped = Object.keys(shown.fields ?? {});
-  const used = mapped.flatMap((it) => columnsOf(ruleOf(shown, it))).map(find);
-  const names = [...[...reading.fields, ...(draft?.fields ?? [])].map((it) => it.name), ...mapped];
+  const mappedFields = Object.keys(shown.fields ?? {});
+  const usedColumns = mappedFields.flatMap((it) => columnsOf(ruleOf(shown, it))).map(find);
+  const names = [...[...reading.fields, ...(draft?.fields ?? [])].map((it) => it.name), ...mappedFields];
   const keys = names.map(fieldKey);
   const sources = names
-    .filter((name, at) => keys.indexOf(fieldKey(name)) === at)
+    .filter((name, index) => keys.indexOf(fieldKey(name)) === index)
     .map((field): Source => {
-      const known = reading.fields.find((it) => it.name === field);
+      const previewField = reading.fields.find((it) => it.name === field);
       const drafted = draftField(draft, field);
-      const matched = known?.column && !ruleOf(readWith, field) ? find(known.column) : undefined;
-      const isMatched = matched && !matched.isIgnored && !used.includes(matched);
+      const matched = previewField?.column && !ruleOf(readWith, field) ? find(previewField.column) : undefined;
+      const isMatched = matched && !matched.isIgnored && !usedColumns.includes(matched);
       const rule = ruleOf(shown, field) ?? (isMatched ? { column: matched.name } : undefined);
       // The draft takes precedence, because it accounts for exceptions such as the fields that are optional in a JSON
       // file.
-      const isRequired = drafted ? drafted.state === "required" || Boolean(known?.required) : !draft && known?.required;
+      const isRequired = drafted
+        ? drafted.state === "required" || Boolean(previewField?.required)
+        : !draft && previewField?.required;
       return {
         field,
         rule,
@@ -83,15 +88,15 @@ export function sourcesOf(facts: MappingState, columns: FileColumn[]): Source[] 
   return sources.map((it) => (it.drafted?.condition ? { ...it, isRequired: isConditionMet(it.drafted, sources) } : it));
 }
 
-/** Returns the translation of a value, by the rule or else by the draft. */
+/** Returns a value's translation from the field's rule, or from the draft if the rule has none. */
 export const translationOf = ({ rule }: Source, code: DraftField["codes"][number]): string | undefined =>
   rule?.codes && Object.hasOwn(rule.codes, code.value) ? rule.codes[code.value] : (code.translation ?? undefined);
 
 /** Whether a conditional field is required, because at least one row may meet its condition. */
 function isConditionMet({ condition }: DraftField, sources: Source[]): boolean {
-  const cause = sources.find((it) => it.field === condition?.field);
-  if (!condition || !cause?.rule) return false;
-  if (cause.rule.value !== undefined) return condition.values.includes(String(cause.rule.value));
-  const codes = cause.drafted?.codes ?? [];
-  return codes.length === 0 || codes.some((it) => condition.values.includes(translationOf(cause, it) ?? ""));
+  const conditionSource = sources.find((it) => it.field === condition?.field);
+  if (!condition || !conditionSource?.rule) return false;
+  if (conditionSource.rule.value !== undefined) return condition.values.includes(String(conditionSource.rule.value));
+  const codes = conditionSource.drafted?.codes ?? [];
+  return codes.length === 0 || codes.some((it) => condition.values.includes(translationOf(conditionSource, it) ?? ""));
 }

@@ -10,11 +10,11 @@ interface StatusChange extends Pick<Schemas["ImportStatusAnswer"], "code" | "req
   /** Whether the request was sent, and the node has not refused it. */
   isSent?: boolean;
   isCommitted?: boolean;
-  /** Whether the row's own request was committed before the row was refused. */
+  /** Whether the row's grant or amendment was committed before its status change was refused. */
   isGranted?: boolean;
   /**
-   * The cause or code of the row's conflict with the ledger. The conflict blocks the row's terms, but its suspension is
-   * still applied.
+   * The cause or code of the row's conflict with the ledger. A conflicting row cannot amend the authorization, but can
+   * still suspend it.
    */
   conflict?: string;
 }
@@ -27,15 +27,15 @@ export interface Task extends Pick<PreviewRow, "lines" | "position" | "errors" |
   /** The reason why a valid row is left out, in whole or in part. */
   omitted?: "earlier" | "withdrawn" | "not-granted";
   status?: StatusChange;
-  /** Whether the request was sent without a final result, so that the ledger may have the change. */
+  /** Whether the request was sent but no final result arrived. The change may or may not be on the ledger. */
   isUnconfirmed?: boolean;
 }
 
 const BATCH_ROWS = 200;
-/** A request has at most 4 MiB, and a character has at most three bytes. */
+/** Keeps a batch below the request size limit of 4 MiB. Each character needs at most three bytes in UTF-8. */
 const BATCH_CHARACTERS = 1_000_000;
 /** The maximum number of attempts for rows that the node refuses temporarily, for example because of its rate limit. */
-const ATTEMPTS = 5;
+const MAX_ATTEMPTS = 5;
 const PAUSE_MS = 1_000;
 /** The error codes that can mean that an earlier attempt has already made the change. */
 const MAYBE_APPLIED_CODES = ["number-taken", "nothing-to-amend", "duplicate"];
@@ -90,7 +90,8 @@ const planRows = (rows: PreviewRow[], restore: boolean): Task[] =>
 export function reconcile(tasks: Task[], { rows, problem, absence }: FilePreview): void {
   if (problem) throw new ApiError(problem.code, problem.detail, problem.hint);
   for (const [at, task] of tasks.entries()) {
-    // The same file gives the same rows in the same order. Lines do not identify rows: JSON may be one line.
+    // Match rows by index, because the same file always yields the same rows in the same order. Line numbers would not
+    // work: a JSON file may be a single line.
     const row = rows[at];
     if (!(task.request ?? task.status?.request)) continue;
     if (!row) {
@@ -156,14 +157,14 @@ async function sendBatch(
 }
 
 /**
- * Sends each status change as the preview showed it. The request's `follows` names the previewed version, so the node
- * refuses the request if a colleague has made a change since.
+ * Sends each status change as the preview showed it. The request's `follows` field contains the previewed version, so
+ * the node refuses the request if a colleague has changed the authorization since the preview.
  */
 async function sendStatuses(tasks: Task[]): Promise<void> {
   for (const { status } of tasks) if (status) status.isSent = true;
   const results = await sendBatch(tasks, (it) => it.status?.request);
-  tasks.forEach((task, at) => {
-    const result = results[at];
+  tasks.forEach((task, index) => {
+    const result = results[index];
     if (!result || !task.status) return;
     if (!("error" in result)) {
       if (result.status === "committed") confirmStatus(task);
@@ -174,8 +175,8 @@ async function sendStatuses(tasks: Task[]): Promise<void> {
 
 async function sendRequests(tasks: Task[]): Promise<void> {
   const results = await sendBatch(tasks, (it) => it.request);
-  tasks.forEach((task, at) => {
-    const result = results[at];
+  tasks.forEach((task, index) => {
+    const result = results[index];
     if (!result) return;
     if (!("error" in result)) {
       if (result.status === "committed") Object.assign(task, { outcome: "imported", request: undefined });
@@ -196,8 +197,8 @@ async function sendDocuments(kind: RowKind, tasks: Task[]): Promise<void> {
   };
   for (const task of tasks) task.isUnconfirmed = true;
   const { results } = await ok(api.POST("/v1/records/{type}", { params, body }));
-  tasks.forEach((task, at) => {
-    const { outcome, faults = [], error, transaction } = results[at] ?? {};
+  tasks.forEach((task, index) => {
+    const { outcome, faults = [], error, transaction } = results[index] ?? {};
     if (faults.length > 0)
       refuse(
         task,
@@ -231,16 +232,16 @@ function* batches(tasks: Task[]): Generator<Task[]> {
  * Writes the pending tasks, status changes first, until `signal` aborts. Throws if the outcome of a batch is unknown.
  */
 export async function write(kind: RowKind, tasks: Task[], signal: AbortSignal, onProgress: () => void): Promise<void> {
-  const open = tasks.filter(isPending).toSorted((a, b) => Number(!a.status) - Number(!b.status));
-  for (const batch of batches(open)) {
+  const pendingTasks = tasks.filter(isPending).toSorted((a, b) => Number(!a.status) - Number(!b.status));
+  for (const batch of batches(pendingTasks)) {
     for (let attempt = 1; batch.some(isPending); attempt++) {
       if (signal.aborted) return;
-      if (attempt > ATTEMPTS) throw new ApiError("overloaded");
+      if (attempt > MAX_ATTEMPTS) throw new ApiError("overloaded");
       if (attempt > 1) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
       await sendRequests(batch.filter((it) => it.request));
-      // A change of status follows the row's grant or amendment, which must be committed first.
+      // Send a status change only after the row's grant or amendment is committed.
       await sendStatuses(batch.filter((it) => it.status?.request && !it.request));
-      // The node files a name only for an authorization that is on the ledger.
+      // Send the documents last: the node accepts an operator's name only once the authorization is on the ledger.
       await sendDocuments(
         kind,
         batch.filter((it) => it.document && !it.request && !it.status?.request),

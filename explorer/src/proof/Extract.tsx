@@ -1,4 +1,7 @@
-/** The printed form of a seal: what was checked and when, how to verify it, and the proof as QR codes. */
+/**
+ * The printed version of the `Seal` component: what was verified and when, how to verify it again, and the proof as QR
+ * codes.
+ */
 import { sha256 } from "@noble/hashes/sha2";
 import { type Proven, shorten, toHex, toQrText, toQrTexts } from "precinto";
 import { type ReactElement, useEffect, useMemo } from "react";
@@ -13,8 +16,8 @@ import css from "./proof.module.css";
 /** Characters in the largest QR code (version 40, level L, alphanumeric mode). */
 const CAPACITY = 4_296;
 /**
- * The number of characters per code if a proof needs several (version 30). With two codes side by side on A4, each QR
- * module is 0.5 mm wide.
+ * The number of characters per code (QR version 30) when a proof is split across several codes. With two codes side by
+ * side on A4, each QR module is 0.5 mm wide.
  */
 const PART_CAPACITY = 2_520;
 const MAX_CODES = 12;
@@ -26,7 +29,7 @@ const split = (proof: Uint8Array): string[] =>
  * Returns the texts of the proof's QR codes. Uses the short form of the proof if that needs fewer codes. Returns no
  * texts if more than `MAX_CODES` are needed.
  */
-function codesOf(proof: Uint8Array): { texts: string[]; isShort: boolean } {
+function qrTextsOf(proof: Uint8Array): { texts: string[]; isShort: boolean } {
   const full = split(proof);
   const short = split(shorten(proof));
   if (short.length > MAX_CODES) return { texts: [], isShort: false };
@@ -35,7 +38,7 @@ function codesOf(proof: Uint8Array): { texts: string[]; isShort: boolean } {
 
 function QrCode({ text, label }: { text: string; label: string }): ReactElement {
   const { size, path } = useMemo(() => {
-    // A fixed mask saves trying all eight, which takes long for a code of this size.
+    // Use a fixed mask pattern. Trying all eight patterns is slow for a code of this size.
     const { data, size } = encode(text, { ecc: "L", border: 4, maskPattern: 0 });
     return { size, path: data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ""))).join("") };
   }, [text]);
@@ -51,14 +54,14 @@ function QrCode({ text, label }: { text: string; label: string }): ReactElement 
 
 export function QrCodes({ proof }: { proof: Uint8Array }): ReactElement {
   const t = useText("proof");
-  const { texts, isShort } = useMemo(() => codesOf(proof), [proof]);
+  const { texts, isShort } = useMemo(() => qrTextsOf(proof), [proof]);
   if (texts.length === 0) return <p>{t("qrTooLarge", { count: MAX_CODES })}</p>;
   return (
     <>
       {isShort && <p>{t("qrShort", { count: texts.length })}</p>}
       <div className={css.codes}>
-        {texts.map((text, at) => (
-          <QrCode key={at} text={text} label={t("qrNumber", { number: at + 1, count: texts.length })} />
+        {texts.map((text, index) => (
+          <QrCode key={index} text={text} label={t("qrNumber", { number: index + 1, count: texts.length })} />
         ))}
       </div>
     </>
@@ -70,29 +73,29 @@ interface ExtractProps {
   proven: Proven;
   /** When this browser verified the proof. */
   checkedMs: number;
-  /** Name of the proof's download. */
+  /** The file name under which the proof is downloaded. */
   file: string;
   covers?: string;
   limits?: string;
   aboutMs?: number;
 }
 
-/** Prints the facts of the check below the seal, and the proof at the end of the page. */
+/** Adds two parts to the printed page: the verification details below the seal, and the proof at the end. */
 export function Extract(props: ExtractProps): ReactElement {
   const { bytes, proven, checkedMs, file, covers, limits, aboutMs } = props;
   const t = useText("proof");
   const c = useText("common");
   const format = useFormat();
   const members = useMembers();
-  const count = useMemo(() => codesOf(bytes).texts.length, [bytes]);
+  const qrCount = useMemo(() => qrTextsOf(bytes).texts.length, [bytes]);
   useEffect(() => {
-    if (count > 0) return undefined;
+    if (qrCount > 0) return undefined;
     // Save the file when the page is printed. A later download would be a newer proof, whose digest differs from the
     // printed one.
     const save = (): void => download(file, bytes);
     addEventListener("beforeprint", save);
     return () => removeEventListener("beforeprint", save);
-  }, [count, file, bytes]);
+  }, [qrCount, file, bytes]);
   const time = format.time(Number(proven.timeMs));
   const page = document.querySelector("main");
   const instructions = (
@@ -101,11 +104,11 @@ export function Extract(props: ExtractProps): ReactElement {
       <p>{t("proofOf", { file, time })}</p>
       <ol>
         <li>{t("step.trust")}</li>
-        <li>{count > 0 ? t("step.scan", { count }) : t("step.file")}</li>
+        <li>{qrCount > 0 ? t("step.scan", { count: qrCount }) : t("step.file")}</li>
         <li>{t("step.verify")}</li>
         <li>{t("step.compare")}</li>
       </ol>
-      {count > 0 ? (
+      {qrCount > 0 ? (
         <QrCodes proof={bytes} />
       ) : (
         <Facts
@@ -119,7 +122,7 @@ export function Extract(props: ExtractProps): ReactElement {
   );
   return (
     <>
-      {count === 0 && <p className={css.remark}>{t("qrTooLarge", { count: MAX_CODES })}</p>}
+      {qrCount === 0 && <p className={css.remark}>{t("qrTooLarge", { count: MAX_CODES })}</p>}
       <div className={css.printed}>
         <Facts
           items={[

@@ -3,8 +3,8 @@ import css from "./proof.module.css";
 
 /** The seal's ring: one arc for each member, filled if that member's signature is verified. */
 export function Ring({ arcs, size }: { arcs: boolean[]; size: number }): ReactElement {
-  const share = 100 / arcs.length;
-  const gap = Math.min(4, share / 4);
+  const arcLength = 100 / arcs.length;
+  const gap = Math.min(4, arcLength / 4);
   return (
     <svg className={css.ring} width={size} height={size} viewBox="0 0 48 48" aria-hidden>
       {arcs.map((filled, index) => (
@@ -15,8 +15,8 @@ export function Ring({ arcs, size }: { arcs: boolean[]; size: number }): ReactEl
           r={20}
           pathLength={100}
           data-filled={filled}
-          strokeDasharray={`${share - gap} ${100 - share + gap}`}
-          strokeDashoffset={-index * share - gap / 2}
+          strokeDasharray={`${arcLength - gap} ${100 - arcLength + gap}`}
+          strokeDashoffset={-index * arcLength - gap / 2}
         />
       ))}
       <circle cx={24} cy={24} r={6} data-centre data-filled={arcs.includes(true)} />

@@ -22,7 +22,7 @@ import { DownloadTrust, useFingerprints } from "./TrustFile";
  * signatures or end at an earlier block.
  */
 const RETRY_DELAY_MS = 1_000;
-const ATTEMPTS = 6;
+const MAX_ATTEMPTS = 6;
 
 /** Thrown if the proof is genuine, but does not match the page's content. */
 class Mismatch extends Error {}
@@ -37,25 +37,25 @@ interface SealProps {
   queryKey: QueryKey;
   load: () => Promise<unknown>;
   /**
-   * Loads the proof with the holder's name. Only the download uses it, because reading the name is reported to its
-   * owner and would enlarge the QR codes.
+   * Loads a proof that also includes the operator's name. Only the download uses this proof: reading the name is
+   * reported to the issuing member, and the name would enlarge the QR codes.
    */
   loadNamed?: () => Promise<unknown>;
   /** Whether the proof concerns the page's subject and agrees with the page. */
   supports: (proven: Proven) => boolean;
   /** Name of the file, without its extension. */
   name: string;
-  /** A description of the page's content that the proof does not cover. */
+  /** A text that says which parts of the page the proof does not cover. */
   limits?: string;
-  /** The limits of a proof that discloses fields of the record, and how to use such a proof. */
+  /** Texts for a proof that discloses fields of the record: what it does not cover, and how to use it. */
   disclosure?: { limits: string; usage: ReactNode };
   /** A description of the facts that the proof covers, for the printed page. */
   covers?: string;
-  /** The time whose state the page shows, if the reader can choose it. */
+  /** The point in time that the page describes. Set by pages on which the user can choose that time. */
   aboutMs?: number;
 }
 
-/** `load` returns the proof as an ArrayBuffer. */
+/** Shows whether the page's proof is verified. `load` must return the proof as an `ArrayBuffer`. */
 export function Seal(props: SealProps): ReactElement {
   const { queryKey, load, loadNamed, supports, name, covers, aboutMs } = props;
   const t = useText("proof");
@@ -65,8 +65,8 @@ export function Seal(props: SealProps): ReactElement {
   const [open, setOpen] = useState(false);
   const pinned = useTrust().data;
   const fingerprints = useFingerprints(pinned?.trust);
-  async function loadAndVerify(from: SealProps["load"]): Promise<VerifiedProof> {
-    const bytes = new Uint8Array((await from()) as ArrayBuffer);
+  async function loadAndVerify(loadProof: SealProps["load"]): Promise<VerifiedProof> {
+    const bytes = new Uint8Array((await loadProof()) as ArrayBuffer);
     const proven = verify(bytes, (await pinnedTrust()).trust);
     // A proof from signers who have since been replaced says nothing about the current state.
     if (proven.signersReplaced || !supports(proven)) throw new Mismatch();
@@ -77,11 +77,11 @@ export function Seal(props: SealProps): ReactElement {
     gcTime: 0,
     retryDelay: RETRY_DELAY_MS,
     retry: (count, error) =>
-      count < ATTEMPTS && (error instanceof Mismatch || (error instanceof ApiError && error.retryable)),
+      count < MAX_ATTEMPTS && (error instanceof Mismatch || (error instanceof ApiError && error.retryable)),
     refetchInterval: ({ state }) =>
       state.data &&
       state.data.proven.signedBy.length < members.length &&
-      state.dataUpdateCount + state.errorUpdateCount < ATTEMPTS
+      state.dataUpdateCount + state.errorUpdateCount < MAX_ATTEMPTS
         ? RETRY_DELAY_MS
         : false,
     queryFn: () => loadAndVerify(load),
@@ -95,7 +95,7 @@ export function Seal(props: SealProps): ReactElement {
     mutationFn: async (shown: VerifiedProof) =>
       download(file, (loadNamed ? await loadAndVerify(loadNamed) : shown).bytes),
   });
-  const signed = members.map(({ id }) => data?.proven.signedBy.some((it) => it.member === id) ?? false);
+  const hasSigned = members.map(({ id }) => data?.proven.signedBy.some((it) => it.member === id) ?? false);
   const summary = data
     ? t("signed", { count: data.proven.signedBy.length, total: members.length })
     : t(error ? "notVerified" : "verifying");
@@ -109,7 +109,7 @@ export function Seal(props: SealProps): ReactElement {
           aria-haspopup="dialog"
           onClick={() => setOpen(true)}
         >
-          <Ring arcs={signed} size={56} />
+          <Ring arcs={hasSigned} size={56} />
           <span>
             <strong>{summary}</strong>
             {!query.isPending && <small>{t(data ? "verified" : "why")}</small>}
@@ -124,11 +124,11 @@ export function Seal(props: SealProps): ReactElement {
                 <p>{t("checks", { time: format.time(Number(data.proven.timeMs)) })}</p>
                 {data.proven.epoch > 0n && <Note>{t("recovered", { epoch: Number(data.proven.epoch) })}</Note>}
                 <ul>
-                  {members.map(({ id }, at) => (
+                  {members.map(({ id }, index) => (
                     <li key={id}>
                       <Member id={id} />:{" "}
-                      <Status tone={signed[at] ? "valid" : "neutral"}>
-                        {t(signed[at] ? "signature" : "noSignature")}
+                      <Status tone={hasSigned[index] ? "valid" : "neutral"}>
+                        {t(hasSigned[index] ? "signature" : "noSignature")}
                       </Status>
                     </li>
                   ))}

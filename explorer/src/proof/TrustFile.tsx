@@ -21,7 +21,7 @@ export function useFingerprints(trust: Trust | undefined): [string, ReactNode][]
   return [[t("trustFingerprint"), value]];
 }
 
-/** The two files with which the offline verifier checks a proof and names the members. */
+/** Download links for the offline verifier's two inputs: the trust file, and a proof of the members' names. */
 export function DownloadTrust(): ReactElement {
   const t = useText("proof");
   return (

@@ -1,4 +1,7 @@
-/** The trust file against which this browser verifies proofs. It is pinned on first use, and extended at each use. */
+/**
+ * The trust file against which this browser verifies proofs. It is pinned on first use. Each later use adds any new
+ * seals and contracts.
+ */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { newestSigners, readTrust, toHex, type Trust } from "precinto";
 import { api, channel, ok, queries } from "../api/client";
@@ -11,33 +14,36 @@ export interface PinnedTrust {
   text: string;
 }
 
-const read = (text: string): Trust => readTrust(new TextEncoder().encode(text));
-const write = (file: object): string => JSON.stringify(file, null, 2);
+const parseTrust = (text: string): Trust => readTrust(new TextEncoder().encode(text));
+const serializeTrust = (file: object): string => JSON.stringify(file, null, 2);
 
 const fetchCurrent = () => ok(api.GET("/v1/trust", { params: { query: { seals: true } } }));
 
-/** Adds the seals and contracts that are newer than the pinned file. A pinned seal, name or id never changes. */
+/**
+ * Adds the node's new seals and contracts to the pinned file. Existing seals, contract names and contract ids are never
+ * replaced.
+ */
 async function extendTrust(text: string): Promise<string> {
-  const { channel, contracts } = read(text);
+  const { channel, contracts } = parseTrust(text);
   // If the node is unreachable, the pinned file is used unchanged.
   const current = await fetchCurrent().catch(() => undefined);
   if (current?.channel !== toHex(channel)) return text;
   const file = JSON.parse(text) as typeof current;
-  const known = file.seals ?? [];
-  const offered = current.seals ?? [];
-  const continues = known.every((it, at) => it.seal === offered[at]?.seal);
-  const seals = continues ? [...known, ...offered.slice(known.length)] : known;
+  const pinnedSeals = file.seals ?? [];
+  const nodeSeals = current.seals ?? [];
+  const extendsPinned = pinnedSeals.every((it, index) => it.seal === nodeSeals[index]?.seal);
+  const seals = extendsPinned ? [...pinnedSeals, ...nodeSeals.slice(pinnedSeals.length)] : pinnedSeals;
   const ids = [...contracts.values()];
-  const added = Object.entries(current.contracts ?? {}).filter(
+  const newContracts = Object.entries(current.contracts ?? {}).filter(
     ([name, id]) => !contracts.has(name) && !ids.includes(id),
   );
-  return write({ ...file, contracts: Object.fromEntries([...contracts, ...added]), seals });
+  return serializeTrust({ ...file, contracts: Object.fromEntries([...contracts, ...newContracts]), seals });
 }
 
 async function load(): Promise<PinnedTrust> {
   const stored = localStorage.getItem(KEY);
-  const text = stored ? await extendTrust(stored) : write(await fetchCurrent());
-  const trust = read(text);
+  const text = stored ? await extendTrust(stored) : serializeTrust(await fetchCurrent());
+  const trust = parseTrust(text);
   if (text !== stored) {
     // Throws if a seal is invalid, so that such a seal is never pinned.
     newestSigners(trust);

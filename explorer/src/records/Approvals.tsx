@@ -1,5 +1,6 @@
 /** Four-eyes approval of filings, withdrawals and erasures, on nodes that require it. */
 import { type ComponentType, type ReactElement, useState } from "react";
+import { useRouter } from "wouter";
 import { api, requireFiled, ok, queries, type Schemas, WAIT } from "../api/client";
 import { usePerson, useSession } from "../api/session";
 import { useText } from "../text";
@@ -18,15 +19,15 @@ type Proposal = Schemas["WaitingProposal"];
 
 interface Props {
   subject: RecordKind;
-  /** The label for a proposal that files a new record. */
+  /** The label for a proposal to create a new record. */
   filing: string;
   /** The column that summarizes a proposed document. */
   summary: Column<Proposal>;
   content: ComponentType<{ id: string; document: JsonObject }>;
 }
-type DialogProps = Props & { of: Proposal; onClose: () => void };
+type DialogProps = Props & { entry: Proposal; onClose: () => void };
 
-const referenceOf = (it: Proposal): string => textAt(documentOf(it), "/reference") || it.id;
+const referenceOf = (proposal: Proposal): string => textAt(documentOf(proposal), "/reference") || proposal.id;
 
 export function Approvals(props: Props): ReactElement {
   const { subject, filing, summary } = props;
@@ -34,7 +35,7 @@ export function Approvals(props: Props): ReactElement {
   const c = useText("common");
   const person = usePerson();
   const { account, can } = useSession();
-  const [open, setOpen] = useState<{ dialog: typeof Review; of: Proposal }>();
+  const [open, setOpen] = useState<{ dialog: typeof Review; entry: Proposal }>();
   return (
     <>
       <List<Proposal>
@@ -61,36 +62,39 @@ export function Approvals(props: Props): ReactElement {
           { title: c("proposedAt"), cell: (it) => <Time at={it.proposed_ms} /> },
           {
             title: c("actions"),
-            cell: (of) => (
+            cell: (entry) => (
               <Actions>
-                <Button onClick={() => setOpen({ dialog: Review, of })}>{c("review")}</Button>
-                {(can("supervisor") || of.proposed_by === account.pseudonym) && (
-                  <Button onClick={() => setOpen({ dialog: Decline, of })}>{c("decline")}</Button>
+                <Button onClick={() => setOpen({ dialog: Review, entry })}>{c("review")}</Button>
+                {(can("supervisor") || entry.proposed_by === account.pseudonym) && (
+                  <Button onClick={() => setOpen({ dialog: Decline, entry })}>{c("decline")}</Button>
                 )}
               </Actions>
             ),
           },
         ]}
       />
-      {open && <open.dialog {...props} of={open.of} onClose={() => setOpen(undefined)} />}
+      {open && <open.dialog {...props} entry={open.entry} onClose={() => setOpen(undefined)} />}
     </>
   );
 }
 
-function Review({ subject: { type, section }, filing, content: Document, of, onClose }: DialogProps): ReactElement {
+function Review({ subject: { type, section }, filing, content: Document, entry, onClose }: DialogProps): ReactElement {
   const t = useText("records", "erasure");
   const c = useText("common");
   const session = useSession();
   const { account, can } = session;
-  const document = documentOf(of);
-  const [action, hint] = erasesReplaced(of)
+  const document = documentOf(entry);
+  const [action, hint] = erasesReplaced(entry)
     ? [t("replaced"), `${t("replacedHint")} ${t("final")} ${t("lastReplaced")}`]
-    : of.withdrawal
-      ? [t("withdraw"), `${t.code("withdrawal", of.withdrawal)}. ${t("withdrawHint")}`]
-      : [of.changes_version ? t("correctionOf", { version: of.changes_version }) : filing, t("proposed")];
-  const present = of.changes_version ? recordPath(session, { type, member: session.member, id: of.id }) : undefined;
+    : entry.withdrawal
+      ? [t("withdraw"), `${t.code("withdrawal", entry.withdrawal)}. ${t("withdrawHint")}`]
+      : [entry.changes_version ? t("correctionOf", { version: entry.changes_version }) : filing, t("proposed")];
+  const { base } = useRouter();
+  const currentVersionPath = entry.changes_version
+    ? recordPath(session, { type, member: session.member, id: entry.id })
+    : undefined;
   async function approve(): Promise<void> {
-    const body = { proposals: [{ id: of.id, proposal: of.proposal }] };
+    const body = { proposals: [{ id: entry.id, proposal: entry.proposal }] };
     requireFiled(
       (await ok(api.POST("/v1/records/{type}/approve", { params: { ...WAIT, path: { type } }, body }))).results[0],
     );
@@ -99,21 +103,21 @@ function Review({ subject: { type, section }, filing, content: Document, of, onC
     onClose();
   }
   return (
-    <Dialog title={`${action}: ${referenceOf(of)}`} onClose={onClose}>
+    <Dialog title={`${action}: ${referenceOf(entry)}`} onClose={onClose}>
       {/* The focus starts here, so that the dialog opens at its top and not at the button. */}
       <div tabIndex={-1}>
-        <Note tone={of.withdrawal ? "ended" : "neutral"}>
+        <Note tone={entry.withdrawal ? "ended" : "neutral"}>
           {hint}{" "}
-          {present && (
-            <a href={present} target="_blank" rel="noreferrer">
+          {currentVersionPath && (
+            <a href={base + currentVersionPath} target="_blank" rel="noreferrer">
               {t("showPresent")}
             </a>
           )}
         </Note>
       </div>
-      {document && <Document id={of.id} document={document} />}
-      {can("supervisor") && of.proposed_by !== account.pseudonym ? (
-        <Form submit={c("approve")} danger={Boolean(of.withdrawal)} onSubmit={approve} onCancel={onClose} />
+      {document && <Document id={entry.id} document={document} />}
+      {can("supervisor") && entry.proposed_by !== account.pseudonym ? (
+        <Form submit={c("approve")} danger={Boolean(entry.withdrawal)} onSubmit={approve} onCancel={onClose} />
       ) : (
         <Actions>
           <Button onClick={onClose}>{c("close")}</Button>
@@ -123,17 +127,17 @@ function Review({ subject: { type, section }, filing, content: Document, of, onC
   );
 }
 
-function Decline({ subject: { type, section }, of, onClose }: DialogProps): ReactElement {
+function Decline({ subject: { type, section }, entry, onClose }: DialogProps): ReactElement {
   const t = useText("records", "common");
   async function submit(): Promise<void> {
-    const body = { id: of.id, proposal: of.proposal };
+    const body = { id: entry.id, proposal: entry.proposal };
     await ok(api.POST("/v1/records/{type}/decline", { params: { path: { type } }, body }));
     announce(t("declined"));
     await queries.invalidateQueries({ queryKey: [section] });
   }
   return (
     <FormDialog
-      title={`${t("decline")}: ${referenceOf(of)}`}
+      title={`${t("decline")}: ${referenceOf(entry)}`}
       submit={t("decline")}
       danger
       onSubmit={submit}

@@ -6,11 +6,12 @@ import type { Json } from "./json";
 import css from "./records.module.css";
 import { useWords } from "./words";
 
-export function Changes({ of }: { of: Pick<Version, "changes" | "more_changes"> }): ReactElement {
+export function Changes({ of: version }: { of: Pick<Version, "changes" | "more_changes"> }): ReactElement {
   const t = useText("records");
   const words = useWords();
-  // The row already has the time and the author.
-  const changes = of.changes?.filter((it) => it.pointer !== "/entered" && it.pointer !== "/author/pseudonym") ?? [];
+  // Omit the entry time and the author, because the surrounding table row already shows them.
+  const changes =
+    version.changes?.filter((it) => it.pointer !== "/entered" && it.pointer !== "/author/pseudonym") ?? [];
   if (changes.length === 0) return <>{t("corrected")}</>;
   return (
     <ul className={css.changes}>
@@ -20,7 +21,7 @@ export function Changes({ of }: { of: Pick<Version, "changes" | "more_changes"> 
           {after !== undefined && <ins>{words.value(pointer, after as Json)}</ins>}
         </li>
       ))}
-      {of.more_changes ? <li>{t("moreChanges", { count: of.more_changes })}</li> : null}
+      {version.more_changes ? <li>{t("moreChanges", { count: version.more_changes })}</li> : null}
     </ul>
   );
 }

@@ -27,19 +27,19 @@ export function EraseReplaced(props: Props & { newest: number }): ReactElement {
   const t = useText("erasure", "records");
   const { type, id, newest, onErased } = props;
   // The version that the page showed when the dialog opened.
-  const [follows, setFollows] = useState(newest);
+  const [baseVersion, setBaseVersion] = useState(newest);
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { type, id } };
     const { outcome } = requireFiled(
-      await ok(api.POST("/v1/records/{type}/{id}/erase-replaced", { params, body: { follows } })),
+      await ok(api.POST("/v1/records/{type}/{id}/erase-replaced", { params, body: { follows: baseVersion } })),
     );
     announce(t(outcome === "proposed" ? "proposed" : "ordered"));
     if (outcome !== "proposed") void onErased();
   }
   return (
-    <EraseButton action={t("replaced")} name={nameOf(props)} onOpen={() => setFollows(newest)} onSubmit={submit}>
+    <EraseButton action={t("replaced")} name={nameOf(props)} onOpen={() => setBaseVersion(newest)} onSubmit={submit}>
       <p>
-        {t("replacedHint")} {t("stays", { version: follows })}
+        {t("replacedHint")} {t("stays", { version: baseVersion })}
       </p>
     </EraseButton>
   );
@@ -67,7 +67,7 @@ export function EraseCopy(props: Props & { member: string }): ReactElement {
 export function EraseAllCopies(): ReactElement {
   const t = useText("erasure");
   const members = useMembers();
-  const own = useSession().member;
+  const ownMember = useSession().member;
   const [member, setMember] = useState("");
   return (
     <EraseButton
@@ -77,7 +77,7 @@ export function EraseAllCopies(): ReactElement {
     >
       <Select
         label={t("owner")}
-        options={members.filterOptions.filter(([id]) => id !== own)}
+        options={members.filterOptions.filter(([id]) => id !== ownMember)}
         required
         value={member}
         onChange={setMember}

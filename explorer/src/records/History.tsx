@@ -26,7 +26,7 @@ export function Versions({ subject, record, change }: Props): ReactElement {
   const { type, section } = subject;
   const { member, id } = record;
   const session = useSession();
-  const withdrawn = useWithdrawn();
+  const withdrawnLabel = useWithdrawn();
   const t = useText("records");
   const c = useText("common");
   const person = usePerson();
@@ -41,16 +41,16 @@ export function Versions({ subject, record, change }: Props): ReactElement {
         return { rows: page.versions, next: page.next?.toString() };
       }),
   });
-  function describe(it: Version, before: Version | undefined): ReactNode {
-    if (it.withdrawn) return withdrawn(it.withdrawn);
-    return before ? change(it, before) : t("firstVersion");
+  function describe(version: Version, before: Version | undefined): ReactNode {
+    if (version.withdrawn) return withdrawnLabel(version.withdrawn);
+    return before ? change(version, before) : t("firstVersion");
   }
-  function author(it: Version): string {
-    const pseudonym = it.withdrawn ? "" : textAt(it.author as Json, "/pseudonym");
+  function author(version: Version): string {
+    const pseudonym = version.withdrawn ? "" : textAt(version.author as Json, "/pseudonym");
     return pseudonym && (person(pseudonym) ?? `${pseudonym.slice(0, 8)}…`);
   }
   const newest = query.data?.at(-1);
-  const erase = newest &&
+  const eraseButton = newest &&
     member === session.member &&
     session.can("supervisor") &&
     query.data?.some((it) => it.state === "replaced") && (
@@ -62,7 +62,7 @@ export function Versions({ subject, record, change }: Props): ReactElement {
       />
     );
   return (
-    <Section title={t("versions")} actions={erase}>
+    <Section title={t("versions")} actions={eraseButton}>
       <Loaded query={query}>
         {(versions) => (
           <Table

@@ -1,7 +1,7 @@
 /**
- * This member's control results that name an operator by any of its identifiers. Partners' results are not listed,
- * because they may be shared only for training. An operator's page shows them only as findings, where the node permits
- * it.
+ * This member's control results that mention any of an operator's identifiers. Partners' results are not listed,
+ * because an agreement may restrict them to model training. They appear on the operator's page only as findings, and
+ * only where the node permits it.
  */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
@@ -13,18 +13,18 @@ import { ResultList } from "./ResultList";
 import { type } from "./results";
 
 export function OperatorResults({
-  of,
+  of: identifiers,
   number,
 }: {
-  /** The authorization number, by which the node finds a firm without a known identifier. */
+  /** The authorization number. The search uses it if none of the operator's identifiers is known. */
   number: string;
   of: ({ scheme: string; value: string } | null | undefined)[];
 }): ReactElement | null {
   const t = useText("resultLinks");
   const session = useSession();
   if (!recordPath(session, { type, member: "", id: "" })) return null;
-  const known = new Set(of.flatMap((it) => (it ? `${it.scheme} ${it.value}` : [])));
-  const operator = [...known].join(",") || `aeo ${number}`;
+  const searchTerms = new Set(identifiers.flatMap((it) => (it ? `${it.scheme} ${it.value}` : [])));
+  const operator = [...searchTerms].join(",") || `aeo ${number}`;
   return (
     <Section title={t("ownOfOperator")} screenOnly>
       <ResultList

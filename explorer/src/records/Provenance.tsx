@@ -10,8 +10,8 @@ import { Facts, TechnicalDetails } from "../ui/layout";
 import { Day, Member, Time, TransactionId } from "../ui/marks";
 import type { RecordProps } from "./record";
 
-/** Whether the proof has this version, with the facts that the page shows. */
-function supports({ claims }: Proven, shown: RecordProps["record"]): boolean {
+/** Whether the proof contains the shown version of the record, with the same public facts. */
+function versionMatches({ claims }: Proven, shown: RecordProps["record"]): boolean {
   const versions = claims.flatMap((claim) => (claim.kind === "listing" && claim.versions) || []);
   const proven = versions.find((it) => it.member === shown.member && it.id === shown.id && it.number === shown.version);
   return (
@@ -34,14 +34,14 @@ interface Disclosure {
 }
 
 interface Props extends RecordProps {
-  /** A description of the page's content that the seal does not prove. */
+  /** A text that says which parts of the page the proof does not cover. */
   limits: string;
   /** The pseudonym of the person who entered the record. */
   author?: string;
   disclosure?: Disclosure;
 }
 
-function discloses({ disclosed }: Proven, shown: RecordProps["record"], disclosure?: Disclosure): boolean {
+function disclosureMatches({ disclosed }: Proven, shown: RecordProps["record"], disclosure?: Disclosure): boolean {
   if (!disclosed) return true;
   return toHex(disclosed.version.commitment) === shown.public.commitment && Boolean(disclosure?.supports(disclosed));
 }
@@ -83,7 +83,7 @@ export function Provenance({ subject: { type }, record, limits, author, disclosu
         limits={limits}
         disclosure={disclosure}
         load={() => loadProof(type, record, disclosure?.fields)}
-        supports={(proven) => supports(proven, record) && discloses(proven, record, disclosure)}
+        supports={(proven) => versionMatches(proven, record) && disclosureMatches(proven, record, disclosure)}
       />
       <Facts
         items={[

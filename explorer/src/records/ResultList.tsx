@@ -17,9 +17,9 @@ import { Corrected, useWithdrawn } from "./State";
 import { useSubjectColumns } from "./subjectColumns";
 import { Uncovered } from "./Uncovered";
 
-const PAGE = 50;
+const PAGE_SIZE = 50;
 /** The API's largest page size for outlines (summaries of records). */
-const MAX_PAGE = 1000;
+const MAX_PAGE_SIZE = 1000;
 
 export function ResultList({
   query,
@@ -28,22 +28,22 @@ export function ResultList({
 }: {
   query: { identifier?: string; member?: string; limit?: number; subjects?: boolean };
   empty: string;
-  /** Whether the list has no room for the goods, the origin and the operators. */
+  /** Omits the columns for goods, operators and route, to save space. */
   narrow?: boolean;
 }): ReactElement {
   const t = useText("controls", "resultFields", "codes");
   const c = useText("common");
   const members = useMembers();
-  const withdrawn = useWithdrawn();
-  const subject = useSubjectColumns();
+  const withdrawnLabel = useWithdrawn();
+  const subjectColumns = useSubjectColumns();
   const outline = useOutlineWords();
   const finding = (it: Result): string =>
-    it.withdrawn ? withdrawn(it.withdrawn) : t.code("finding", factsOf(it).finding);
+    it.withdrawn ? withdrawnLabel(it.withdrawn) : t.code("finding", factsOf(it).finding);
   // The categories of a withdrawn result no longer apply.
   const categories = (it: Result): string =>
     (it.withdrawn ? [] : factsOf(it).categories).map((code) => t.code("category", code)).join(", ");
-  const unknown = ["check", "unknown-identifiers", query.identifier];
-  const { data: hasUnknown } = useQuery<boolean>({ queryKey: unknown, queryFn: skipToken });
+  const unknownIdentifiersKey = ["check", "unknown-identifiers", query.identifier];
+  const { data: hasUnknown } = useQuery<boolean>({ queryKey: unknownIdentifiersKey, queryFn: skipToken });
   return (
     <>
       {hasUnknown && <Note tone="suspended">{t("unknownIdentifiers")}</Note>}
@@ -64,10 +64,10 @@ export function ResultList({
         }}
         load={async (cursor, forExport, order) => {
           const oldest_first = order?.descending === false || undefined;
-          const limit = forExport ? MAX_PAGE : (query.limit ?? PAGE);
+          const limit = forExport ? MAX_PAGE_SIZE : (query.limit ?? PAGE_SIZE);
           const params = { path: { type }, query: { ...query, limit, cursor, outline: true, oldest_first } };
           const page = await ok(api.GET("/v1/records/{type}", { params }));
-          queries.setQueryData(unknown, Boolean(page.unknown_identifiers));
+          queries.setQueryData(unknownIdentifiersKey, Boolean(page.unknown_identifiers));
           return { rows: page.records, next: page.next };
         }}
         columns={[
@@ -130,7 +130,7 @@ export function ResultList({
             sort: "chapter",
             text: (it) => (factsOf(it).chapter ? String(factsOf(it).chapter).padStart(2, "0") : undefined),
           },
-          ...(narrow ? [] : subject),
+          ...(narrow ? [] : subjectColumns),
         ]}
       />
     </>

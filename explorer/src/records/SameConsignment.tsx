@@ -23,7 +23,7 @@ interface Props {
   consignment: Consignment;
   /** The source of the linked records. `key` must change when the links change. */
   linked?: { key: string; load: () => Promise<RelatedRecord[]> };
-  /** Advice for a linked record that is withdrawn. */
+  /** The advice to show next to a linked record that has been withdrawn. */
   ifWithdrawn?: string;
   action?: ReactNode;
   rowAction?: (row: RelatedRecord) => ReactNode;
@@ -34,11 +34,11 @@ export function SameConsignment({ consignment, linked, ifWithdrawn, action, rowA
   const c = useText("common");
   const format = useFormat();
   const session = useSession();
-  const withdrawn = useWithdrawn();
+  const withdrawnLabel = useWithdrawn();
   const { type, at } = consignment;
   const isEmpty = searchableIdentifiers(consignment).length === 0 && !linked && !action;
   if (isEmpty || !recordPath(session, { type, member: "", id: "" })) return null;
-  const ofScans = type === "reference-data";
+  const listsScans = type === "reference-data";
 
   async function load(): Promise<{ rows: RelatedRecord[] }> {
     const rows = new Map<string, RelatedRecord>();
@@ -50,11 +50,11 @@ export function SameConsignment({ consignment, linked, ifWithdrawn, action, rowA
     return { rows: [...rows.values()].filter((it) => it.isLinked || !it.withdrawn) };
   }
   return (
-    <Section title={t(ofScans ? "scans" : "results")} actions={action} screenOnly>
+    <Section title={t(listsScans ? "scans" : "results")} actions={action} screenOnly>
       <List<RelatedRecord>
         label={t("linked")}
         queryKey={[
-          ofScans ? "library" : "controls",
+          listsScans ? "library" : "controls",
           "consignment",
           searchableIdentifiers(consignment),
           { at, link: linked?.key },
@@ -71,7 +71,7 @@ export function SameConsignment({ consignment, linked, ifWithdrawn, action, rowA
                 </Link>
                 {row.withdrawn && (
                   <p>
-                    <Status tone="ended">{withdrawn(row.withdrawn)}</Status>
+                    <Status tone="ended">{withdrawnLabel(row.withdrawn)}</Status>
                   </p>
                 )}
                 {row.withdrawn && ifWithdrawn && <p>{ifWithdrawn}</p>}
@@ -90,8 +90,8 @@ export function SameConsignment({ consignment, linked, ifWithdrawn, action, rowA
               </>
             ),
           },
-          { title: t(ofScans ? "scanned" : "controlled"), cell: (it) => it.happened && <Day at={it.happened} /> },
-          { title: t(ofScans ? "controlled" : "scanned"), text: () => at && format.day(at) },
+          { title: t(listsScans ? "scanned" : "controlled"), cell: (it) => it.happened && <Day at={it.happened} /> },
+          { title: t(listsScans ? "controlled" : "scanned"), text: () => at && format.day(at) },
           rowAction !== undefined && { title: c("actions"), cell: rowAction },
         ]}
       />

@@ -11,27 +11,30 @@ type Holder = { of: Schemas["HolderAnswer"] };
 /** Whether the document was erased or has expired, and will therefore never arrive at this node. */
 export const isGone = ({ state }: Copy): boolean => state === "erased" || state === "expired";
 
-/** Returns the mark of a withdrawn record, with the reason. */
+/** Returns a function that formats the "withdrawn" label with its reason. */
 export function useWithdrawn(): (reason: string) => string {
   const t = useText("records", "common");
   return (reason) => `${t("withdrawn")}: ${t.code("withdrawal", reason)}`;
 }
 
-/** The mark of a partner's record whose correction this node lacks. */
+/** The badge for a partner's record that has been corrected, when this node does not have the corrected version. */
 export function Corrected(): ReactElement {
   return <Status tone="suspended">{useText("records")("corrected")}</Status>;
 }
 
 const TONES: Record<string, Tone> = { current: "valid", uncovered: "suspended", draft: "open" };
 
-/** A version of a withdrawn record can also be replaced or erased, and then has two marks. */
+/**
+ * The status badges of one version of a record. If the record is withdrawn and the version is also replaced or erased,
+ * both badges are shown.
+ */
 export function State({ of: { state = "current", withdrawn } }: { of: Copy }): ReactElement {
   const t = useText("records");
-  const mark = useWithdrawn();
+  const withdrawnLabel = useWithdrawn();
   return (
     <div className={css.marks}>
       {state !== "withdrawn" && <Status tone={TONES[state] ?? "neutral"}>{t.code("state", state)}</Status>}
-      {withdrawn && <Status tone="neutral">{mark(withdrawn)}</Status>}
+      {withdrawn && <Status tone="neutral">{withdrawnLabel(withdrawn)}</Status>}
     </div>
   );
 }
@@ -55,7 +58,7 @@ export function HolderState({ of: { destroyed_ms, verified, replaced } }: Holder
   );
 }
 
-/** The reads that a holder has reported, by the readers' roles. */
+/** The number of reads that a partner has reported for its copy, grouped by the readers' roles. */
 export function HolderReads({ of: { readers }, none }: Holder & { none: string }): ReactElement {
   const t = useText("records");
   const c = useText("common");

@@ -1,4 +1,4 @@
-/** The mark in a list for a partner's record that no agreement covers any longer. */
+/** The badge for a partner's record that is no longer covered by any agreement. */
 import type { ReactElement } from "react";
 import type { Schemas } from "../api/client";
 import { useText } from "../text";

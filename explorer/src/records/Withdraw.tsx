@@ -1,6 +1,6 @@
 /**
- * A supervisor's button that withdraws the newest version of one of the member's records, or erases a record that is
- * already withdrawn.
+ * A supervisor's button for withdrawing one of this member's records. If the record is already withdrawn, the button
+ * erases it.
  */
 import { type ReactElement, useState } from "react";
 import { api, requireFiled, ok, WAIT } from "../api/client";
@@ -19,16 +19,19 @@ export function Withdraw({ subject, record }: RecordProps): ReactElement {
   const t = useText("records", "common");
   const { can } = useSession();
   // The version that the page showed when the dialog opened.
-  const [follows, setFollows] = useState<number>();
-  // A withdrawn record can only be withdrawn again for erasure.
+  const [baseVersion, setBaseVersion] = useState<number>();
+  // Once a record is withdrawn, the only reason still available is `rights`, which erases the record.
   const reasons = record.withdrawn ? ["rights"] : REASONS;
   const action = t(record.withdrawn ? "erase" : "withdraw");
   const draft = useDraft(`withdraw:${record.id}`, { reason: "" });
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { type: subject.type, id: record.id } };
-    const sent = api.POST("/v1/records/{type}/{id}/withdraw", { params, body: { ...draft.value, follows } });
-    if ((await sent.catch(() => undefined))?.error?.code === "not-newest") await reload(subject);
-    const { outcome } = requireFiled(await ok(sent));
+    const request = api.POST("/v1/records/{type}/{id}/withdraw", {
+      params,
+      body: { ...draft.value, follows: baseVersion },
+    });
+    if ((await request.catch(() => undefined))?.error?.code === "not-newest") await reload(subject);
+    const { outcome } = requireFiled(await ok(request));
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "withdrew"));
     await reload(subject);
@@ -37,16 +40,16 @@ export function Withdraw({ subject, record }: RecordProps): ReactElement {
   return (
     <>
       {record.withdrawn !== "rights" && can("supervisor") && (
-        <Button onClick={() => setFollows(record.version)}>{action}</Button>
+        <Button onClick={() => setBaseVersion(record.version)}>{action}</Button>
       )}
-      {follows !== undefined && (
+      {baseVersion !== undefined && (
         <FormDialog
           title={title}
           submit={action}
           draft={draft}
           danger
           onSubmit={submit}
-          onClose={() => setFollows(undefined)}
+          onClose={() => setBaseVersion(undefined)}
         >
           <p>{t("withdrawHint")}</p>
           <Select

@@ -8,7 +8,10 @@ import { allPages } from "../ui/tables";
 import { type Json, textAt } from "./json";
 import type { Result } from "./results";
 
-/** Containers are reused, so a container links only records that are at most this far apart. */
+/**
+ * Two records with the same container number are related only if they are at most this many days apart, because
+ * containers are reused.
+ */
 export const CONTAINER_DAYS = 30;
 
 export interface Consignment {
@@ -27,7 +30,7 @@ export type RelatedRecord = Pick<Result, "member" | "id" | "reference" | "happen
   fileName?: string | null;
   /** The identifier that it shares with the page's record. */
   shared?: string;
-  /** Whether the scan names the result. */
+  /** Whether the scan has an explicit link to the control result. */
   isLinked?: boolean;
 };
 
@@ -41,19 +44,19 @@ export function searchableIdentifiers({ identifiers, at = "" }: Consignment): { 
     .filter(({ scheme, value }) => scheme && value && (scheme !== "container" || Date.parse(at)));
 }
 
-/** Returns the outlines of the records of a consignment, also of withdrawn ones. */
+/** Returns the outlines of a consignment's records, including withdrawn records. */
 export async function findByConsignment(consignment: Consignment): Promise<Row[]> {
   const time = Date.parse(consignment.at ?? "");
   const rows = new Map<string, Row>();
-  const near = { from: String(time - CONTAINER_DAYS * DAY_MS), until: String(time + CONTAINER_DAYS * DAY_MS) };
+  const timeWindow = { from: String(time - CONTAINER_DAYS * DAY_MS), until: String(time + CONTAINER_DAYS * DAY_MS) };
   for (const { scheme, value } of searchableIdentifiers(consignment)) {
-    const query = { identifier: `${scheme} ${value}`, outline: true, ...(scheme === "container" && near) };
-    const found = await allPages(async (cursor) => {
+    const query = { identifier: `${scheme} ${value}`, outline: true, ...(scheme === "container" && timeWindow) };
+    const records = await allPages(async (cursor) => {
       const params = { path: { type: consignment.type }, query: { ...query, cursor } };
       const page = await ok(api.GET("/v1/records/{type}", { params }));
       return { rows: page.records, next: page.next };
     });
-    for (const it of found) rows.set(`${it.member}/${it.id}`, { ...it, shared: value });
+    for (const it of records) rows.set(`${it.member}/${it.id}`, { ...it, shared: value });
   }
   return [...rows.values()];
 }

@@ -1,10 +1,15 @@
-/** The draft of a result is the document itself, so a correction retains every field. Drafts may have blank values. */
+/**
+ * Drafts of control results. A draft is a complete copy of the document, so a correction retains every field. Drafts
+ * may have blank values.
+ */
 import { isObject, type Json, type JsonObject, listAt, put, textAt } from "./json";
 import { merge } from "./merge";
 
-/** The results that require at least one irregularity. */
+/** The result codes that require at least one irregularity. */
 const IRREGULAR = ["A4", "A5", "B1", "B3"];
-/** The prefilled field of a new entry, for each list. An entry that has only this field counts as blank. */
+/**
+ * Maps a list's name to the field that is prefilled in a new entry. An entry that has only this field counts as blank.
+ */
 const PRESET: Record<string, string> = { identifiers: "scheme", lines: "line" };
 
 /** Returns a blank entry for the list with this name. */
@@ -42,7 +47,10 @@ function prune(name: string, value: Json | undefined): Json | undefined {
   return fields.length > 0 ? Object.fromEntries(fields) : undefined;
 }
 
-/** Returns the document without blank values, which the node refuses. A dismissal needs its empty list of controls. */
+/**
+ * Removes blank values from the document, because the node refuses them. An empty `controls` list is kept, because a
+ * dismissal (a result without any control) still needs the field.
+ */
 export function withoutBlanks(draft: JsonObject): JsonObject {
   const document = prune("", draft) as JsonObject;
   return { ...document, controls: document.controls ?? [] };
@@ -51,7 +59,7 @@ export function withoutBlanks(draft: JsonObject): JsonObject {
 /** The stored state of the entry form. */
 export interface Edit {
   document: JsonObject;
-  /** The version on which `document` is based, 0 for a new result, and the content of that version. */
+  /** The version on which `document` is based, or 0 for a new result. `base` is the content of that version. */
   follows: number;
   base: JsonObject;
   /** The version that the user began to edit. */
@@ -60,7 +68,7 @@ export interface Edit {
   clashes: string[];
 }
 
-/** Moves an edit onto the newest version. */
+/** Rebases an edit: merges the user's changes into the newest version. */
 export function rebased(edit: Edit, version: number, newest: JsonObject): Edit {
   if (version <= edit.follows) return edit;
   const merged = merge(withoutBlanks(edit.base), withoutBlanks(edit.document), withoutBlanks(newest));
@@ -74,11 +82,11 @@ export function zoneAt(time: Date): string {
   return (minutes < 0 ? "-" : "+") + new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
 }
 
-/** The minute of a time on the browser's clock, without a zone. */
+/** Formats a time as `YYYY-MM-DDTHH:MM` in the browser's time zone. */
 export const localTime = (time: Date): string =>
   new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 
-/** The present minute on the browser's clock, with its zone. */
+/** Returns the current local time in RFC 3339 format, rounded down to the minute. */
 export function now(): string {
   const time = new Date();
   return `${localTime(time)}:00${zoneAt(time)}`;

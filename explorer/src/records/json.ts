@@ -1,4 +1,7 @@
-/** Reads and changes a JSON document by pointer (RFC 6901). No field name of the schema needs escaping. */
+/**
+ * Reads and changes a JSON document by pointer (RFC 6901). Pointer escapes are not supported, because no field name in
+ * the schema needs them.
+ */
 
 export type Json = string | number | boolean | null | Json[] | JsonObject;
 export interface JsonObject {
@@ -18,7 +21,8 @@ export const isWithin = (pointer: string, outer: string): boolean => `${pointer}
 
 export function get(document: Json | undefined, pointer: string): Json | undefined {
   return steps(pointer).reduce<Json | undefined>(
-    (at, step) => (Array.isArray(at) ? at[Number(step)] : isObject(at) ? at[step] : undefined) ?? undefined,
+    (parent, step) =>
+      (Array.isArray(parent) ? parent[Number(step)] : isObject(parent) ? parent[step] : undefined) ?? undefined,
     document,
   );
 }
@@ -33,21 +37,22 @@ export function listAt(document: Json | undefined, pointer: string): Json[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** Returns a copy with the value at the pointer. Missing objects on the way are created. */
+/** Returns a copy of the document with `value` set at `pointer`. Creates any missing parent objects. */
 export function put(document: JsonObject, pointer: string, value: Json | undefined): JsonObject {
-  function into(at: Json | undefined, [step, ...rest]: string[]): Json | undefined {
+  function setIn(parent: Json | undefined, [step, ...rest]: string[]): Json | undefined {
     if (step === undefined) return value;
-    if (Array.isArray(at)) return at.map((it, index) => (index === Number(step) ? (into(it, rest) ?? "") : it));
-    const fields = isObject(at) ? at : {};
-    return { ...fields, [step]: into(fields[step], rest) };
+    if (Array.isArray(parent))
+      return parent.map((it, index) => (index === Number(step) ? (setIn(it, rest) ?? "") : it));
+    const fields = isObject(parent) ? parent : {};
+    return { ...fields, [step]: setIn(fields[step], rest) };
   }
-  return into(document, steps(pointer)) as JsonObject;
+  return setIn(document, steps(pointer)) as JsonObject;
 }
 
-/** Whether two values are equal, in any order of their fields. */
+/** Whether two values are deeply equal. The order of object fields is ignored. */
 export function isEqual(one: Json | undefined, other: Json | undefined): boolean {
   if (Array.isArray(one) && Array.isArray(other))
-    return one.length === other.length && one.every((it, at) => isEqual(it, other[at]));
+    return one.length === other.length && one.every((it, index) => isEqual(it, other[index]));
   if (!isObject(one) || !isObject(other)) return one === other;
   return Object.keys({ ...one, ...other }).every((name) => isEqual(one[name], other[name]));
 }

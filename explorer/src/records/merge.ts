@@ -1,11 +1,13 @@
-/** A three-way merge, which applies the user's edits of one version to a colleague's later version. */
+/** A three-way merge. It applies the user's edits to a newer version that a colleague saved in the meantime. */
 import { isEqual, isObject, type Json, type JsonObject } from "./json";
 
 type Value = Json | undefined;
 
 /** Lists of codes whose order has no meaning. */
 const SETS = ["/controls", "/measures"];
-/** Objects whose fields only make sense together, such as an amount and its unit. */
+/**
+ * Whether an object must be merged as one value. Some fields only make sense together, such as an amount and its unit.
+ */
 const isAtomic = (value: JsonObject): boolean => ["amount", "scheme", "verdict"].some((name) => name in value);
 
 /**
@@ -13,11 +15,17 @@ const isAtomic = (value: JsonObject): boolean => ["amount", "scheme", "verdict"]
  * `type`.
  */
 const isAligned = (base: Json[], list: Json[]): boolean =>
-  base.every((entry, at) => {
-    const now = list[at];
-    if (isEqual(entry, now)) return true;
-    const hasMoved = base.some((it) => isEqual(it, now)) || list.some((it) => isEqual(it, entry));
-    return !hasMoved && isObject(entry) && isObject(now) && entry.line === now.line && entry.type === now.type;
+  base.every((entry, index) => {
+    const currentEntry = list[index];
+    if (isEqual(entry, currentEntry)) return true;
+    const hasMoved = base.some((it) => isEqual(it, currentEntry)) || list.some((it) => isEqual(it, entry));
+    return (
+      !hasMoved &&
+      isObject(entry) &&
+      isObject(currentEntry) &&
+      entry.line === currentEntry.line &&
+      entry.type === currentEntry.type
+    );
   });
 
 /**
@@ -29,13 +37,13 @@ export function merge(
   theirs: JsonObject,
 ): { document: JsonObject; clashes: string[] } {
   const clashes: string[] = [];
-  function at(pointer: string, base: Value, mine: Value, theirs: Value): Value {
+  function mergeAt(pointer: string, base: Value, mine: Value, theirs: Value): Value {
     if (isEqual(mine, base)) return theirs;
     if (isEqual(theirs, base) || isEqual(theirs, mine)) return mine;
     if (isObject(mine) && isObject(theirs) && !isAtomic(mine)) {
       const before = isObject(base) ? base : {};
       const names = Object.keys({ ...theirs, ...mine });
-      return Object.fromEntries(names.map((it) => [it, at(`${pointer}/${it}`, before[it], mine[it], theirs[it])]));
+      return Object.fromEntries(names.map((it) => [it, mergeAt(`${pointer}/${it}`, before[it], mine[it], theirs[it])]));
     }
     if (Array.isArray(mine) && Array.isArray(theirs)) {
       const before = Array.isArray(base) ? base : [];
@@ -44,17 +52,17 @@ export function merge(
         return [...new Set([...theirs, ...mine])].filter(isKept);
       }
       if (isAligned(before, mine) && isAligned(before, theirs)) {
-        const edited = before.map((it, index) => at(`${pointer}/${index}`, it, mine[index], theirs[index]) ?? it);
-        const added = theirs.slice(before.length);
+        const edited = before.map((it, index) => mergeAt(`${pointer}/${index}`, it, mine[index], theirs[index]) ?? it);
+        const theirAdditions = theirs.slice(before.length);
         return [
           ...edited,
-          ...added,
-          ...mine.slice(before.length).filter((own) => !added.some((it) => isEqual(it, own))),
+          ...theirAdditions,
+          ...mine.slice(before.length).filter((myEntry) => !theirAdditions.some((it) => isEqual(it, myEntry))),
         ];
       }
     }
     clashes.push(pointer);
     return mine;
   }
-  return { document: at("", base, mine, theirs) as JsonObject, clashes };
+  return { document: mergeAt("", base, mine, theirs) as JsonObject, clashes };
 }

@@ -7,15 +7,15 @@ type Outline = Schemas["ResultOutline"];
 type Irregularity = Schemas["FoundIrregularity"];
 
 export interface OutlineWords {
-  /** The drug, or else the type of irregularity. */
-  goods: (of: Pick<Irregularity, "type" | "drug">) => string;
-  quantity: (of: Pick<Irregularity, "amount" | "unit">) => string;
+  /** Returns the drug's name, or the irregularity type if no drug was found. */
+  goods: (irregularity: Pick<Irregularity, "type" | "drug">) => string;
+  quantity: (irregularity: Pick<Irregularity, "amount" | "unit">) => string;
   unit: (code: string) => string;
   concealment: (code: string) => string;
   /** The goods that were found and their quantity, such as "Cocaine or crack, 251 kg". */
-  found: (of: Outline) => string;
-  /** The countries in their order; empty if the result names none. */
-  route: (of: Pick<Outline, "departure" | "via" | "destination">) => string;
+  found: (outline: Outline) => string;
+  /** Lists the countries from departure to destination; empty if the result has no route. */
+  route: (outline: Pick<Outline, "departure" | "via" | "destination">) => string;
 }
 
 /** The maximum number of irregularities that a row lists. */
@@ -30,9 +30,9 @@ export function useOutlineWords(): OutlineWords {
   const quantity: OutlineWords["quantity"] = (it) =>
     it.amount ? `${value("quantity/amount", it.amount)} ${value("quantity/unit", it.unit)}`.trim() : "";
   function found({ found: all = [], irregularities = 0 }: Outline): string {
-    const named = all.slice(0, MAX_SHOWN).map((it) => [goods(it), quantity(it)].filter(Boolean).join(", "));
-    const others = irregularities - named.length;
-    return [...named, others > 0 && t("moreFound", { count: others })].filter(Boolean).join("; ");
+    const descriptions = all.slice(0, MAX_SHOWN).map((it) => [goods(it), quantity(it)].filter(Boolean).join(", "));
+    const omittedCount = irregularities - descriptions.length;
+    return [...descriptions, omittedCount > 0 && t("moreFound", { count: omittedCount })].filter(Boolean).join("; ");
   }
   function route({ departure, via = [], destination }: Parameters<OutlineWords["route"]>[0]): string {
     const countries = [departure, ...via, destination];

@@ -4,11 +4,16 @@ import type { Role, Session } from "../api/session";
 export const READERS: Role[] = ["inspector", "officer", "supervisor", "analyst", "auditor"];
 export const IMAGE_READERS: Role[] = ["annotator", "officer", "supervisor", "analyst", "auditor"];
 
-/** Returns the address of the list of irregularities that name an operator. `operator` has its identifiers. */
+/**
+ * Returns the URL path of the list of an operator's irregularities. `operator` is a comma-separated list of
+ * identifiers.
+ */
 export const irregularitiesPath = (operator: string): string =>
   `/controls?${new URLSearchParams({ operator, finding: "discrepancy" })}`;
 
-/** Returns the address of a record's page, if the record has one that the account may open. */
+/**
+ * Returns the URL path of a record's page; undefined if there is no such page or the account is not allowed to open it.
+ */
 export function recordPath(
   session: Session,
   { type, member, id }: { type: string; member: string; id: string },

@@ -9,7 +9,7 @@ export interface RecordKind {
   type: string;
   /** The first element of the section's query keys. */
   section: string;
-  /** The roles that file these records. */
+  /** The roles that can create records of this type. */
   authors: Role[];
 }
 
@@ -30,7 +30,10 @@ export async function isProposed(type: string, reference: string): Promise<boole
   return (await allPending(type)).some((it) => it.record?.reference === reference);
 }
 
-/** Whether any proposal awaits approval. The API does not say whether the node requires approvals. */
+/**
+ * Whether any proposal awaits approval. Pages use this to detect four-eyes approval, because the API does not report
+ * whether the node requires it.
+ */
 export function useHasProposals({ type, section, authors }: RecordKind): boolean {
   const { can } = useSession();
   const { data } = useQuery({

@@ -1,4 +1,4 @@
-/** The props with which a record's page passes one version of the record to the shared components. */
+/** Props and helpers for the components that show one version of a record. */
 import { queries, type Schemas } from "../api/client";
 import { isObject, type JsonObject } from "./json";
 import type { RecordKind } from "./proposals";

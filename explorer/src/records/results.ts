@@ -34,7 +34,8 @@ export function useResult({ member, id }: Id, version?: number, follows = false)
       ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id }, query: { member, version } } })),
     gcTime: 0,
     meta: { follows },
-    // A partner's new version arrives shortly after its event. A response without content is not reported as a read.
+    // Poll while the content is missing: a partner's new version arrives shortly after its ledger event. A response
+    // without content is not reported as a read.
     refetchInterval: ({ state: { data, dataUpdateCount } }) =>
       Boolean(data && !data.record && !data.withdrawn && !isGone(data) && dataUpdateCount < MAX_READS) && POLL_MS,
   });

@@ -60,7 +60,7 @@ export const fieldsOf = (pointer: string): string[] =>
 export const isRequired = (pointer: string): boolean =>
   ruleAt(parentOf(pointer)).required?.includes(nameOf(pointer)) ?? false;
 
-/** The values that a field allows, with the prefix of their messages; undefined for free input. */
+/** Returns a field's allowed values and the message key prefix of their labels; undefined for a free-text field. */
 export function choicesAt(pointer: string): { prefix: string; values: string[] } | undefined {
   const { enum: values, "x-codes": list = "" } = ruleAt(pointer);
   if (values) return { prefix: nameOf(pointer), values };

@@ -1,4 +1,6 @@
-/** The columns of a list of control results that come from the documents: goods, operators and route. */
+/**
+ * The goods, operators and route columns in a list of control results. Their values come from the private documents.
+ */
 import type { ReactElement } from "react";
 import { isWithheld } from "../shared/fieldGroups";
 import { useFormat, useText } from "../text";
@@ -15,8 +17,8 @@ const MAX_SHOWN = 2;
 type Operator = NonNullable<Result["subject"]>["operators"][number];
 
 /** Marks an empty cell whose field the owner withholds. */
-function WithheldMark({ of, pointer }: { of: Result; pointer: string }): ReactElement | false {
-  return isWithheld(of.withheld ?? [], pointer) && <Withheld />;
+function WithheldMark({ result, pointer }: { result: Result; pointer: string }): ReactElement | false {
+  return isWithheld(result.withheld ?? [], pointer) && <Withheld />;
 }
 
 export function useSubjectColumns(): Column<Result>[] {
@@ -26,7 +28,7 @@ export function useSubjectColumns(): Column<Result>[] {
   const format = useFormat();
   const outline = useOutlineWords();
   const role = (it: Operator): string => words.value("/operators/0/role", it.role);
-  const coded = (it: Operator): string => [it.scheme, it.value].filter(Boolean).join(" ");
+  const rawIdentifier = (it: Operator): string => [it.scheme, it.value].filter(Boolean).join(" ");
   return [
     {
       title: l("goods"),
@@ -46,7 +48,7 @@ export function useSubjectColumns(): Column<Result>[] {
         }
         return (
           <div className={css.goods}>
-            {subject.hs.length === 0 && <WithheldMark of={result} pointer="/lines/0/hs" />}
+            {subject.hs.length === 0 && <WithheldMark result={result} pointer="/lines/0/hs" />}
             {subject.hs
               .slice(0, MAX_SHOWN)
               .map((it) => words.value("/lines/0/hs", it))
@@ -63,14 +65,14 @@ export function useSubjectColumns(): Column<Result>[] {
     {
       title: t("field.operators"),
       text: ({ subject }) =>
-        subject?.operators.map((it) => [role(it), coded(it)].filter(Boolean).join(": ")).join(", "),
+        subject?.operators.map((it) => [role(it), rawIdentifier(it)].filter(Boolean).join(": ")).join(", "),
       cell(result) {
         const { subject } = result;
-        if (subject?.operators.length === 0) return <WithheldMark of={result} pointer="/operators/0/value" />;
-        return subject?.operators.slice(0, MAX_SHOWN).map((operator, at) => (
-          <small key={at} className={css.operator} title={role(operator)}>
+        if (subject?.operators.length === 0) return <WithheldMark result={result} pointer="/operators/0/value" />;
+        return subject?.operators.slice(0, MAX_SHOWN).map((operator, index) => (
+          <small key={index} className={css.operator} title={role(operator)}>
             {format.identifier(operator)}
-            {at === MAX_SHOWN - 1 &&
+            {index === MAX_SHOWN - 1 &&
               subject.operators.length > MAX_SHOWN &&
               ` (+${subject.operators.length - MAX_SHOWN})`}
           </small>
@@ -87,7 +89,7 @@ export function useSubjectColumns(): Column<Result>[] {
         const origins = [...names.slice(0, MAX_SHOWN), ...(names.length > MAX_SHOWN ? ["…"] : [])].join(", ");
         return (
           <>
-            {outline.route(subject) || <WithheldMark of={result} pointer="/route/departure" />}
+            {outline.route(subject) || <WithheldMark result={result} pointer="/route/departure" />}
             {origins && <small className={css.line}>{l("origins", { origins })}</small>}
           </>
         );

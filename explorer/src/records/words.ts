@@ -1,4 +1,4 @@
-/** Puts the fields and values of a control result into words. */
+/** Formats the field names and values of a control result for display. */
 import chapters from "../../../schemas/codes/hs-chapters.json";
 import { usePerson } from "../api/session";
 import { useFormat, useLanguage, useText } from "../text";
@@ -9,7 +9,7 @@ import { choicesAt, CODE_LISTS, DECIMALS, fieldsOf, ruleAt } from "./schema";
 export interface Words {
   /** The title of a field, or of an entry of a list. */
   label: (pointer: string) => string;
-  /** The titles that lead to a field, such as "Irregularity 1 › Severity". */
+  /** The titles of a field's parents and of the field itself, such as "Irregularity 1 › Severity". */
   path: (pointer: string) => string;
   value: (pointer: string, value: Json | undefined) => string;
   options: (pointer: string) => Options | undefined;
@@ -34,9 +34,9 @@ export function useWords(): Words {
   }
 
   function path(pointer: string): string {
-    const all = steps(pointer);
-    const titles = all.flatMap((_, at) =>
-      isIndex(all[at + 1] ?? "") ? [] : label(`/${all.slice(0, at + 1).join("/")}`),
+    const segments = steps(pointer);
+    const titles = segments.flatMap((_, index) =>
+      isIndex(segments[index + 1] ?? "") ? [] : label(`/${segments.slice(0, index + 1).join("/")}`),
     );
     return [...new Set(titles)].join(" › ");
   }
@@ -51,9 +51,11 @@ export function useWords(): Words {
 
   /** Formats a decimal without rounding it. */
   function decimal(text: string): string {
-    const [, whole, fraction] = /^(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
-    if (!whole) return text;
-    return BigInt(whole).toLocaleString(language.locale) + (fraction ? format.number(0.5).charAt(1) + fraction : "");
+    const [, integerPart, fraction] = /^(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
+    if (!integerPart) return text;
+    return (
+      BigInt(integerPart).toLocaleString(language.locale) + (fraction ? format.number(0.5).charAt(1) + fraction : "")
+    );
   }
 
   function scalar(pointer: string, text: string): string {
@@ -71,7 +73,7 @@ export function useWords(): Words {
   function value(pointer: string, json: Json | undefined): string {
     if (json === undefined || json === null) return "";
     if (Array.isArray(json)) {
-      const entries = json.map((it, at) => value(`${pointer}/${at}`, it));
+      const entries = json.map((it, index) => value(`${pointer}/${index}`, it));
       return entries.filter(Boolean).join(json.some(isObject) ? "\n" : ", ");
     }
     if (!isObject(json)) return scalar(pointer, String(json));
@@ -83,14 +85,14 @@ export function useWords(): Words {
       const line = part("line") && `${t("field.line")} ${part("line")}`;
       return joined(": ", joined(", ", part("type"), line), joined(" → ", part("verdict"), part("found")));
     }
-    const present = fieldsOf(pointer).filter((it) => get(json, `/${nameOf(it)}`) !== undefined);
-    return present.map((it) => `${label(it)}: ${part(nameOf(it))}`).join("\n");
+    const presentFields = fieldsOf(pointer).filter((it) => get(json, `/${nameOf(it)}`) !== undefined);
+    return presentFields.map((it) => `${label(it)}: ${part(nameOf(it))}`).join("\n");
   }
 
   function options(pointer: string): Options | undefined {
     const choices = choicesAt(pointer);
     const all = choices?.values.map((it) => [it, choice(choices.prefix, it)] as const);
-    // A long list is easier to search, and to type into, in alphabetical order.
+    // Sort long lists alphabetically, so that an entry is easy to find.
     return all && all.length > 12 ? all.toSorted((a, b) => a[1].localeCompare(b[1], language.locale)) : all;
   }
 

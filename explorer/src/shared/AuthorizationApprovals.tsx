@@ -67,13 +67,13 @@ export function Approvals({ number }: { number?: string }): ReactElement {
       ]}
     />
   );
-  const own = query.data?.filter((it) => it.number === number) ?? [];
+  const matchingProposals = query.data?.filter((it) => it.number === number) ?? [];
   return (
     <>
       {number ? (
-        own.length > 0 && (
+        matchingProposals.length > 0 && (
           <Section title={t("awaits")} screenOnly>
-            {table(own)}
+            {table(matchingProposals)}
           </Section>
         )
       ) : (

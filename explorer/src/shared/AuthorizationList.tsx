@@ -13,8 +13,8 @@ import { useRefusalText } from "./withholdings";
 type Query = NonNullable<operations["list_register"]["parameters"]["query"]>;
 type Row = Schemas["RegisterRow"];
 
-/** The largest page of the register. */
-const MAX_PAGE = 1000;
+/** The API's largest page size for the register of authorizations. */
+const MAX_PAGE_SIZE = 1000;
 
 interface Props {
   filters: Pick<Query, "member" | "standing" | "role" | "ends_within_days" | "effective" | "watched">;
@@ -45,7 +45,7 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
         exportHint={t("namesReported")}
         empty={empty}
         load={async (cursor, forExport, order) => {
-          const query = { ...filters, ...(order as Query), cursor, limit: forExport && MAX_PAGE };
+          const query = { ...filters, ...(order as Query), cursor, limit: forExport && MAX_PAGE_SIZE };
           const { authorizations, ...page } = await ok(api.GET("/v1/aeo/register", { params: { query } }));
           // Refuse an export while the node builds its index, because names would be missing without any warning.
           if (forExport && page.indexing) throw new ApiError("index-incomplete", "", "", true);

@@ -1,4 +1,7 @@
-/** The erasures of this member's records, or of their replaced versions, that a partner has not yet confirmed. */
+/**
+ * Lists the erasures that this member has ordered and a partner has not yet confirmed. An erasure covers a whole record
+ * or its replaced versions.
+ */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../api/client";
@@ -28,17 +31,17 @@ export function OutstandingErasures(): ReactElement | null {
   );
 }
 
-export function Erasures({ of }: { of: Schemas["OutstandingErasures"][] }): ReactElement {
+export function Erasures({ of: erasures }: { of: Schemas["OutstandingErasures"][] }): ReactElement {
   const t = useText("sharing", "common");
   const words = useText("ledger");
   const members = useMembers();
   const session = useSession();
-  const rows = of.flatMap(({ member, records }) => records.map((it) => ({ ...it, member })));
+  const rows = erasures.flatMap(({ member, records }) => records.map((it) => ({ ...it, member })));
   return (
     <Section title={t("erasures")}>
-      {of.length > 0 && (
+      {erasures.length > 0 && (
         <Note tone="suspended">
-          {of.map(({ member, count, records }) => (
+          {erasures.map(({ member, count, records }) => (
             <p key={member}>
               {t("unerased", { partner: members.name(member), count })}{" "}
               {count > records.length && t("someListed", { count: records.length })}

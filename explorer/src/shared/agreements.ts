@@ -11,7 +11,7 @@ export const AGREEMENTS = {
   queryFn: async (): Promise<Agreement[]> => (await ok(api.GET("/v1/agreements"))).agreements,
 };
 
-/** The second supervisor must sign within this time after the first one initialled. */
+/** With four-eyes approval, one supervisor initials an agreement, and a second one must sign it within this time. */
 export const INITIALS_MS = 7 * DAY_MS;
 
 export type PartyState = "unsigned" | "initialled" | "signed" | "suspended" | "left";
@@ -43,7 +43,7 @@ export const TONES: Record<State | PartyState, Tone> = {
 };
 
 export const pairsOf = <T>(items: T[]): [T, T][] =>
-  items.flatMap((one, at) => items.slice(at + 1).map((other): [T, T] => [one, other]));
+  items.flatMap((one, index) => items.slice(index + 1).map((other): [T, T] => [one, other]));
 
 export const partyOf = (agreement: Agreement, member: string): Party | undefined =>
   agreement.parties.find((it) => it.member === member);
@@ -53,13 +53,13 @@ const isExpired = ({ terms }: Agreement): boolean => Boolean(terms.valid_until &
 /** Whether an agreement has ever taken effect between two members. */
 function hasBegun(agreement: Agreement, pair: Party[]): boolean {
   const parties = pair.map((it) => partyOf(agreement, it.member));
-  const first = agreement.terms.valid_from;
-  const beganMs = Math.max(Date.parse(first), ...parties.map((it) => it?.signed_ms ?? Infinity));
-  return first <= isoDay() && parties.every((it) => beganMs < (it?.left_ms ?? Infinity));
+  const firstDay = agreement.terms.valid_from;
+  const beganMs = Math.max(Date.parse(firstDay), ...parties.map((it) => it?.signed_ms ?? Infinity));
+  return firstDay <= isoDay() && parties.every((it) => beganMs < (it?.left_ms ?? Infinity));
 }
 
-function stateBetween(agreement: Agreement, pair: Party[], all: Agreement[]): State {
-  if (all.some((it) => it.terms.replaces === agreement.id && hasBegun(it, pair))) return "replaced";
+function stateBetween(agreement: Agreement, pair: Party[], agreements: Agreement[]): State {
+  if (agreements.some((it) => it.terms.replaces === agreement.id && hasBegun(it, pair))) return "replaced";
   if (pair.some((it) => it.left_ms)) return "left";
   if (isExpired(agreement)) return "expired";
   if (pair.some((it) => !it.signed_ms)) return "unsigned";
@@ -71,11 +71,15 @@ function stateBetween(agreement: Agreement, pair: Party[], all: Agreement[]): St
  * Returns the agreement's state from a member's point of view, and the parties in that state. For a member that is not
  * a party, all pairs of parties are considered.
  */
-export function stateOf(agreement: Agreement, all: Agreement[], member: string): { state: State; parties: Party[] } {
-  const own = partyOf(agreement, member);
+export function stateOf(
+  agreement: Agreement,
+  agreements: Agreement[],
+  member: string,
+): { state: State; parties: Party[] } {
+  const ownParty = partyOf(agreement, member);
   const pairs = pairsOf(agreement.parties)
-    .filter((pair) => !own || pair.includes(own))
-    .map((pair) => ({ pair, state: stateBetween(agreement, pair, all) }));
+    .filter((pair) => !ownParty || pair.includes(ownParty))
+    .map((pair) => ({ pair, state: stateBetween(agreement, pair, agreements) }));
   const state = STATES.find((state) => pairs.some((it) => it.state === state)) ?? "unsigned";
   const parties = agreement.parties.filter((party) =>
     pairs.some((it) => it.state === state && it.pair.includes(party)),
@@ -87,8 +91,8 @@ export type Step = "initial" | "sign" | "suspend" | "resume" | "leave";
 
 /** The steps that a member's supervisor can take next. */
 export function stepsOf(agreement: Agreement, member: string): Step[] {
-  const own = partyOf(agreement, member);
-  if (!own || isExpired(agreement)) return [];
+  const ownParty = partyOf(agreement, member);
+  if (!ownParty || isExpired(agreement)) return [];
   const steps: Record<PartyState, Step[]> = {
     unsigned: [agreement.terms.two_persons ? "initial" : "sign"],
     initialled: ["sign"],
@@ -96,5 +100,5 @@ export function stepsOf(agreement: Agreement, member: string): Step[] {
     suspended: ["resume", "leave"],
     left: [],
   };
-  return steps[partyState(own)];
+  return steps[partyState(ownParty)];
 }

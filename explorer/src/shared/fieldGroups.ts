@@ -5,12 +5,12 @@
 import { steps } from "../records/json";
 
 export interface Group {
-  /** The key of the group's name in the section `sharing`. */
+  /** The message key of the group's name, in the `sharing` section of the locale files. */
   name: string;
   fields: string[];
 }
 
-const under = (at: string, names: string): string[] => names.split(" ").map((it) => `${at}/${it}`);
+const pointersUnder = (parent: string, names: string): string[] => names.split(" ").map((it) => `${parent}/${it}`);
 const group = (name: string, ...fields: string[][]): Group => ({ name: `group.${name}`, fields: fields.flat() });
 const single = (field: string): Group => ({ name: `field.${field}`, fields: [field] });
 
@@ -24,38 +24,45 @@ export const NOTES = ["/author/remarks", "/irregularities/*/note"];
 export const PHOTOS = "/photos";
 
 export const GROUPS: Record<string, Group[]> = {
-  aeo: [group("names", under("", "number names")), ...under("", "addresses contacts identifiers benefits").map(single)],
+  aeo: [
+    group("names", pointersUnder("", "number names")),
+    ...pointersUnder("", "addresses contacts identifiers benefits").map(single),
+  ],
   "control-result": [
-    group("outcome", under("", "reference kind controlled entered controls seals result measures prompted_by")),
+    group("outcome", pointersUnder("", "reference kind controlled entered controls seals result measures prompted_by")),
     group(
       "irregularities",
-      under("/irregularities/*", "type severity national_code line goods hs quantity drug concealment"),
+      pointersUnder("/irregularities/*", "type severity national_code line goods hs quantity drug concealment"),
       ["/lines/*/checked"],
     ),
-    group("consignment", under("", "identifiers direction transport_mode route place office")),
+    group("consignment", pointersUnder("", "identifiers direction transport_mode route place office")),
     single("/operators"),
-    group("goods", ["/hs_edition"], under("/lines/*", "line hs national_code description origin quantity net_mass")),
+    group(
+      "goods",
+      ["/hs_edition"],
+      pointersUnder("/lines/*", "line hs national_code description origin quantity net_mass"),
+    ),
     group("values", ["/lines/*/value", "/lines/*/checked/value", "/recovered"]),
     single("/selection"),
-    group("assessment", under("/author", "pseudonym method confidence")),
+    group("assessment", pointersUnder("/author", "pseudonym method confidence")),
     group("notes", NOTES),
   ],
   "reference-data": [
-    group("files", under("", "reference nature captured entered images spectra anonymization licence")),
-    group("shownGoods", under("", "hs_edition goods")),
-    group("annotations", under("", "taxonomy annotations agreement consensus adjudication")),
-    ...under("", "author identifiers place device").map(single),
+    group("files", pointersUnder("", "reference nature captured entered images spectra anonymization licence")),
+    group("shownGoods", pointersUnder("", "hs_edition goods")),
+    group("annotations", pointersUnder("", "taxonomy annotations agreement consensus adjudication")),
+    ...pointersUnder("", "author identifiers place device").map(single),
   ],
   document: [
     group(
       "document",
-      under(
+      pointersUnder(
         "",
         "kind number issuer issued valid_until file origin destinations loading discharge arrangement treatment",
       ),
     ),
-    group("goods", ["/hs_edition"], under("/items/*", "number description hs origin quantity criterion")),
-    ...under("", "parties identifiers items/*/value").map(single),
+    group("goods", ["/hs_edition"], pointersUnder("/items/*", "number description hs origin quantity criterion")),
+    ...pointersUnder("", "parties identifiers items/*/value").map(single),
   ],
   "reference-table": [],
 };
@@ -63,7 +70,7 @@ export const GROUPS: Record<string, Group[]> = {
 /** Whether an agreement's pattern covers a field. In a pattern, `*` stands for every entry of a list. */
 export function covers(pattern: string, pointer: string): boolean {
   const field = steps(pointer);
-  return steps(pattern).every((step, at) => at < field.length && (step === "*" || step === field[at]));
+  return steps(pattern).every((step, index) => index < field.length && (step === "*" || step === field[index]));
 }
 
 export const isWithheld = (withheld: string[], field: string): boolean => withheld.some((it) => covers(it, field));
@@ -72,9 +79,9 @@ export const isWithheld = (withheld: string[], field: string): boolean => withhe
 export function withGroup(groups: Group[], withheld: string[], chosen: Group, isShared: boolean): string[] {
   if (!isShared) return [...withheld, ...chosen.fields.filter((it) => !isWithheld(withheld, it))];
   const others = groups.filter((it) => it !== chosen).flatMap((it) => it.fields);
-  const staying = withheld.flatMap((pattern) => {
+  const stillWithheld = withheld.flatMap((pattern) => {
     const overlaps = chosen.fields.some((it) => covers(pattern, it) || covers(it, pattern));
     return overlaps ? others.filter((it) => covers(pattern, it)) : [pattern];
   });
-  return [...new Set(staying)];
+  return [...new Set(stillWithheld)];
 }

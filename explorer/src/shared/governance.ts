@@ -39,12 +39,15 @@ export async function loadProposals(status: ProposalStatus | undefined, cursor?:
   return { rows: proposals, next: next?.toString() };
 }
 
-/** The open and the accepted proposals, newest first. Each member can have only a few. */
+/**
+ * The query for open and accepted proposals, newest first. It reads all pages, because each member can have only a few
+ * such proposals.
+ */
 export const PENDING = {
   queryKey: ["governance", "pending"],
   async queryFn(): Promise<Proposal[]> {
     const lists = await Promise.all(PENDING_STATUSES.map((it) => allPages((cursor) => loadProposals(it, cursor))));
-    // A proposal that is accepted between the two requests is in both lists.
+    // Remove duplicates: a proposal that is accepted between the two requests appears in both lists.
     return [...new Map(lists.flat().map((it) => [it.id, it])).values()].sort((a, b) => b.id - a.id);
   },
 };

@@ -16,7 +16,10 @@ import { operatorPath } from "./operators";
 export type ListedTransaction = Schemas["ListedTransaction"];
 type Call = { contract: string; method: string };
 
-/** Returns what a call does, such as "suspends an authorization". The member's name goes before it. */
+/**
+ * Returns a function that describes a contract call, such as "suspends an authorization". The caller puts the member's
+ * name in front.
+ */
 export function useCallText(): (call: Call) => string {
   const t = useText("methods");
   return ({ contract, method }) => {
@@ -45,42 +48,47 @@ function subjectPath(session: Session, { kind, id, member, number, type }: Subje
 const isUnnamed = ({ kind, name, number }: Subject): boolean =>
   (kind === "record" || kind === "document") && !name && !number;
 
-const SUBJECT = "\uFFFC";
+const SUBJECT_PLACEHOLDER = "\uFFFC";
 
 /**
  * Returns a function that describes a transaction in three parts: the text before the subject's name, the name, and the
  * text after it.
  */
-function useParts(): (of: ListedTransaction) => [before: string, subject: string, after: string] {
+function useParts(): (transaction: ListedTransaction) => [before: string, subject: string, after: string] {
   const t = useText("subjects");
   const predicate = useCallText();
-  return (of) => {
-    if (!of.subject) return [predicate(of), "", ""];
-    const { id, number, name } = of.subject;
-    const call = `${of.contract}/${of.method}`;
+  return (transaction) => {
+    if (!transaction.subject) return [predicate(transaction), "", ""];
+    const { id, number, name } = transaction.subject;
+    const call = `${transaction.contract}/${transaction.method}`;
     const key = t.has(call) ? (call as Key<"subjects">) : "other";
-    const [before = "", after = ""] = t(key, { predicate: predicate(of), subject: SUBJECT }).split(SUBJECT);
-    return [before, name ?? number ?? (isUnnamed(of.subject) ? `${id.slice(0, 8)}…` : id), after];
+    const [before = "", after = ""] = t(key, { predicate: predicate(transaction), subject: SUBJECT_PLACEHOLDER }).split(
+      SUBJECT_PLACEHOLDER,
+    );
+    return [before, name ?? number ?? (isUnnamed(transaction.subject) ? `${id.slice(0, 8)}…` : id), after];
   };
 }
 
-/** Returns a transaction as a sentence, such as "Uruguay suspends Lanas del Este S.A." */
-export function useSentence(): (of: ListedTransaction) => string {
+/** Returns a function that describes a transaction in a sentence, such as "Uruguay suspends Lanas del Este S.A." */
+export function useSentence(): (transaction: ListedTransaction) => string {
   const members = useMembers();
   const parts = useParts();
-  return (of) => `${members.name(of.member)} ${parts(of).join("")}`;
+  return (transaction) => `${members.name(transaction.member)} ${parts(transaction).join("")}`;
 }
 
-/** A transaction as a sentence. Its verb links to the transaction, and its subject to the subject's page. */
-export function Sentence({ of }: { of: ListedTransaction }): ReactElement {
-  const [before, subject, after] = useParts()(of);
+/**
+ * Describes a transaction in a sentence. The verb links to the transaction, and the name of the affected item links to
+ * that item's page.
+ */
+export function Sentence({ of: transaction }: { of: ListedTransaction }): ReactElement {
+  const [before, subject, after] = useParts()(transaction);
   const session = useSession();
-  const href = of.subject && subjectPath(session, of.subject);
+  const href = transaction.subject && subjectPath(session, transaction.subject);
   const [, verb = "", gap] = /^(.*?)([\s(]*)$/s.exec(before) ?? [];
   const text = <b dir="auto">{subject}</b>;
   return (
     <>
-      <Member id={of.member} /> <Link href={`/ledger/transactions/${of.id}`}>{verb}</Link>
+      <Member id={transaction.member} /> <Link href={`/ledger/transactions/${transaction.id}`}>{verb}</Link>
       {gap}
       {href ? <Link href={href}>{text}</Link> : subject && text}
       {after}
@@ -120,7 +128,10 @@ export function Download(props: {
   );
 }
 
-/** The first millisecond of a day in a filter; undefined if the filter is not a day. */
+/**
+ * Converts a day from a filter to the start of that day, as Unix time in milliseconds; undefined if the day is missing
+ * or invalid.
+ */
 export function startOf(day: string | undefined): number | undefined {
   const time = Date.parse(day ?? "");
   return time >= 0 ? time : undefined;

@@ -1,4 +1,4 @@
-/** Pieces of an authorization that lists, search results and other sections show. */
+/** Components and formatters for authorizations, shared by lists, search results and other sections. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../api/client";
@@ -18,7 +18,7 @@ export function useSchemeOptions(): Options {
   return SCHEMES.map((it) => [it, format.scheme(it)]);
 }
 
-/** Returns the country of the node's member, and its tax register; empty if there is none. */
+/** Returns this member's country and that country's tax identifier scheme. Each is empty if unknown. */
 export function useHomeCountry(): { country: string; scheme: string } {
   const { member, members } = useSession();
   const country = members.find((it) => it.id === member)?.country ?? "";
@@ -42,12 +42,13 @@ export function toneOf(standing: string): Tone {
 
 /**
  * Returns a function that formats the status for an export. If the issuer has left the network, the text also includes
- * the issuer's own status, such as a suspension.
+ * the status that the issuer had set, such as a suspension.
  */
-export function useStandingText(): (of: Authorization) => string {
+export function useStandingText(): (authorization: Authorization) => string {
   const t = useText("operators");
-  return ({ standing, own_standing: own }) =>
-    t.code("standing", standing) + (own ? `. ${t("ownStanding", { status: t.code("standing", own) })}` : "");
+  return ({ standing, own_standing: issuerStatus }) =>
+    t.code("standing", standing) +
+    (issuerStatus ? `. ${t("ownStanding", { status: t.code("standing", issuerStatus) })}` : "");
 }
 
 /**
@@ -66,15 +67,15 @@ export function Standing({ standing, isRefused }: { standing: string; isRefused?
  * Shows whether an authorization is eligible for this member's MRA benefits. Eligibility does not apply to the member's
  * own authorizations.
  */
-export function Eligible({ of }: { of: Schemas["DecisionAnswer"] }): ReactElement {
+export function Eligible({ of: eligibility }: { of: Schemas["DecisionAnswer"] }): ReactElement {
   const t = useText("listCheck", "operators", "common");
   const text = useDecisionText();
-  const withheld = [of.withheld ?? [], of.withheld_by ?? []].flat().map((decision) => (
+  const withheld = [eligibility.withheld ?? [], eligibility.withheld_by ?? []].flat().map((decision) => (
     <div key={decision.party}>
       <small>{text(decision)}</small>
     </div>
   ));
-  if (of.reason === "own-authorization")
+  if (eligibility.reason === "own-authorization")
     return (
       <>
         <small>{t("own")}</small>
@@ -82,8 +83,8 @@ export function Eligible({ of }: { of: Schemas["DecisionAnswer"] }): ReactElemen
       </>
     );
   return (
-    <div title={of.eligible ? undefined : t.code("reason", of.reason)}>
-      <Status tone={of.eligible ? "valid" : "ended"}>{t(of.eligible ? "yes" : "no")}</Status>
+    <div title={eligibility.eligible ? undefined : t.code("reason", eligibility.reason)}>
+      <Status tone={eligibility.eligible ? "valid" : "ended"}>{t(eligibility.eligible ? "yes" : "no")}</Status>
       {withheld}
     </div>
   );
@@ -99,29 +100,31 @@ export function useFlawText(): (flaw: Schemas["FlawAnswer"]) => string {
   };
 }
 
-export const operatorPath = (of: { member: string; number: string }): string =>
-  `/operators/${encodeURIComponent(of.member)}/${encodeURIComponent(of.number)}`;
+export const operatorPath = (authorization: { member: string; number: string }): string =>
+  `/operators/${encodeURIComponent(authorization.member)}/${encodeURIComponent(authorization.number)}`;
 
 /** The operator's name as a link, or the authorization number if the name is not available. */
 export function OperatorLink({
-  of,
+  of: authorization,
   name,
 }: {
   of: { member: string; number: string };
   name?: string | null;
 }): ReactElement {
-  return <Link href={operatorPath(of)}>{name ?? of.number}</Link>;
+  return <Link href={operatorPath(authorization)}>{name ?? authorization.number}</Link>;
 }
 
-/** The short form, such as "RUT 214033020011", for exports and for tables that also name the issuer. */
+/**
+ * Formats an identifier without its country, such as "RUT 214033020011". Use it in exports and in tables that show the
+ * issuer separately.
+ */
 export const identifierText = (it: { scheme: string; value: string }): string =>
   `${it.scheme.replace(/^..-/, "").toUpperCase()} ${it.value}`;
 
 /**
- * Returns a function that describes a period which keeps its earlier status although the last day of validity was
- * changed.
+ * Returns a function that describes a period whose status is not affected by a change of the authorization's end date.
  */
-export function useUnchangedPeriodText(): (kept: Schemas["KeptStatusAnswer"]) => string {
+export function useUnchangedPeriodText(): (period: Schemas["KeptStatusAnswer"]) => string {
   const t = useText("operators");
   const format = useFormat();
   return ({ standing, from_ms, until_ms }) =>

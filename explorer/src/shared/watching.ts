@@ -38,7 +38,7 @@ export const REREAD_MS = 2_000;
 const LATE_RECORD_MS = 300_000;
 
 /**
- * The query for only the counts and the arrangements. It reads no names or findings, so polling it causes no access
+ * The query for the notice counts and the arrangements. It reads no names or findings, so polling it causes no access
  * reports.
  */
 export const NOTICE_COUNTS = {

@@ -34,7 +34,7 @@ export function useWithholdings(filters: {
  * Returns a function that gives a decision's reason class and reference. Both are hidden in print, because a printed
  * page goes to outsiders.
  */
-export function useGrounds(): (of: Decision) => string {
+export function useGrounds(): (decision: Decision) => string {
   const t = useText("withholding", "operators");
   const { member } = useSession();
   const isPrinting = usePrinting();
@@ -47,7 +47,7 @@ export function useGrounds(): (of: Decision) => string {
 }
 
 /** Returns a function that describes a decision: the party, the action, the effective day and the grounds. */
-export function useDecisionText(): (of: Decision) => string {
+export function useDecisionText(): (decision: Decision) => string {
   const t = useText("withholding");
   const format = useFormat();
   const members = useMembers();
@@ -61,8 +61,11 @@ export function useDecisionText(): (of: Decision) => string {
     });
 }
 
-/** Returns a function that says why an operator is not eligible. A withholding is named beside any other reason. */
-export function useRefusalText(): (of: { reason: string; withheld?: Decision | null }) => string {
+/**
+ * Returns a function that explains why an operator is not eligible. If there is both a withholding and another reason,
+ * the text includes both.
+ */
+export function useRefusalText(): (eligibility: { reason: string; withheld?: Decision | null }) => string {
   const t = useText("listCheck", "operators");
   const text = useDecisionText();
   return ({ reason, withheld }) =>
@@ -71,7 +74,7 @@ export function useRefusalText(): (of: { reason: string; withheld?: Decision | n
       .join(" ");
 }
 
-/** A list's proof, and whether it contains the grounds of a withholding. */
+/** The proof for a checked list of operators, and whether it discloses the grounds of a withholding. */
 export interface ListProof {
   file: ArrayBuffer;
   disclosesGrounds: boolean;
@@ -83,7 +86,7 @@ export async function listProof(body: Schemas["CheckForm"]): Promise<ListProof> 
   return { file, disclosesGrounds: (await request).response.headers.has("precinto-discloses") };
 }
 
-/** The link to the control result on which a decision rests, if the account may open it. */
+/** Links to the control result that a decision is based on, if the account may open that result. */
 export function ResultLink({ of: { party, result } }: { of: Decision }): ReactElement | null {
   const t = useText("withholding");
   const session = useSession();

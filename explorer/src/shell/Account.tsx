@@ -57,32 +57,32 @@ export function Account({ onClose }: { onClose: () => void }): ReactElement {
 function ChangePassword({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText("shell", "common");
   const [current, setCurrent] = useState("");
-  const [chosen, setChosen] = useState("");
+  const [newPassword, setNewPassword] = useState("");
   const [repeated, setRepeated] = useState("");
   async function change(): Promise<void> {
-    if (chosen !== repeated) throw new Error(t("passwordsDiffer"));
-    await ok(api.PUT("/v1/session/password", { body: { current, new: chosen } }));
+    if (newPassword !== repeated) throw new Error(t("passwordsDiffer"));
+    await ok(api.PUT("/v1/session/password", { body: { current, new: newPassword } }));
     announce(t("passwordChanged"));
   }
-  const secret = { type: "password", required: true, autoComplete: "new-password" };
+  const passwordProps = { type: "password", required: true, autoComplete: "new-password" };
   return (
     <FormDialog title={t("changePassword")} submit={t("changePassword")} onSubmit={change} onClose={onClose}>
       <Input
-        {...secret}
+        {...passwordProps}
         label={t("currentPassword")}
         value={current}
         onChange={setCurrent}
         autoComplete="current-password"
       />
       <Input
-        {...secret}
+        {...passwordProps}
         label={t("newPassword")}
         hint={t("passwordHint")}
-        value={chosen}
-        onChange={setChosen}
+        value={newPassword}
+        onChange={setNewPassword}
         minLength={12}
       />
-      <Input {...secret} label={t("repeatPassword")} value={repeated} onChange={setRepeated} />
+      <Input {...passwordProps} label={t("repeatPassword")} value={repeated} onChange={setRepeated} />
     </FormDialog>
   );
 }

@@ -60,7 +60,7 @@ function LoggedIn({ session: atLogin, height }: { session: Session; height: numb
     return () => removeEventListener("precinto:unauthorized", expire);
   }, []);
   function resume(name: string): void {
-    // Another person must not see the pages that are in memory.
+    // Reload if a different person has logged in, so that they cannot see the previous user's pages.
     if (name !== session.account.name) return location.reload();
     setExpired(false);
     void queries.invalidateQueries({ predicate: ({ state }) => state.status === "error" });

@@ -23,7 +23,7 @@ import { topicOf } from "./topics";
 import { WatchCount } from "./WatchCount";
 
 const POLL_MS = 5_000;
-const PROBLEMS_MS = 30_000;
+const PROBLEMS_POLL_MS = 30_000;
 
 /** Polls the node. The poll also notices that the session has ended, or that another tab has changed the account. */
 function useConnection(): { connection: "ready" | "degraded" | "offline"; seal?: PendingSeal | null } {
@@ -34,11 +34,12 @@ function useConnection(): { connection: "ready" | "degraded" | "offline"; seal?:
     refetchOnWindowFocus: true,
     retry: false,
     async queryFn() {
-      const who = await ok(api.GET("/v1/session"));
-      if (who.name !== account.name) location.reload();
+      const currentAccount = await ok(api.GET("/v1/session"));
+      if (currentAccount.name !== account.name) location.reload();
       const status = await ok(api.GET("/v1/status"));
       advanceHead(status);
-      // Expiries and scheduled changes take effect although no block arrives.
+      // While the node is cut off, advance the time by the node's clock: expiries and scheduled changes take effect
+      // even without new blocks.
       advanceHead({ time_ms: status.cut_off?.now_ms });
       return { ready: (await api.GET("/readyz")).response.ok, seal: status.seal };
     },
@@ -59,10 +60,10 @@ export function Frame(): ReactElement {
   const { connection, seal } = useConnection();
   const since = useCutOff();
   const format = useFormat();
-  const allowed = ({ roles }: Section): boolean => !roles || can(...roles);
+  const isAllowed = ({ roles }: Section): boolean => !roles || can(...roles);
   const current = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
-  const used = SECTIONS.filter(allowed).filter(({ usedBy }) => !usedBy || can(...usedBy));
-  const others = SECTIONS.filter(allowed).filter((it) => !used.includes(it));
+  const mainSections = SECTIONS.filter(isAllowed).filter(({ usedBy }) => !usedBy || can(...usedBy));
+  const moreSections = SECTIONS.filter(isAllowed).filter((it) => !mainSections.includes(it));
   const link = (section: Section): ReactElement => (
     <Link
       key={section.path}
@@ -104,11 +105,11 @@ export function Frame(): ReactElement {
         </button>
       </header>
       <nav className={css.navigation} aria-label={t("menu")} data-open={open === "menu"}>
-        {used.map(link)}
-        {others.length > 0 && (
-          <details open={others.some((it) => it === current)}>
+        {mainSections.map(link)}
+        {moreSections.length > 0 && (
+          <details open={moreSections.some((it) => it === current)}>
             <summary>{t("more")}</summary>
-            {others.map(link)}
+            {moreSections.map(link)}
           </details>
         )}
       </nav>
@@ -126,7 +127,7 @@ export function Frame(): ReactElement {
           <Suspense fallback={<Loading />}>
             {!current ? (
               <NotFound />
-            ) : allowed(current) ? (
+            ) : isAllowed(current) ? (
               <SectionPage section={current} />
             ) : (
               <Page title={t("refused")}>
@@ -142,11 +143,11 @@ export function Frame(): ReactElement {
   );
 }
 
-/** Shows an administrator the number of the node's problems, as a link to their list. */
+/** Shows an administrator how many problems the node reports, with a link to the list. */
 function ProblemCount(): ReactElement | false {
   const t = useText("shell");
   const queryFn = async (): Promise<number> => (await ok(api.GET("/v1/problems"))).problems.length;
-  const { data: count = 0 } = useQuery({ queryKey: ["problems"], queryFn, refetchInterval: PROBLEMS_MS });
+  const { data: count = 0 } = useQuery({ queryKey: ["problems"], queryFn, refetchInterval: PROBLEMS_POLL_MS });
   return (
     count > 0 && (
       <p className={css.warning}>

@@ -80,12 +80,12 @@ export function Login(props: LoginProps): ReactElement {
 
 function FirstLogin({ member }: { member?: string }): ReactElement {
   const t = useText("shell");
-  const at = member ? `--at ${member} ` : "";
+  const atOption = member ? `--at ${member} ` : "";
   return (
     <Note tone="suspended">
       <p>{t("firstLogin")}</p>
       <code className={css.command}>
-        precinto {at}--account admin user add ana.perez --roles admin,supervisor,officer
+        precinto {atOption}--account admin user add ana.perez --roles admin,supervisor,officer
       </code>
       <small>{t("firstLoginWhere")}</small>
     </Note>
@@ -107,8 +107,8 @@ function PasswordLogin({ account = "", onLogin, secondary }: LoginProps & { seco
   const [name, setName] = useState(account);
   const [password, setPassword] = useState("");
   async function logIn(): Promise<void> {
-    const who = await ok(api.POST("/v1/session/cookie", { body: { name: name.trim(), password } }));
-    await onLogin(who.name);
+    const loggedInAccount = await ok(api.POST("/v1/session/cookie", { body: { name: name.trim(), password } }));
+    await onLogin(loggedInAccount.name);
   }
   return (
     <Form submit={t("logIn")} onSubmit={logIn} secondary={secondary}>

@@ -1,4 +1,6 @@
-/** Loads a section's code on first use. With `lazy`, React would show the fallback for at least 300 ms. */
+/**
+ * Loads a section's code on first use. Avoids `React.lazy`, which would show the loading indicator for at least 300 ms.
+ */
 import { type ComponentType, type ReactElement, useEffect, useState } from "react";
 import { Loading } from "../ui/feedback";
 import type { Section } from "./sections";

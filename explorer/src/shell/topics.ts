@@ -1,4 +1,6 @@
-/** The page of the manual that helps with each path of the explorer, without `docs/` and `.md`. */
+/**
+ * Maps each explorer path to its help page in the manual. The values omit the `docs/` prefix and the `.md` extension.
+ */
 const TOPICS: Record<string, string> = {
   "/operators": "guides/check-operator",
   "/operators/check": "guides/check-list",

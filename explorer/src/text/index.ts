@@ -16,9 +16,12 @@ interface Translator<K extends string> {
   (key: K, values?: Values): string;
   /** Whether a message has this key. */
   has: (key: string) => boolean;
-  /** Translates a value of the API as `prefix.value`. A value without a message is shown as it is. */
+  /**
+   * Translates an API value by looking up the message `<prefix>.<value>`. Returns the value itself if there is no such
+   * message.
+   */
   code: (prefix: string, value: string) => string;
-  /** Returns every value that has a message `prefix.value`, with its text, in the order of the language's file. */
+  /** Returns a `[value, label]` pair for every message `<prefix>.<value>`, in the order of the locale file. */
   options: (prefix: string) => [value: string, label: string][];
 }
 
@@ -29,7 +32,8 @@ export function useText<S extends Section>(...sections: [S, ...S[]]): Text<S> {
   const find = (key: string): string | undefined => tables.find((it) => Object.hasOwn(it, key))?.[key];
   const text = (key: string, values?: Values): string => {
     const pattern = find(key) ?? key;
-    // Only a brace or a straight apostrophe has a meaning in a pattern, and most messages have neither.
+    // Skip the formatter for plain text, which most messages are. Only braces and straight apostrophes are special in a
+    // pattern.
     if (!/[{']/.test(pattern)) return pattern;
     return String(new IntlMessageFormat(pattern, language.locale, {}, { ignoreTag: true }).format(values));
   };
@@ -46,7 +50,9 @@ export function useText<S extends Section>(...sections: [S, ...S[]]): Text<S> {
 export interface Format {
   /** Formats a day. An RFC 3339 string keeps its local date. Unix time in milliseconds is shown in UTC. */
   day: (time: number | string) => string;
-  /** A time with its zone: the offset that a record's time states, or else UTC. */
+  /**
+   * Formats a time with its zone. An RFC 3339 string keeps its UTC offset. Unix time in milliseconds is shown in UTC.
+   */
   time: (time: number | string) => string;
   /** A month, from YYYY-MM. */
   month: (month: string) => string;
@@ -56,7 +62,7 @@ export interface Format {
   /** The name of a kind of identifier, such as "RUT (Uruguay)" for `uy-rut`. */
   scheme: (code: string) => string;
   /** Formats an identifier as its scheme's name followed by its value. An agreement may withhold either part. */
-  identifier: (of: { scheme?: string | null; value?: string | null }) => string;
+  identifier: (identifier: { scheme?: string | null; value?: string | null }) => string;
 }
 
 /** The offset from UTC at the end of an RFC 3339 time. */
@@ -88,18 +94,21 @@ export function useFormat(): Format {
   };
 }
 
-/** The regions that browsers name, but that are not countries of ISO 3166-1. Kosovo's XK is in common use. */
+/**
+ * Region codes that browsers know, but that are not ISO 3166-1 countries. Kosovo (XK) is treated as a country, because
+ * its code is in common use.
+ */
 const OTHER_REGIONS = "AC CP CQ DG EA EU EZ IC QO TA UN XA XB ZZ".split(" ");
 const LETTERS = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
 const countryLists = new Map<string, [code: string, name: string][]>();
 
-/** Returns the countries that the browser can name, in the order of their names. */
+/** Returns all countries that the browser knows, sorted by name. */
 export function useCountries(): [code: string, name: string][] {
   const tag = useLanguage().locale;
-  const known = countryLists.get(tag);
-  if (known) return known;
+  const cached = countryLists.get(tag);
+  if (cached) return cached;
   const names = new Intl.DisplayNames(tag, { type: "region", fallback: "none" });
-  // Skip obsolete country codes, which the browser names after their successor.
+  // Skip obsolete country codes. The browser would list them under the name of the successor country.
   const isCurrent = (code: string): boolean => new Intl.Locale(`und-${code}`).region === code;
   const list = LETTERS.flatMap((first) => LETTERS.map((second) => first + second))
     .map((code): [string, string] => [code, names.of(code) ?? ""])

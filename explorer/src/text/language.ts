@@ -23,7 +23,7 @@ interface LoadedLanguage {
 }
 
 let current: LoadedLanguage;
-let requests = 0;
+let latestRequestId = 0;
 const listeners = new Set<() => void>();
 
 /** Returns the stored choice, or else the first available language of the browser. "pt-BR" also matches `pt.json`. */
@@ -38,15 +38,15 @@ export function preferredLanguage(): Language {
  * rejected. If a later call has chosen another language meanwhile, this call has no effect and returns false.
  */
 export async function loadLanguage(language: Language): Promise<boolean> {
-  const request = ++requests;
+  const requestId = ++latestRequestId;
   try {
     const response = await fetch(language.url);
     if (!response.ok) throw new Error(`failed to load ${language.url}: status ${response.status}`);
     const texts = (await response.json()) as Omit<LoadedLanguage, "language">;
-    if (request !== requests) return false;
+    if (requestId !== latestRequestId) return false;
     current = { language, ...texts };
   } catch (error) {
-    if (request !== requests) return false;
+    if (requestId !== latestRequestId) return false;
     throw error;
   }
   document.documentElement.lang = language.code;
@@ -59,7 +59,10 @@ function subscribe(listener: () => void): () => void {
   return () => listeners.delete(listener);
 }
 
-/** `main.tsx` renders the application only after a language is loaded. */
+/**
+ * Returns the current language and its messages. They are always available, because `main.tsx` loads them before it
+ * renders the application.
+ */
 export const useLoadedLanguage = (): LoadedLanguage => useSyncExternalStore(subscribe, () => current);
 
 export const useLanguage = (): Language => useLoadedLanguage().language;

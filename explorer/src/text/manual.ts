@@ -7,6 +7,6 @@ export const servedPath = (source: string): string =>
     .replace(/README\.md$/, "index.md")
     .replace(/\.md$/, ".html");
 
-/** Returns the source of a guide in a language. Other pages have no translation, and stay as they are. */
+/** Returns the path of a guide's translation. Only guides are translated, so other paths are returned unchanged. */
 export const translated = (source: string, language: string): string =>
   source.replace(/^docs\/guides\//, `$&${language}/`);

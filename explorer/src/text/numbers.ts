@@ -10,14 +10,14 @@ import type { Language } from "./language";
 type Notation = Pick<Language, "decimalSigns">;
 
 /**
- * Parses `text` with `sign` as the decimal separator, and returns a plain decimal string. Any other separators must
- * form valid groups of thousands.
+ * Parses `text` with `separator` as the decimal separator, and returns a plain decimal string. Any other separators
+ * must form valid groups of thousands.
  */
-function parseWithSeparator(text: string, sign: string): string | undefined {
-  const [whole = "", fraction, ...rest] = text.trim().split(sign);
-  if (rest.length > 0 || (fraction === undefined ? !whole : !/^\d+$/.test(fraction))) return undefined;
-  if (!/^(\d*|[1-9]\d{0,2}([.,\s'’])\d{3}(\2\d{3})*)$/.test(whole)) return undefined;
-  return (whole.replace(/\D/g, "").replace(/^0+/, "") || "0") + (fraction ? `.${fraction}` : "");
+function parseWithSeparator(text: string, separator: string): string | undefined {
+  const [integerPart = "", fraction, ...rest] = text.trim().split(separator);
+  if (rest.length > 0 || (fraction === undefined ? !integerPart : !/^\d+$/.test(fraction))) return undefined;
+  if (!/^(\d*|[1-9]\d{0,2}([.,\s'’])\d{3}(\2\d{3})*)$/.test(integerPart)) return undefined;
+  return (integerPart.replace(/\D/g, "").replace(/^0+/, "") || "0") + (fraction ? `.${fraction}` : "");
 }
 
 /**
@@ -25,11 +25,15 @@ function parseWithSeparator(text: string, sign: string): string | undefined {
  * language has only one decimal separator, that interpretation takes precedence.
  */
 export function readNumber(text: string, language?: Notation): string[] {
-  const sign = language?.decimalSigns;
-  const own = sign?.length === 1 && text.includes(sign) && parseWithSeparator(text, sign);
-  return own ? [own] : [...new Set([".", ","].flatMap((sign) => parseWithSeparator(text, sign) ?? []))];
+  const separator = language?.decimalSigns;
+  const preferredValue = separator?.length === 1 && text.includes(separator) && parseWithSeparator(text, separator);
+  return preferredValue
+    ? [preferredValue]
+    : [...new Set([".", ","].flatMap((separator) => parseWithSeparator(text, separator) ?? []))];
 }
 
-/** Writes a plain decimal for an input field: with the language's first decimal sign, and without groups. */
+/**
+ * Formats a plain decimal for an input field. Uses the language's first decimal separator, and no thousands separators.
+ */
 export const writeNumber = (value: string, { decimalSigns }: Notation): string =>
   value.replace(".", decimalSigns.charAt(0));

@@ -1,4 +1,7 @@
-/** A chart whose title states its finding, with the same data as a table. Only lazily loaded pages import this. */
+/**
+ * A chart, followed by a table of the same data. The title should state the chart's conclusion. Import this only from
+ * lazily loaded pages, to keep the plotting library out of the main bundle.
+ */
 import { plot, type PlotOptions } from "@observablehq/plot";
 import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
 import { useText } from "../text";

@@ -20,26 +20,28 @@ interface Props {
   of?: CachedResult;
 }
 
-export function Export({ label, name, rows, of }: Props): ReactElement {
+export function Export({ label, name, rows, of: cachedResult }: Props): ReactElement {
   const c = useText("common");
-  const running = useRef<AbortController>(null);
+  const controller = useRef<AbortController>(null);
   const [{ count, error }, setState] = useState<{ count?: number; error?: Error }>({});
-  useEffect(() => () => running.current?.abort(), [running]);
+  useEffect(() => () => controller.current?.abort(), [controller]);
 
   async function save(format: "xlsx" | "csv"): Promise<void> {
     if (count !== undefined) return;
-    const { signal } = (running.current = new AbortController());
+    const { signal } = (controller.current = new AbortController());
     setState({});
     try {
-      const before = cutOffSince;
-      const read = await rows(signal, (count) => signal.aborted || setState({ count }));
-      const since = of?.cutOffSince ?? before ?? cutOffSince;
-      const mark = since === undefined ? undefined : new Date(since).toISOString().replace(/\.\d+/, "");
-      const cells = mark ? read.map((row, at) => [...row, at === 0 ? c("cutOffSince") : mark]) : read;
-      const sheets = format === "xlsx" && (await import("./xlsx"));
+      const cutOffAtStart = cutOffSince;
+      const loadedRows = await rows(signal, (count) => signal.aborted || setState({ count }));
+      const since = cachedResult?.cutOffSince ?? cutOffAtStart ?? cutOffSince;
+      const cutOffText = since === undefined ? undefined : new Date(since).toISOString().replace(/\.\d+/, "");
+      const cells = cutOffText
+        ? loadedRows.map((row, index) => [...row, index === 0 ? c("cutOffSince") : cutOffText])
+        : loadedRows;
+      const xlsxModule = format === "xlsx" && (await import("./xlsx"));
       signal.throwIfAborted();
-      if (sheets && !sheets.fits(cells)) throw new Error(c("exceedsSheet", sheets.LIMITS));
-      const file = sheets ? sheets.xlsx(cells) : new Blob([csv(cells)], { type: "text/csv" });
+      if (xlsxModule && !xlsxModule.fits(cells)) throw new Error(c("exceedsSheet", xlsxModule.LIMITS));
+      const file = xlsxModule ? xlsxModule.xlsx(cells) : new Blob([csv(cells)], { type: "text/csv" });
       download(`${name}.${format}`, file, file.type);
       setState({});
     } catch (error) {
@@ -47,7 +49,7 @@ export function Export({ label, name, rows, of }: Props): ReactElement {
     }
   }
   function cancel(): void {
-    running.current?.abort();
+    controller.current?.abort();
     setState({});
   }
   return (

@@ -21,13 +21,13 @@ export function FileDigest({ label, value, onChange, optional }: Props): ReactEl
   const t = useText("documents", "common");
   const [share, setShare] = useState<number>();
   const [failed, setFailed] = useState(false);
-  const running = useRef<AbortController>(null);
-  useEffect(() => () => running.current?.abort(), []);
+  const controller = useRef<AbortController>(null);
+  useEffect(() => () => controller.current?.abort(), []);
 
   async function hashFile(file: File | undefined): Promise<void> {
     if (!file) return;
-    running.current?.abort();
-    const { signal } = (running.current = new AbortController());
+    controller.current?.abort();
+    const { signal } = (controller.current = new AbortController());
     const digest = await digestOf(file, signal, setShare).catch(() => undefined);
     if (signal.aborted) return;
     setShare(undefined);

@@ -8,7 +8,7 @@ import css from "./drop.module.css";
 type Props = ComponentProps<"input"> & { onFile?: (file: File | undefined) => void; onFiles?: (files: File[]) => void };
 
 export function FileDrop({ onFile, onFiles, children, ...input }: Props): ReactElement {
-  const [over, setOver] = useState(false);
+  const [isDraggingOver, setDraggingOver] = useState(false);
   function handleFiles(files: FileList | null): void {
     for (const file of input.multiple ? (files ?? []) : [files?.[0]]) onFile?.(file);
     onFiles?.([...(files ?? [])]);
@@ -16,15 +16,15 @@ export function FileDrop({ onFile, onFiles, children, ...input }: Props): ReactE
   return (
     <div
       className={css.drop}
-      data-over={over || undefined}
+      data-over={isDraggingOver || undefined}
       onDragOver={(event) => {
         event.preventDefault();
-        setOver(true);
+        setDraggingOver(true);
       }}
-      onDragLeave={() => setOver(false)}
+      onDragLeave={() => setDraggingOver(false)}
       onDrop={(event) => {
         event.preventDefault();
-        setOver(false);
+        setDraggingOver(false);
         handleFiles(event.dataTransfer.files);
       }}
     >
@@ -34,7 +34,7 @@ export function FileDrop({ onFile, onFiles, children, ...input }: Props): ReactE
         {...input}
         onChange={({ target }) => {
           handleFiles(target.files);
-          // Otherwise choosing the same file again fires no event.
+          // Clear the input. Otherwise choosing the same file again fires no event.
           target.value = "";
         }}
       />

@@ -6,7 +6,7 @@ import { useText } from "../text";
 import { Button } from "./fields";
 import css from "./ui.module.css";
 
-/** Says that a list, or else the page, may be out of date, and offers a refresh. */
+/** Warns that `list` may be out of date, and offers a refresh. Without `list`, the warning applies to the page. */
 export function Outdated({ list }: { list?: QueryKey }): ReactElement | false {
   const c = useText("common");
   const reason = useOutdated(list);

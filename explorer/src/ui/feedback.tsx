@@ -34,30 +34,33 @@ export function Progress({ label, done, total }: { label: string; done?: number;
   );
 }
 
-/** Returns the translated cause of an invalid field or parameter, if the node names a common one. */
+/**
+ * Returns a translated explanation of why a field or parameter is invalid; undefined if the error's cause has no
+ * translation.
+ */
 export function useFieldErrorText(error: Error | null | undefined): string | undefined {
   const t = useText("causes");
   const cause = error instanceof ApiError ? error.fieldError.cause : undefined;
   return cause && t.has(cause) ? t(cause as Key<"causes">) : undefined;
 }
 
-/** Says what happened and what to do. The node's own detail, which is in English, follows with the code. */
+/** Explains an error and what to do about it. A second line shows the node's English detail and the error code. */
 export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknown }): ReactElement {
   const t = useText("errors");
   const c = useText("common");
   const { code = "", hint = "" } = error instanceof ApiError ? error : {};
-  const known = t.has(`error.${code}`);
+  const hasTranslation = t.has(`error.${code}`);
   const causeText = useFieldErrorText(error);
-  // Hide the detail of `irregular-rfc`. It mentions an option of the API and the command line, for which the form has a
-  // checkbox.
+  // Hide the detail of `irregular-rfc`. It tells the user to pass an API or command-line option, but the form has a
+  // checkbox instead.
   const detail = error instanceof ApiError && error.fieldError.cause === "irregular-rfc" ? "" : error.message;
   return (
     <div className={css.note} data-tone="ended" role="alert">
-      <p>{causeText ?? (known ? t.code("error", code) : <Hint>{error.message}</Hint>)}</p>
+      <p>{causeText ?? (hasTranslation ? t.code("error", code) : <Hint>{error.message}</Hint>)}</p>
       {code && (
         <p lang="en">
           <small>
-            <Hint>{known || causeText ? detail : hint}</Hint> <code>[{code}]</code>
+            <Hint>{hasTranslation || causeText ? detail : hint}</Hint> <code>[{code}]</code>
           </small>
         </p>
       )}
@@ -88,7 +91,7 @@ export function Loaded<T>({ query, children }: { query: Query<T>; children: (dat
 
 const TOAST_MS = 5_000;
 
-/** Confirms a completed action, to screen readers too. */
+/** Shows a brief confirmation message, which screen readers also announce. */
 export function announce(text: string): void {
   dispatchEvent(new CustomEvent("precinto:announce", { detail: text }));
 }

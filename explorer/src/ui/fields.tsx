@@ -53,8 +53,8 @@ type Control = { id: string; "aria-describedby": string; "aria-invalid": boolean
 export function Field(props: FieldProps & { children: (control: Control) => ReactNode }): ReactElement {
   const id = useId();
   const c = useText("common");
-  const refused = useContext(FieldError);
-  const error = props.error || (refused && refused.field === props["data-field"] ? refused.text : undefined);
+  const nodeError = useContext(FieldError);
+  const error = props.error || (nodeError && nodeError.field === props["data-field"] ? nodeError.text : undefined);
   return (
     <div className={css.field}>
       <label htmlFor={id}>
@@ -77,8 +77,8 @@ export function Input(props: Props<"input">): ReactElement {
 }
 
 /**
- * The prefix of a number field's value while its text cannot be parsed. The draft can then store the text, and the node
- * will never accept it as a number.
+ * While a number field's text cannot be parsed, its value is that text with this prefix. The draft can store such a
+ * value, but the node will never accept it as a number.
  */
 export const UNPARSED_PREFIX = "?";
 
@@ -88,13 +88,13 @@ function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props 
   const language = useLanguage();
   const input = useRef<HTMLInputElement>(null);
   const [typed, setTyped] = useState<{ text: string; value: string }>();
-  const fits = (number: string): boolean => step === "any" || !number.includes(".");
+  const isAllowed = (number: string): boolean => step === "any" || !number.includes(".");
   // A form that stores the value as a JavaScript number passes back "NaN" for unparsed text.
   const current = value === "NaN" ? (typed?.value ?? "") : value;
   const unparsed = current.startsWith(UNPARSED_PREFIX) ? current.slice(UNPARSED_PREFIX.length) : undefined;
-  const choices = readNumber(unparsed ?? "").filter(fits);
+  const choices = readNumber(unparsed ?? "").filter(isAllowed);
   function change(text: string): void {
-    const [number, other] = readNumber(text, language).filter(fits);
+    const [number, other] = readNumber(text, language).filter(isAllowed);
     const value = number && !other ? number : text.trim() && UNPARSED_PREFIX + text;
     setTyped({ text, value });
     onChange(value);
@@ -118,7 +118,7 @@ function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props 
         value={unparsed ?? (typed?.value === current ? typed.text : writeNumber(current, language))}
         onChange={change}
         onInvalid={(event) => {
-          // The browser's own message would cover the choices.
+          // Suppress the browser's validation popup, which would hide the suggested interpretations.
           if (choices.length === 0) return;
           event.preventDefault();
           event.currentTarget.focus();
@@ -186,7 +186,7 @@ export function DayInput({
   );
 }
 
-/** Takes effect on Enter or when it loses the focus, because every search is audited. */
+/** A text filter. It applies only on Enter or when it loses the focus, because every search is audited. */
 export function TextFilter(props: {
   label: string;
   placeholder?: string;
@@ -223,10 +223,13 @@ export function TextArea({ label, hint, error, optional, onChange, ...props }: P
   );
 }
 
-/** `blank` is the label of the empty choice, such as "All" in a filter; `false` offers none. */
-export function Select(all: Props<"select"> & { options: Options; blank?: string | false }): ReactElement {
+/**
+ * A drop-down list. `blank` is the label of the empty choice, such as "All" in a filter. Pass `false` to omit the empty
+ * choice.
+ */
+export function Select(allProps: Props<"select"> & { options: Options; blank?: string | false }): ReactElement {
   const c = useText("common");
-  const { label, hint, error, optional, onChange, options, blank = c("choose"), ...props } = all;
+  const { label, hint, error, optional, onChange, options, blank = c("choose"), ...props } = allProps;
   return (
     <Field {...{ label, hint, error, optional }} data-field={props["data-field"]}>
       {(control) => (
@@ -257,7 +260,7 @@ export function Check({ label, onChange, ...props }: CheckProps): ReactElement {
   );
 }
 
-/** Any number of choices; with `required`, at least one. */
+/** A group of checkboxes. With `required`, the user must check at least one. */
 export function Checks(props: {
   label: string;
   hint?: string;

@@ -11,7 +11,10 @@ export function download(name: string, content: BlobPart, type = "application/oc
 
 export type Cell = string | number | null | undefined;
 
-/** A position at which a spreadsheet can begin a formula, whichever separator it splits the file at. */
+/**
+ * Matches every position at which a spreadsheet could see the start of a formula. This includes positions after any
+ * common separator, because the spreadsheet may split cells there.
+ */
 const FORMULA = /(?<=^|[,;\t\r\n])(?=(?:['"]|[^\S\t\r\n])*[=+\-@\uff1d\uff0b\uff0d\uff20])/g;
 
 /** CSV for spreadsheets: UTF-8 with a byte order mark. Text that looks like a formula gets a leading apostrophe. */

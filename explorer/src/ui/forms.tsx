@@ -90,8 +90,8 @@ export function Form({
   });
   const form = useRef<HTMLFormElement>(null);
   const text = useFieldErrorText(error);
-  // The error whose field the user has edited since the submission. The field no longer shows this error.
-  const [edited, setEdited] = useState<Error | null>(null);
+  // Set to the current error when the user edits the invalid field. The field then stops showing that error.
+  const [dismissedError, setDismissedError] = useState<Error | null>(null);
   const field = (error instanceof ApiError && error.fieldError.field) || undefined;
   useEffect(() => {
     if (field && text) form.current?.querySelector<HTMLElement>(`[data-field="${CSS.escape(field)}"]`)?.focus();
@@ -119,7 +119,7 @@ export function Form({
       ref={form}
       className={css.stack}
       data-sticky={sticky || undefined}
-      onChange={({ target }) => (target as HTMLElement).dataset.field === field && setEdited(error)}
+      onChange={({ target }) => (target as HTMLElement).dataset.field === field && setDismissedError(error)}
       onSubmit={(event) => {
         event.preventDefault();
         event.stopPropagation();
@@ -127,7 +127,9 @@ export function Form({
       }}
     >
       {draft?.isRestored && <Note>{c("restored")}</Note>}
-      <FieldError value={field && text && edited !== error ? { field, text } : undefined}>{children}</FieldError>
+      <FieldError value={field && text && dismissedError !== error ? { field, text } : undefined}>
+        {children}
+      </FieldError>
       {sticky ? (
         <div className={css.foot}>
           <div className={css.alerts}>

@@ -24,7 +24,10 @@ let frame = 0;
 /** Whether the user came to the page with Back or Forward. */
 export const isReturning = (): boolean => returning;
 
-/** Scrolls in each frame until the page has loaded, because parts above the position may arrive late. */
+/**
+ * Restores the scroll position on every animation frame until the page has loaded, because content higher up may arrive
+ * late.
+ */
 function restore(position: Position, until: number): void {
   frame = requestAnimationFrame(() => {
     scrollTo(0, position.top);
@@ -57,12 +60,13 @@ for (const type of ["popstate", "pushState", "replaceState"]) addEventListener(t
 for (const type of ["wheel", "pointerdown", "keydown"]) addEventListener(type, stop, { passive: true });
 
 /**
- * Returns the query options of a list or a search. Each visit asks the node, except that Back and Forward show the rows
- * from memory, and read them again only if they may be out of date.
+ * Returns the query options of a list or a search. A normal visit always queries the node. Back and Forward show the
+ * cached rows, and refetch them only if they may be out of date.
  */
 export function useListQuery(queryKey: QueryKey) {
   const queryHash = hashKey(queryKey);
-  // This must precede the query's first render, which would show the rows of an earlier visit.
+  // Remove the cached rows during rendering, not in an effect. Otherwise the first render would show the rows of an
+  // earlier visit.
   useMemo(() => {
     if (!returning) queries.removeQueries({ type: "inactive", predicate: (it) => it.queryHash === queryHash });
   }, [queryHash]);

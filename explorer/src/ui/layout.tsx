@@ -17,7 +17,7 @@ export const Actions = ({ children }: Parent): ReactElement => <div className={c
 
 /** The filters of a list, side by side or in the layout of `className`. On a phone, a button shows them. */
 export function FilterBar({
-  of,
+  of: filters,
   className = css.row,
   children,
 }: Parent & { of: object; className?: string }): ReactElement {
@@ -26,7 +26,7 @@ export function FilterBar({
   return (
     <div className={css.filters}>
       <button type="button" className={css.button} aria-expanded={open} onClick={() => setOpen(!open)}>
-        {c("filters", { count: Object.values(of).filter(Boolean).length })}
+        {c("filters", { count: Object.values(filters).filter(Boolean).length })}
       </button>
       <div className={className}>{children}</div>
     </div>
@@ -37,7 +37,7 @@ export function Page(props: Parent & { title: string; lead?: ReactNode; actions?
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => void (document.title = `${props.title} · Precinto`), [props.title]);
   useEffect(() => {
-    // After navigation the keyboard continues at the title, unless the page or the search box has taken the focus.
+    // After navigation, move the focus to the title, unless a form field already has it.
     if (document.activeElement?.matches("input, select, textarea")) return;
     heading.current?.focus({ preventScroll: isReturning() });
   }, []);
@@ -65,7 +65,7 @@ export function NotFound(): ReactElement {
 interface SectionProps extends Parent {
   title: string;
   actions?: ReactNode;
-  /** Leaves the section off the printed page. A proof sheet goes to outsiders, who must not get other records. */
+  /** Omits the section from the printed page. Printed proofs are given to outsiders, who must not see other records. */
   screenOnly?: boolean;
 }
 

@@ -3,14 +3,18 @@ import type { ReactElement, ReactNode } from "react";
 import { useLanguage } from "../text";
 import { servedPath, translated } from "../text/manual";
 
-/** The sources of the manual's pages. `build.ts` defines this constant. */
+/** The paths of the manual's Markdown files. `build.ts` defines this constant. */
 declare const MANUAL: string[];
 
-/** Leads to a page, in the explorer's language if the page has that translation. */
+/** A link to a manual page. It opens the translation in the user's language, if there is one. */
 export function ManualLink({ source, children }: { source: string; children: ReactNode }): ReactElement {
-  const own = translated(source, useLanguage().code);
+  const translatedSource = translated(source, useLanguage().code);
   return (
-    <a href={`/manual/${servedPath(MANUAL.includes(own) ? own : source)}`} target="_blank" rel="help">
+    <a
+      href={`/manual/${servedPath(MANUAL.includes(translatedSource) ? translatedSource : source)}`}
+      target="_blank"
+      rel="help"
+    >
       {children}
     </a>
   );
@@ -18,11 +22,11 @@ export function ManualLink({ source, children }: { source: string; children: Rea
 
 /** Shows a message from the node. Each path or file name of a manual page in the message becomes a link. */
 export function Hint({ children }: { children: string }): ReactNode {
-  return children.split(/([\w/-]{1,80}\.md)\b/).map((part, at) => {
-    const source = at % 2 === 1 && MANUAL.find((it) => `/${it}`.endsWith(`/${part}`));
+  return children.split(/([\w/-]{1,80}\.md)\b/).map((part, index) => {
+    const source = index % 2 === 1 && MANUAL.find((it) => `/${it}`.endsWith(`/${part}`));
     if (!source) return part;
     return (
-      <ManualLink key={at} source={source}>
+      <ManualLink key={index} source={source}>
         {part}
       </ManualLink>
     );

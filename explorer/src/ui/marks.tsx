@@ -39,16 +39,16 @@ interface VerdictProps {
   children: ReactNode;
   /** A second sentence, in the normal text colour. */
   then?: ReactNode;
-  /** The result that the sentence describes, if the page does not keep it current. */
+  /** The cached result that the verdict is based on. Pass it if the page never refetches that result. */
   of?: CachedResult;
 }
 
 /** The main conclusion of a page, as one sentence. */
-export function Verdict({ tone, children, then, of }: VerdictProps): ReactElement {
+export function Verdict({ tone, children, then, of: cachedResult }: VerdictProps): ReactElement {
   const c = useText("common");
   const format = useFormat();
   const current = useCutOff();
-  const since = of?.cutOffSince ?? current;
+  const since = cachedResult?.cutOffSince ?? current;
   return (
     <p className={css.verdict} data-tone={tone} role="status">
       <span>
@@ -82,14 +82,14 @@ export function useMembers(): Members {
   const { members, former } = useSession();
   const format = useFormat();
   const c = useText("common");
-  const known = [...members, ...former];
-  const find: Members["find"] = (id) => known.find((it) => it.id === id);
+  const allMembers = [...members, ...former];
+  const find: Members["find"] = (id) => allMembers.find((it) => it.id === id);
   const name = (id: string): string => {
     const member = find(id);
     if (!member) return id;
-    const peers = members.includes(member) ? members : known;
-    const shared = peers.some((it) => it.id !== id && it.country === member.country);
-    const text = shared ? member.name : format.country(member.country);
+    const peers = members.includes(member) ? members : allMembers;
+    const sharesCountry = peers.some((it) => it.id !== id && it.country === member.country);
+    const text = sharesCountry ? member.name : format.country(member.country);
     return members.includes(member) ? text : `${text} (${c("formerMember")})`;
   };
   return {
@@ -103,11 +103,11 @@ export function useMembers(): Members {
       `var(--member-${
         Math.max(
           0,
-          known.findIndex((it) => it.id === id),
+          allMembers.findIndex((it) => it.id === id),
         ) % 8
       })`,
     options: members.map(({ id }) => [id, name(id)]),
-    filterOptions: known.map(({ id }) => [id, name(id)]),
+    filterOptions: allMembers.map(({ id }) => [id, name(id)]),
   };
 }
 
@@ -126,15 +126,15 @@ export function Member({ id }: { id: string }): ReactElement {
   );
 }
 
-/** The issuer of an authorization or document, with the day on which it left the network, if it did. */
+/** The issuer of an authorization or document. For a former member, also shows the day on which it left the network. */
 export function Issuer({ id }: { id: string }): ReactElement {
-  const left = useMembers().left(id);
+  const departureText = useMembers().left(id);
   return (
     <>
       <Member id={id} />
-      {left && (
+      {departureText && (
         <div>
-          <small>{left}</small>
+          <small>{departureText}</small>
         </div>
       )}
     </>
@@ -177,9 +177,9 @@ export function Time({ at }: { at: number | string }): ReactElement {
 }
 
 /** The time of an entry on the ledger, as a link to its transaction. */
-export const Recorded = (of: { recorded_ms: number; transaction: string }): ReactElement => (
-  <Link href={`/ledger/transactions/${of.transaction}`}>
-    <Time at={of.recorded_ms} />
+export const Recorded = (entry: { recorded_ms: number; transaction: string }): ReactElement => (
+  <Link href={`/ledger/transactions/${entry.transaction}`}>
+    <Time at={entry.recorded_ms} />
   </Link>
 );
 

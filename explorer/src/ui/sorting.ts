@@ -33,7 +33,7 @@ export function useSorting<T>(columns: (Sortable<T> | false)[], initial?: string
   const filters = useFilters("sort");
   const { locale } = useLanguage();
   const columnOf = (text = "") => columns.find((it) => it && it.sort === text.replace(/^-/, "")) || undefined;
-  // The address may name a column of another table.
+  // Ignore a `sort` parameter that matches none of these columns. It may belong to another table.
   const current = columnOf(filters.value.sort) ? filters.value.sort : initial;
   const column = columnOf(current);
   const order = column?.sort ? { sort: column.sort, descending: current !== column.sort } : undefined;

@@ -1,4 +1,4 @@
-/** State that outlives a component: drafts in the tab's storage, and filters in the address. */
+/** State that outlives a component: drafts in the tab's session storage, and filters in the URL. */
 import { useState } from "react";
 import { useSearchParams } from "wouter";
 import { useSession } from "../api/session";
@@ -6,7 +6,10 @@ import { useSession } from "../api/session";
 export interface Draft<T> {
   value: T;
   set: (changes: Partial<T>) => void;
-  /** The `value` and `onChange` of one field, and the name under which it shows the node's errors. */
+  /**
+   * Returns the props that connect a form control to one field. `data-field` lets the control show the node's errors
+   * for that field.
+   */
   bind: <K extends keyof T>(name: K) => { value: T[K]; onChange: (value: T[K]) => void; "data-field": string };
   /** Forgets the draft, after it was submitted or cancelled. */
   clear: () => void;
@@ -18,13 +21,12 @@ export interface Draft<T> {
  * Stores a form's input. The input survives navigation, a reload and an expired session, until the user logs out. Do
  * not use it for secrets.
  *
- * `pinned` names a field whose initial value is stored at the user's first change, and then no longer follows
- * `initial`.
+ * The field `pinned` is stored as soon as the user changes any field. Later changes to `initial` then do not affect it.
  */
 export function useDraft<T extends object>(name: string, initial: T, pinned?: keyof T): Draft<T> {
   const { account, genesis } = useSession();
   const key = `draft:${genesis}:${account.name}:${name}`;
-  // Only changed fields are stored, so the others follow `initial`.
+  // Only changed fields are stored. The other fields always take their values from `initial`.
   const [changed, setChanged] = useState(() => JSON.parse(sessionStorage.getItem(key) ?? "{}") as Partial<T>);
   const [isRestored, setRestored] = useState(Object.keys(changed).length > 0);
   const value = { ...initial, ...changed };

@@ -1,4 +1,4 @@
-/** Tables, and lists that follow the API's cursors. */
+/** Tables, and lists that load their rows from the API page by page. */
 import { hashKey, type QueryKey, useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useReducer, useState } from "react";
 import { useText } from "../text";
@@ -50,7 +50,7 @@ interface TableViewProps<T> extends TableProps<T> {
   sorting?: Pick<Sorting<T>, "order" | "toggle">;
   /** Shows the headings although the rows have not arrived. */
   pending?: boolean;
-  /** Keeps the columns on a phone, where the rows of other tables become cards. */
+  /** Keeps the table layout on a phone. By default, a phone shows each row as a card. */
   grid?: boolean;
 }
 
@@ -64,23 +64,23 @@ export function Table<T>(props: TableViewProps<T>): ReactElement {
         <caption className={css.hidden}>{label}</caption>
         <thead>
           <tr>
-            {shown.map((it, at) => (
-              <Heading key={at} column={it} sorting={sorting} />
+            {shown.map((it, index) => (
+              <Heading key={index} column={it} sorting={sorting} />
             ))}
           </tr>
         </thead>
         <tbody>
           {rows.map((row, index) => {
-            const wide = span?.cell(row);
-            const cells = wide ? shown.slice(0, span?.from) : shown;
+            const spanningCell = span?.cell(row);
+            const cells = spanningCell ? shown.slice(0, span?.from) : shown;
             return (
               <tr key={rowKey?.(row) ?? index}>
-                {cells.map((column, at) => (
-                  <td key={at} data-numeric={column.numeric} data-label={column.title}>
+                {cells.map((column, index) => (
+                  <td key={index} data-numeric={column.numeric} data-label={column.title}>
                     {(column.cell ?? column.text)?.(row)}
                   </td>
                 ))}
-                {wide && <td colSpan={shown.length - cells.length}>{wide}</td>}
+                {spanningCell && <td colSpan={shown.length - cells.length}>{spanningCell}</td>}
               </tr>
             );
           })}
@@ -111,16 +111,19 @@ function Heading<T>({ column, sorting }: { column: Column<T> } & Pick<TableViewP
   );
 }
 
-/** The API may return an empty page although more follow. One click skips at most this many. */
+/** The maximum number of empty pages that one load skips. The API can return an empty page before the end of a list. */
 const MAX_EMPTY_PAGES = 20;
 
-/** An export holds its rows in memory. A page may be short or empty, so the pages have a limit too. */
+/**
+ * Limits of an export. Rows are limited because they are held in memory. Pages are limited separately, because a page
+ * may be short or empty.
+ */
 const EXPORT = { rows: 100_000, pages: 10_000, pageSize: 100 };
 
-/** The browser sorts at most this many rows, and shows them in steps. */
+/** Limits of sorting in the browser: the maximum number of rows, and how many more rows each click shows. */
 const SORT = { rows: 10_000, step: 50 };
 
-/** The number of visible rows of each list that the browser sorted, so that Back can restore it. */
+/** Remembers how many rows each browser-sorted list shows, so that Back can restore them. */
 const shownRows = new WeakMap<object, number>();
 
 /** The reason for reading all rows of a list. */
@@ -134,11 +137,14 @@ interface Count {
 
 interface ListProps<T> extends TableProps<T> {
   /**
-   * The query key, including the filters. A key that starts with a contract's name is refetched automatically, so use
-   * one only if the rows may change while the user reads them.
+   * The query key, including the filters. If the key starts with a contract's name, the list is refetched
+   * automatically. Use such a key only if it is acceptable for rows to change while the user reads them.
    */
   queryKey: QueryKey;
-  /** `limit` is the page size when all rows are read. `order` is the initial order, or one of `nodeSorts`. */
+  /**
+   * Loads one page. `limit`, the page size, is passed only when the whole list is being read. `order` is the initial
+   * order, or an order by one of the `nodeSorts` columns.
+   */
   load: (cursor: string | undefined, limit?: number, order?: Order, purpose?: Purpose) => Promise<Rows<T>>;
   /**
    * Requests the row count from the node. Without this function or a page's `total`, the browser counts the rows when
@@ -160,9 +166,9 @@ export function List<T>(props: ListProps<T>): ReactElement {
   const c = useText("common");
   const sorting = useSorting(table.columns, initialSort);
   const [hasSorted, setSorted] = useState(false);
-  const inBrowser = sorting.isChosen && nodeSorts !== true && !nodeSorts.includes(sorting.order?.sort ?? "");
-  const order = inBrowser ? undefined : sorting.order;
-  const key = [...queryKey, inBrowser ? "all" : order];
+  const sortsInBrowser = sorting.isChosen && nodeSorts !== true && !nodeSorts.includes(sorting.order?.sort ?? "");
+  const order = sortsInBrowser ? undefined : sorting.order;
+  const key = [...queryKey, sortsInBrowser ? "all" : order];
 
   const tooSparse = c("exportTooSparse", EXPORT);
   const loadFor = (purpose: Purpose) => (cursor: string | undefined) => load(cursor, EXPORT.pageSize, order, purpose);
@@ -171,7 +177,7 @@ export function List<T>(props: ListProps<T>): ReactElement {
     initialPageParam: undefined as string | undefined,
     getNextPageParam: (page: Rows<T>) => page.next,
     async queryFn(context): Promise<Rows<T>> {
-      if (inBrowser) {
+      if (sortsInBrowser) {
         const limits = { max: SORT.rows, tooLong: c("sortTooLong", SORT), tooSparse, signal: context.signal };
         return { rows: await readAll(loadFor("sort"), limits) };
       }
@@ -184,16 +190,16 @@ export function List<T>(props: ListProps<T>): ReactElement {
   const [, render] = useReducer((count: number) => count + 1, 0);
   const loaded = query.data?.pages.flatMap((page) => page.rows) ?? [];
   const limit = (query.data && shownRows.get(query.data)) ?? SORT.step;
-  const rows = inBrowser ? sorting.apply(loaded).slice(0, limit) : loaded;
+  const rows = sortsInBrowser ? sorting.apply(loaded).slice(0, limit) : loaded;
   const hasMore = query.hasNextPage || rows.length < loaded.length;
   const total = query.hasNextPage ? query.data?.pages[0]?.total : loaded.length;
-  function more(): void {
-    if (!inBrowser) return void query.fetchNextPage({ cancelRefetch: false });
+  function showMore(): void {
+    if (!sortsInBrowser) return void query.fetchNextPage({ cancelRefetch: false });
     if (query.data) shownRows.set(query.data, limit + SORT.step);
     render();
   }
   const canExport = exportAs && (rows.length > 0 || hasMore);
-  // The headings stay while the rows load in another order, so that their button keeps the focus.
+  // Keep the headings visible while the re-sorted rows load, so that the clicked sort button keeps the focus.
   const isSorting = !query.data && (hasSorted || sorting.isChosen);
   function toggle(sort: string): void {
     setSorted(true);
@@ -227,7 +233,7 @@ export function List<T>(props: ListProps<T>): ReactElement {
       )}
       {!query.data && <Loaded query={query}>{() => null}</Loaded>}
       <Actions>
-        {hasMore && <Button onClick={more}>{c(query.isFetchingNextPage ? "loading" : "more")}</Button>}
+        {hasMore && <Button onClick={showMore}>{c(query.isFetchingNextPage ? "loading" : "more")}</Button>}
         {/* A change of the filters or of the order cancels a running export. */}
         {canExport && (
           <ExportAll
@@ -235,7 +241,7 @@ export function List<T>(props: ListProps<T>): ReactElement {
             name={exportAs}
             load={loadFor("export")}
             columns={table.columns}
-            arrange={inBrowser ? sorting.apply : undefined}
+            arrange={sortsInBrowser ? sorting.apply : undefined}
           />
         )}
       </Actions>
@@ -264,17 +270,17 @@ function Total({ shown, total, queryKey, count, automatic }: TotalProps): ReactE
     queryFn: ({ signal }) => count(signal),
     enabled: isRequested && !hasTotal,
   });
-  const known = hasTotal ? { count: total, exact: true } : query.data;
+  const rowCount = hasTotal ? { count: total, exact: true } : query.data;
   function text(): string {
     // Rows may have entered the list since they were counted.
-    if (!known || known.count < shown) return c("firstRows", { shown });
-    const counts = { shown, total: known.count };
-    return c(!known.exact ? "leastRows" : known.count === shown ? "allRows" : "someRows", counts);
+    if (!rowCount || rowCount.count < shown) return c("firstRows", { shown });
+    const counts = { shown, total: rowCount.count };
+    return c(!rowCount.exact ? "leastRows" : rowCount.count === shown ? "allRows" : "someRows", counts);
   }
   return (
     <>
       <small role="status">{text()}</small>
-      {!known && (
+      {!rowCount && (
         <Button
           kind="link"
           onClick={() => (isRequested ? query.refetch({ cancelRefetch: false }) : setRequested(true))}
@@ -295,13 +301,13 @@ async function readAll<T>(
   onProgress?: (count: number) => void,
 ): Promise<T[]> {
   const all: T[] = [];
-  async function page(cursor: string | undefined): Promise<Rows<T>> {
+  async function loadPage(cursor: string | undefined): Promise<Rows<T>> {
     const page = await load(cursor);
     if (Math.max(page.total ?? 0, all.length + page.rows.length) > limits.max) throw new Error(limits.tooLong);
     return page;
   }
   onProgress?.(0);
-  for await (const rows of pagesOf(page, {
+  for await (const rows of pagesOf(loadPage, {
     maxPages: EXPORT.pages,
     tooLong: limits.tooSparse,
     signal: limits.signal,

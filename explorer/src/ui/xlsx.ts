@@ -1,4 +1,7 @@
-/** Writes a table as an XLSX workbook, without the blob workers that the content security policy forbids. */
+/**
+ * Writes a table as an XLSX workbook. Uses no web workers, because the Content Security Policy forbids workers from
+ * blob URLs.
+ */
 import { strToU8, zipSync } from "fflate";
 import type { Cell } from "./files";
 
@@ -41,7 +44,10 @@ const PARTS = {
     <cellStyles><cellStyle name="Normal" xfId="0" builtinId="0"/></cellStyles></styleSheet>`,
 };
 
-/** Characters that XML cannot hold, and text that looks like their escape. */
+/**
+ * Matches the characters that need an `_xHHHH_` escape: those that XML cannot contain, and an underscore that would be
+ * mistaken for the start of an escape.
+ */
 const UNWRITABLE = /[^\t\n -\ufffd]|_(?=x[0-9A-Fa-f]{4})/g;
 
 const escaped = (text: string): string =>
@@ -49,21 +55,23 @@ const escaped = (text: string): string =>
     .replace(UNWRITABLE, (it) => `_x${it.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}_`)
     .replace(/[&<>]/g, (it) => `&#${it.charCodeAt(0)};`);
 
-const letters = (column: number): string =>
-  column < 0 ? "" : letters(Math.floor(column / 26) - 1) + String.fromCharCode(65 + (column % 26));
+const columnLetters = (column: number): string =>
+  column < 0 ? "" : columnLetters(Math.floor(column / 26) - 1) + String.fromCharCode(65 + (column % 26));
 
 function cell(value: Cell, line: number, column: number): string {
   const text = String(value ?? "");
-  const place = `r="${letters(column)}${line}"`;
+  const cellReference = `r="${columnLetters(column)}${line}"`;
   // Spreadsheets keep only 15 significant digits, so larger numbers are written as text.
-  if (typeof value === "number" && Math.abs(value) < 1e15) return `<c ${place}><v>${text}</v></c>`;
+  if (typeof value === "number" && Math.abs(value) < 1e15) return `<c ${cellReference}><v>${text}</v></c>`;
   const style = line === 1 ? 2 : 1;
-  return text && `<c ${place} s="${style}" t="inlineStr"><is><t xml:space="preserve">${escaped(text)}</t></is></c>`;
+  return (
+    text && `<c ${cellReference} s="${style}" t="inlineStr"><is><t xml:space="preserve">${escaped(text)}</t></is></c>`
+  );
 }
 
 function sheet(rows: Cell[][]): string {
   const data = rows.map(
-    (row, at) => `<row r="${at + 1}">${row.map((it, column) => cell(it, at + 1, column)).join("")}</row>`,
+    (row, index) => `<row r="${index + 1}">${row.map((it, column) => cell(it, index + 1, column)).join("")}</row>`,
   );
   return `<worksheet ${MAIN}><sheetFormatPr defaultColWidth="24" defaultRowHeight="15"/>
     <sheetData>${data.join("")}</sheetData></worksheet>`;
@@ -76,7 +84,7 @@ function sheet(rows: Cell[][]): string {
 export function xlsx(rows: Cell[][]): Blob {
   const parts = Object.entries({ ...PARTS, [`xl/${SHEET}`]: sheet(rows) });
   const encode = (text: string): Uint8Array => strToU8(`<?xml version="1.0" encoding="UTF-8"?>\n${text}`);
-  // Strict readers refuse the headers that fflate's streaming `Zip` writes.
+  // Use `zipSync`: strict XLSX readers refuse the headers that fflate's streaming `Zip` writes.
   const file = zipSync(Object.fromEntries(parts.map(([name, text]) => [name, encode(text)])));
   return new Blob([file.slice()], { type: `${TYPE}.sheet` });
 }

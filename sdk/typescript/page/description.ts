@@ -2,7 +2,7 @@
 import type { Asked, Cell, Description, Fact, Section, Table, Words } from "../src/index.js";
 import { element } from "./dom.js";
 
-const PAGE = 100;
+const PAGE_SIZE = 100;
 
 export function cell({ text, tone, detail, isCode }: Cell): HTMLElement[] {
   const main = element(isCode ? "code" : tone ? `strong.${tone}` : "bdi", text);
@@ -24,7 +24,7 @@ export function titledCell(title: string | undefined, ...content: (Node | string
   return created;
 }
 
-/** The library's own message, which is in English. */
+/** Renders the verifier library's error message, which is always in English. */
 export function problem(w: Words, message: string): HTMLElement {
   return element(
     "p.hint",
@@ -45,14 +45,14 @@ export function limits(w: Words, texts: string[]): HTMLElement[] {
  */
 export function description(
   w: Words,
-  describe: (asked: Asked) => Description,
+  describe: (query: Asked) => Description,
   fingerprints: Fact[],
 ): HTMLElement {
   const content = describe({});
   const sections = element("div", ...content.sections.map((each) => section(w, each)));
   sections.ariaLive = "polite";
-  const ask = (asked: Asked): void =>
-    sections.replaceChildren(...describe(asked).sections.map((each) => section(w, each)));
+  const onQuery = (query: Asked): void =>
+    sections.replaceChildren(...describe(query).sections.map((each) => section(w, each)));
   return element(
     "section",
     element(
@@ -67,7 +67,7 @@ export function description(
     element("p", content.signed),
     ...content.notices.map((text) => element("p.notice", text)),
     ...(content.problem ? [problem(w, content.problem)] : []),
-    ...(content.asks.effectiveMs !== undefined || content.asksScope ? [form(w, content, ask)] : []),
+    ...(content.asks.effectiveMs !== undefined || content.asksScope ? [form(w, content, onQuery)] : []),
     sections,
     element("section.limits", ...limits(w, content.limits), facts(fingerprints)),
   );
@@ -98,9 +98,11 @@ function table(w: Words, { columns, rows: all, groups = [] }: Table): HTMLElemen
 
   function show(start: number): void {
     const rows = choices[filter.selectedIndex]?.rows ?? all;
-    const shown = rows.slice(start, start + PAGE);
+    const shown = rows.slice(start, start + PAGE_SIZE);
     body.replaceChildren(
-      ...shown.map((row) => element("tr", ...row.map((it, at) => titledCell(columns[at], ...cell(it))))),
+      ...shown.map((row) =>
+        element("tr", ...row.map((it, index) => titledCell(columns[index], ...cell(it)))),
+      ),
     );
     const values = {
       from: w.count(start + 1),
@@ -109,32 +111,32 @@ function table(w: Words, { columns, rows: all, groups = [] }: Table): HTMLElemen
     };
     range.textContent = w.t(rows.length > 0 ? "list.range" : "list.empty", values);
     previous.disabled = start === 0;
-    next.disabled = start + PAGE >= rows.length;
-    previous.onclick = () => show(start - PAGE);
-    next.onclick = () => show(start + PAGE);
+    next.disabled = start + PAGE_SIZE >= rows.length;
+    previous.onclick = () => show(start - PAGE_SIZE);
+    next.onclick = () => show(start + PAGE_SIZE);
   }
   filter.onchange = () => show(0);
   show(0);
   return [
     ...(groups.length > 0 ? [element("label", w.t("list.show"), filter)] : []),
-    ...(all.length > PAGE ? [element("p.pager", previous, next), range] : []),
+    ...(all.length > PAGE_SIZE ? [element("p.pager", previous, next), range] : []),
     element("table", element("thead", element("tr", ...columns.map((it) => element("th", it)))), body),
   ];
 }
 
 /** Renders the form in which the reader changes the times or the scope of the file's query. */
-function form(w: Words, { asks, asksScope }: Description, ask: (asked: Asked) => void): HTMLElement {
-  const asked = new Map<keyof Asked, unknown>();
+function form(w: Words, { asks, asksScope }: Description, onQuery: (query: Asked) => void): HTMLElement {
+  const query = new Map<keyof Asked, unknown>();
   function set(name: keyof Asked, value: unknown): void {
-    if (value === null) asked.delete(name);
-    else asked.set(name, value);
-    ask(Object.fromEntries(asked));
+    if (value === null) query.delete(name);
+    else query.set(name, value);
+    onQuery(Object.fromEntries(query));
   }
   const times = (["effective", "known"] as const).flatMap((name) => {
-    const own = asks[`${name}Ms`];
-    if (own === undefined) return [];
-    // The input has a precision of minutes. The minute that the file stores means the file's exact time.
-    const minute = Number(own - (own % 60_000n));
+    const fileTimeMs = asks[`${name}Ms`];
+    if (fileTimeMs === undefined) return [];
+    // The input has a precision of one minute. While it shows its initial minute, the query uses the file's exact time.
+    const minute = Number(fileTimeMs - (fileTimeMs % 60_000n));
     const input = Object.assign(document.createElement("input"), { type: "datetime-local" });
     input.valueAsNumber = minute;
     input.onchange = () => {

@@ -28,39 +28,39 @@ interface Handle extends FileSystemFileHandle {
 }
 
 /**
- * Adds the files in a dropped directory to `found`, and stops after more than `MAX_FILES`. Call it during
- * the drop event, because `item` is not readable afterwards.
+ * Adds the files in a dropped directory to `files`, and stops once there are more than `MAX_FILES`. Call it during the
+ * drop event, because `item` is not readable afterwards.
  */
 export async function addDirectory(
   item: DataTransferItem & { getAsFileSystemHandle?: () => Promise<Handle> },
-  found: ChosenFile[],
+  files: ChosenFile[],
 ): Promise<void> {
-  // Chromium cannot read a directory's entries in a page that was opened from a disk, but it can read its
-  // handles.
-  if (item.getAsFileSystemHandle) await walkHandle(await item.getAsFileSystemHandle(), "", found);
-  else await walk(item.webkitGetAsEntry() as FileSystemDirectoryEntry, found);
+  // Prefer file system handles. In Chromium, `webkitGetAsEntry` cannot list a directory if the page was opened from a
+  // local file.
+  if (item.getAsFileSystemHandle) await walkHandle(await item.getAsFileSystemHandle(), "", files);
+  else await walk(item.webkitGetAsEntry() as FileSystemDirectoryEntry, files);
 }
 
-async function walkHandle(handle: Handle, parent: string, found: ChosenFile[]): Promise<void> {
+async function walkHandle(handle: Handle, parent: string, files: ChosenFile[]): Promise<void> {
   const path = parent + handle.name;
-  if (!handle.values) return void found.push({ path, file: await handle.getFile() });
+  if (!handle.values) return void files.push({ path, file: await handle.getFile() });
   for await (const child of handle.values()) {
-    if (found.length > MAX_FILES) return;
-    await walkHandle(child, `${path}/`, found);
+    if (files.length > MAX_FILES) return;
+    await walkHandle(child, `${path}/`, files);
   }
 }
 
-async function walk(directory: FileSystemDirectoryEntry, found: ChosenFile[]): Promise<void> {
+async function walk(directory: FileSystemDirectoryEntry, files: ChosenFile[]): Promise<void> {
   const reader = directory.createReader();
   for (;;) {
     const entries = await new Promise<FileSystemEntry[]>((...settle) => reader.readEntries(...settle));
     if (entries.length === 0) return;
     for (const entry of entries) {
-      if (found.length > MAX_FILES) return;
-      if (entry.isDirectory) await walk(entry as FileSystemDirectoryEntry, found);
+      if (files.length > MAX_FILES) return;
+      if (entry.isDirectory) await walk(entry as FileSystemDirectoryEntry, files);
       else {
         const file = await new Promise<File>((...settle) => (entry as FileSystemFileEntry).file(...settle));
-        found.push({ path: entry.fullPath.slice(1), file });
+        files.push({ path: entry.fullPath.slice(1), file });
       }
     }
   }
@@ -69,8 +69,8 @@ async function walk(directory: FileSystemDirectoryEntry, found: ChosenFile[]): P
 async function digestOf(file: File): Promise<string> {
   if (file.size > MAX_LIST_BYTES) return "";
   const hash = sha256.create();
-  for (let at = 0; at < file.size; at += HASH_CHUNK_BYTES) {
-    hash.update(new Uint8Array(await file.slice(at, at + HASH_CHUNK_BYTES).arrayBuffer()));
+  for (let offset = 0; offset < file.size; offset += HASH_CHUNK_BYTES) {
+    hash.update(new Uint8Array(await file.slice(offset, offset + HASH_CHUNK_BYTES).arrayBuffer()));
   }
   return toHex(hash.digest());
 }
@@ -80,7 +80,7 @@ export async function checkAll(
   chosen: ChosenFile[],
   trust: Trust,
   signal: AbortSignal,
-  report: (share: number) => void,
+  report: (fraction: number) => void,
 ): Promise<Item[]> {
   const items: Item[] = [];
   const onProgress = (done: number, total: number): void =>

@@ -37,13 +37,15 @@ const result = requireElement("#result", HTMLElement);
 /** The read limit for a trust file. A larger file is truncated, and is therefore refused. */
 const MAX_TRUST_BYTES = 8 * 1024 * 1024;
 
-/** The content of each area as a function, so that a change of language needs no second verification. */
+/**
+ * The render function of each page area. A change of language calls these again, without repeating the verification.
+ */
 const views = new Map<HTMLElement, (w: Words) => HTMLElement[]>();
-let running = new AbortController();
+let currentCheck = new AbortController();
 let messages = LOCALES.en;
 let members: Member[] = [];
-// A browser may remember what was chosen before the page was loaded again.
-let chosen: ChosenFile[] = [...(proofInput.files ?? [])].map(chosenOf);
+// Start with the input's files, because a browser may restore the selection after a reload.
+let chosenFiles: ChosenFile[] = [...(proofInput.files ?? [])].map(chosenOf);
 
 function show(area: HTMLElement, view: (w: Words) => HTMLElement[]): void {
   const names = memberNames(members, messages["language.locale"]);
@@ -76,43 +78,43 @@ const read = async (file: File): Promise<Uint8Array> =>
 async function check(signal: AbortSignal): Promise<void> {
   for (const area of [trustState, result]) show(area, () => []); // Clear the previous results.
   const trustInputs = [...(trustInput.files ?? [])].slice(0, 4);
-  const isNames = (file: File): boolean => file.name.endsWith(".precinto");
-  const trustFiles = await Promise.all(trustInputs.filter((it) => !isNames(it)).map(read));
-  const nameFiles = await Promise.all(trustInputs.filter(isNames).map(read));
+  const isNamesProof = (file: File): boolean => file.name.endsWith(".precinto");
+  const trustFiles = await Promise.all(trustInputs.filter((it) => !isNamesProof(it)).map(read));
+  const nameFiles = await Promise.all(trustInputs.filter(isNamesProof).map(read));
   signal.throwIfAborted();
   if (trustFiles.length === 0) {
     return show(trustState, (w) =>
-      chosen.length + trustInputs.length > 0 ? [element("p.problem", w.t("needsTrust"))] : [],
+      chosenFiles.length + trustInputs.length > 0 ? [element("p.problem", w.t("needsTrust"))] : [],
     );
   }
   const trusted = loadTrust(trustFiles, nameFiles);
   if (trusted === null) return;
   const { trust, network } = trusted;
-  if (chosen.length === 0) return show(result, (w) => [facts(network(w))]);
-  if (chosen.length > MAX_FILES) {
+  if (chosenFiles.length === 0) return show(result, (w) => [facts(network(w))]);
+  if (chosenFiles.length > MAX_FILES) {
     return show(result, (w) => [element("p.problem", w.t("tooMany", { count: w.count(MAX_FILES) }))]);
   }
   const bar = document.createElement("progress");
   show(result, (w) => [element("label", w.t("progress"), bar)]);
-  const items = await checkAll(chosen, trust, signal, (share) => (bar.value = share));
+  const items = await checkAll(chosenFiles, trust, signal, (fraction) => (bar.value = fraction));
   const checkedMs = BigInt(Date.now());
   for (const { checked } of items) {
     if (checked.result === "verified" && checked.proven) members.push(...provenMembers(checked.proven));
   }
   const showReport = (): void =>
     showResult((w) => [report(w, { items, trust, checkedMs, network: network(w) }, showFile)]);
-  function cutOff(w: Words, item: Item): HTMLElement[] {
+  function cutOffWarning(w: Words, item: Item): HTMLElement[] {
     const list = item.checked.result === "verified" && item.checked.list;
     const text = list && list.knownMs < list.timeMs && summary(w, item, notesOf([item], trust, w));
     return text ? [element("p.problem", text)] : [];
   }
   const showFile = (item: Item, { path, digest, checked } = item): void =>
     showResult((w) => [
-      ...cutOff(w, item),
+      ...cutOffWarning(w, item),
       ...(items.length > 1
         ? [Object.assign(element("button", w.t("report.back")), { onclick: showReport })]
         : []),
-      description(w, (asked) => describe(checked, trust, w, asked), [
+      description(w, (query) => describe(checked, trust, w, query), [
         ...factsOf([w.t("file"), sanitize(path)], ["SHA-256", code(digest)]),
         ...network(w),
       ]),
@@ -131,11 +133,11 @@ function loadTrust(
 ): { trust: Trust; network: (w: Words) => Fact[] } | null {
   let cause: MessageKey = "cause.trust";
   try {
-    const main = files.find((it) => !readNames(it)) ?? (files[0] as Uint8Array);
-    const trust = readTrust(main);
+    const trustFile = files.find((it) => !readNames(it)) ?? (files[0] as Uint8Array);
+    const trust = readTrust(trustFile);
     const { signers } = newestSigners(trust);
     const genesis = files.find((it) => equal(tagged("precinto/genesis", it), trust.channel));
-    if (files.length > 2 || files.some((it) => it !== main && it !== genesis)) {
+    if (files.length > 2 || files.some((it) => it !== trustFile && it !== genesis)) {
       throw new Refused("trust", "choose one trust file, the genesis of its network, or both");
     }
     if (genesis && !equal(signerSetHash(readTrust(genesis).signers), signerSetHash(trust.signers))) {
@@ -165,7 +167,7 @@ function loadTrust(
   }
 }
 
-function put(files: File[], input: HTMLInputElement): void {
+function setInputFiles(files: File[], input: HTMLInputElement): void {
   const transfer = new DataTransfer();
   for (const file of files) transfer.items.add(file);
   input.files = transfer.files;
@@ -173,9 +175,9 @@ function put(files: File[], input: HTMLInputElement): void {
 
 /** Sets the files to check, and clears the inputs other than `source`. */
 function choose(files: ChosenFile[], source?: HTMLInputElement): void {
-  chosen = files;
+  chosenFiles = files;
   if (source !== directoryInput) directoryInput.value = "";
-  if (source !== proofInput) put(source ? [] : files.map((it) => it.file), proofInput);
+  if (source !== proofInput) setInputFiles(source ? [] : files.map((it) => it.file), proofInput);
 }
 
 /**
@@ -184,29 +186,29 @@ function choose(files: ChosenFile[], source?: HTMLInputElement): void {
  * the reader's trust file.
  */
 async function drop(items: DataTransferItem[], signal: AbortSignal): Promise<void> {
-  const mayTrust = items.length <= 2 || !trustInput.files?.length;
-  const found = [] as ChosenFile[];
+  const acceptsTrustFile = items.length <= 2 || !trustInput.files?.length;
+  const proofFiles = [] as ChosenFile[];
   const trustFiles = [] as File[];
   // The items are readable only during the event, so all reads start immediately.
   await Promise.all(
     items.map(async (item) => {
-      if (item.webkitGetAsEntry()?.isDirectory) return addDirectory(item, found);
+      if (item.webkitGetAsEntry()?.isDirectory) return addDirectory(item, proofFiles);
       const file = item.getAsFile();
-      const bytes = file && mayTrust && (await read(file));
+      const bytes = file && acceptsTrustFile && (await read(file));
       if (bytes && unlessRefused(() => readTrust(bytes))) trustFiles.push(file);
-      else if (file) found.push(chosenOf(file));
+      else if (file) proofFiles.push(chosenOf(file));
     }),
   );
   signal.throwIfAborted();
-  if (trustFiles.length > 0) put(trustFiles, trustInput);
-  if (found.length > 0) choose(found);
+  if (trustFiles.length > 0) setInputFiles(trustFiles, trustInput);
+  if (proofFiles.length > 0) choose(proofFiles);
 }
 
 /** Cancels the running check, and starts another after `prepare`. */
 async function start(prepare?: (signal: AbortSignal) => unknown): Promise<void> {
-  running.abort();
-  running = new AbortController();
-  const { signal } = running;
+  currentCheck.abort();
+  currentCheck = new AbortController();
+  const { signal } = currentCheck;
   try {
     await prepare?.(signal);
     await check(signal);

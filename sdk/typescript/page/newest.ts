@@ -21,7 +21,7 @@ export const operatorKey = (trust: Trust, kind: "h" | "i", tag: string): Uint8Ar
   stateKey(trust.contracts.get("aeo") ?? 0, kind, hexToBytes(tag));
 
 export class NewestState {
-  readonly #listed = new Map<string, FileListing>();
+  readonly #listingsByPrefix = new Map<string, FileListing>();
   readonly #keys: string[];
   readonly #removals = new Map<string, Uint8Array>();
   readonly #signers = new Map<string, Proven["signers"]["signers"][number]>();
@@ -36,45 +36,50 @@ export class NewestState {
     bundles.forEach(({ proven, file }, rank) => {
       for (const it of proven.signers.signers) this.#signers.set(it.member, it);
       for (const { prefix, records, formerMember } of listingsOf(proven)) {
-        this.#listed.set(toHex(prefix), { key: toHex(prefix), records, file, rank });
+        this.#listingsByPrefix.set(toHex(prefix), { key: toHex(prefix), records, file, rank });
         if (formerMember) this.#removals.set(formerMember.member, prefix);
       }
     });
-    this.#keys = [...this.#listed.keys()].sort();
+    this.#keys = [...this.#listingsByPrefix.keys()].sort();
     this.#timeMs = bundles.at(-1)?.proven.timeMs ?? 0n;
   }
 
   /**
-   * Returns a copy of `own` with the newest records under these prefixes, and the file from which each
-   * listing comes.
+   * Returns a copy of `original` whose listings contain the newest records under `prefixes`. Also returns the source
+   * file of each listing.
    */
-  refreshed(own: Proven, prefixes: Uint8Array[]): { proven: Proven; files: Map<ProvenListing, string> } {
+  refreshed(
+    original: Proven,
+    prefixes: Uint8Array[],
+  ): { proven: Proven; files: Map<ProvenListing, string> } {
     const aliases = prefixes.flatMap((it) => this.#listing(it)?.listing.aliases?.found ?? []);
     const targets = aliases.map((it) => operatorKey(this.trust, "h", it.operator));
-    const all = [...prefixes, ...targets, ...this.#removals.values()].flatMap(
+    const listings = [...prefixes, ...targets, ...this.#removals.values()].flatMap(
       (it) => this.#listing(it) ?? [],
     );
-    const files = new Map(all.map((it) => [it.listing, it.file]));
+    const files = new Map(listings.map((it) => [it.listing, it.file]));
     const claims = [...files.keys()].sort((a, b) => compare(a.prefix, b.prefix));
-    const signers = { ...own.signers, signers: [...this.#signers.values()] };
+    const signers = { ...original.signers, signers: [...this.#signers.values()] };
     const removals = applyRemovals(claims, signers);
-    return { proven: { ...own, timeMs: this.#timeMs, signers, claims, removals }, files };
+    return { proven: { ...original, timeMs: this.#timeMs, signers, claims, removals }, files };
   }
 
   /**
-   * Merges the records under a prefix from all files, and names the newest file that contributes. Returns
-   * null if no single file covers the whole prefix.
+   * Merges the records under a prefix from all files, and returns them with the name of the newest contributing file.
+   * Returns null if no single file covers the whole prefix.
    */
   #listing(prefix: Uint8Array): { listing: ProvenListing; file: string } | null {
     const key = toHex(prefix);
     if (this.#merged.has(key)) return this.#merged.get(key) ?? null;
-    const all = [...prefix].flatMap((_, at) => this.#listed.get(key.slice(0, 2 * at + 2)) ?? []);
-    if (all.length === 0) return null;
-    for (let at = this.#after(key); this.#keys[at]?.startsWith(key); at++) {
-      all.push(this.#listed.get(this.#keys[at] as string) as FileListing);
+    const listings = [...prefix].flatMap(
+      (_, index) => this.#listingsByPrefix.get(key.slice(0, 2 * index + 2)) ?? [],
+    );
+    if (listings.length === 0) return null;
+    for (let at = this.#firstIndexAfter(key); this.#keys[at]?.startsWith(key); at++) {
+      listings.push(this.#listingsByPrefix.get(this.#keys[at] as string) as FileListing);
     }
     let records: StateRecord[] = [];
-    for (const listed of all.sort((a, b) => a.rank - b.rank)) {
+    for (const listed of listings.sort((a, b) => a.rank - b.rank)) {
       records = records.filter((it) => !toHex(it.key).startsWith(listed.key));
       records = records.concat(listed.records.filter((it) => toHex(it.key).startsWith(key)));
     }
@@ -86,14 +91,14 @@ export class NewestState {
     const sorted = copies.sort((a, b) => compare(a.key, b.key));
     const merged = {
       listing: listingOf(prefix, sorted, this.trust.contracts),
-      file: all.at(-1)?.file ?? "",
+      file: listings.at(-1)?.file ?? "",
     };
     this.#merged.set(key, merged);
     return merged;
   }
 
   /** Returns the index of the first key that is greater than `key`. */
-  #after(key: string): number {
+  #firstIndexAfter(key: string): number {
     let low = 0;
     let high = this.#keys.length;
     while (low < high) {

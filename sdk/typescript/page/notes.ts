@@ -45,51 +45,65 @@ export function notesOf(items: Item[], trust: Trust, w: Words): Notes {
     if (checked.result !== "verified") return [];
     const { list, exported } = checked;
     let index = 0;
-    return partsOf(item).flatMap(({ proven: own, rows }) => {
-      const known = new Set(["", ...listingsOf(own).map(contentOf)]);
-      function note(before: string, prefixes: Uint8Array[], ask: (it: Proven) => string): string | null {
-        const { proven, files } = newest.refreshed(own, prefixes);
-        const answer = ask(proven);
-        const newer = new Set([...files].filter(([it]) => !known.has(contentOf(it))).map((it) => it[1]));
-        const values = { answer, files: w.list(newer) };
-        return answer === before ? null : w.t(newer.size > 0 ? "note.changed" : "note.cutOff", values);
+    return partsOf(item).flatMap(({ proven: original, rows }) => {
+      const originalContents = new Set(["", ...listingsOf(original).map(contentOf)]);
+      function note(
+        before: string,
+        prefixes: Uint8Array[],
+        evaluate: (it: Proven) => string,
+      ): string | null {
+        const { proven, files } = newest.refreshed(original, prefixes);
+        const answer = evaluate(proven);
+        const newerFiles = new Set(
+          [...files].filter(([it]) => !originalContents.has(contentOf(it))).map((it) => it[1]),
+        );
+        const values = { answer, files: w.list(newerFiles) };
+        return answer === before ? null : w.t(newerFiles.size > 0 ? "note.changed" : "note.cutOff", values);
       }
       if (!list) {
-        const ask = (it: Proven): string => answerLine(w, own, it, exported, trust);
-        // A status proof has no listing of aliases if the identifier had none, but a newer file may have
-        // some.
-        const subject = own.question?.subject;
+        const evaluate = (it: Proven): string => answerLine(w, original, it, exported, trust);
+        // Always include the prefix of the identifier's aliases. A status proof omits it if there were no aliases, but
+        // a newer file may list some.
+        const subject = original.question?.subject;
         const aliases = subject && "tag" in subject ? [operatorKey(trust, "i", subject.tag)] : [];
-        return note(ask(own), [...listingsOf(own).map((it) => it.prefix), ...aliases], ask);
+        return note(
+          evaluate(original),
+          [...listingsOf(original).map((it) => it.prefix), ...aliases],
+          evaluate,
+        );
       }
       return rows.map((row) => {
         const tags = row.subjects.flatMap(({ tag }) => [
           operatorKey(trust, "h", tag),
           operatorKey(trust, "i", tag),
         ]);
-        const ask = (it: Proven): string =>
+        const evaluate = (it: Proven): string =>
           rowAnswer(w, rowDecider(it, { ...list, knownMs: it.timeMs }, aeo, false)(row));
-        return note(rowAnswer(w, list.rows[index++] as ProvenRow), [...tags, stateKey(aeo ?? 0, "m")], ask);
+        return note(
+          rowAnswer(w, list.rows[index++] as ProvenRow),
+          [...tags, stateKey(aeo ?? 0, "m")],
+          evaluate,
+        );
       });
     });
   }
   return new Map(items.map((it) => [it, notes(it)]));
 }
 
-/** Evaluates the query of the proof `own` against the listings of `data`. */
+/** Evaluates the query stored in `original` against the listings in `data`. */
 function answerLine(
   w: Words,
-  own: Proven,
+  original: Proven,
   data: Proven,
   exported: Exported | undefined,
   trust: Trust,
 ): string {
-  const { effectiveMs = own.timeMs, knownMs = own.timeMs, subject } = own.question ?? {};
-  const times = { effectiveMs, knownMs: data === own ? knownMs : data.timeMs };
+  const { effectiveMs = original.timeMs, knownMs = original.timeMs, subject } = original.question ?? {};
+  const times = { effectiveMs, knownMs: data === original ? knownMs : data.timeMs };
   if (subject) return oneLine(w, data, { subject, ...times });
-  const now = recordsOf(data, exported, trust);
-  const laterChanges = recordsOf(own, exported, trust).map(({ version }, at) => {
-    return w.t(laterChangeOf(version, now[at]?.versions.at(-1) ?? version) ?? "notarized");
+  const newestRecords = recordsOf(data, exported, trust);
+  const laterChanges = recordsOf(original, exported, trust).map(({ version }, index) => {
+    return w.t(laterChangeOf(version, newestRecords[index]?.versions.at(-1) ?? version) ?? "notarized");
   });
   const claims = listingsOf(data).filter((it) => !it.versions);
   const sections = sectionsOf(w, { ...data, claims, disclosed: null }, undefined, trust, times).all;
@@ -111,10 +125,10 @@ export function grouped(
   notes: Notes,
 ): { findings: [(typeof FINDINGS)[number], Item[]][]; others: Item[] } {
   const sorted = [...items].sort((a, b) => (a.path < b.path ? -1 : 1));
-  const of = (finding: string): Item[] =>
+  const itemsWithResult = (finding: string): Item[] =>
     sorted.filter((it) => (notes.get(it)?.some(Boolean) ? "overtaken" : it.checked.result) === finding);
   return {
-    findings: FINDINGS.flatMap((it) => (of(it).length > 0 ? [[it, of(it)]] : [])),
-    others: of("verified"),
+    findings: FINDINGS.flatMap((it) => (itemsWithResult(it).length > 0 ? [[it, itemsWithResult(it)]] : [])),
+    others: itemsWithResult("verified"),
   };
 }

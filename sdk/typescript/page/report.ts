@@ -26,12 +26,12 @@ const LIMITS = [
   "limit.true",
   "report.limit.complete",
 ] as const;
-/** The maximum number of flagged files that the summary names. The table lists all of them first. */
+/** The maximum number of flagged files listed in the summary. The table shows all flagged files, at its top. */
 const MAX_NAMED_FILES = 20;
 const ROWS_PER_BATCH = 100;
 
-/** The name that the reader typed. It outlives a change of the language or the files. */
-let checker = "";
+/** The name that the user entered for the report. It is retained when the language or the files change. */
+let checkerName = "";
 
 export interface Run {
   items: Item[];
@@ -50,15 +50,15 @@ export function report(
   const notes = notesOf(items, trust, w);
   const { findings, others } = grouped(items, notes);
   const flagged = findings.flatMap(([, files]) => files);
-  const verified = items.filter((it) => it.checked.result === "verified").length;
+  const verifiedCount = items.filter((it) => it.checked.result === "verified").length;
   const lead = [
-    w.t("report.verified", { count: w.count(verified), total: w.count(items.length) }),
+    w.t("report.verified", { count: w.count(verifiedCount), total: w.count(items.length) }),
     ...findings.map(([it, files]) => w.t(`report.${it}`, { count: w.count(files.length) })),
   ];
-  const named = flagged.map((entry) => {
+  const flaggedItems = flagged.map((entry) => {
     const { result } = entry.checked;
-    const why = result === "verified" ? summary(w, entry, notes) : w.t(`result.${result}`);
-    return element("li", element("strong", sanitize(entry.path)), ` – ${why}`);
+    const reason = result === "verified" ? summary(w, entry, notes) : w.t(`result.${result}`);
+    return element("li", element("strong", sanitize(entry.path)), ` – ${reason}`);
   });
   const print = Object.assign(element("button", w.t("report.print")), { onclick: () => window.print() });
   return element(
@@ -68,8 +68,8 @@ export function report(
       element("h2", lead.join("; ")),
       element(
         "ul",
-        ...named.slice(0, MAX_NAMED_FILES),
-        ...(named.length > MAX_NAMED_FILES ? [element("li", "…")] : []),
+        ...flaggedItems.slice(0, MAX_NAMED_FILES),
+        ...(flaggedItems.length > MAX_NAMED_FILES ? [element("li", "…")] : []),
       ),
       element("p.hint", w.t("report.meaning")),
     ),
@@ -124,30 +124,30 @@ function* rows(
 
 /** Builds the table in batches, so that the page stays responsive. Printing adds all remaining rows. */
 function table(w: Words, remaining: Generator<HTMLElement>): HTMLElement {
-  const created = element(
+  const tableElement = element(
     "table",
     element("thead", element("tr", ...COLUMNS.map((it) => element("th", w.t(it))))),
   );
   function step(count = ROWS_PER_BATCH): void {
     for (let next = remaining.next(); !next.done; next = remaining.next()) {
-      created.append(next.value);
-      if (--count === 0) return void setTimeout(() => created.isConnected && step());
+      tableElement.append(next.value);
+      if (--count === 0) return void setTimeout(() => tableElement.isConnected && step());
     }
   }
   window.onbeforeprint = () => step(Infinity);
   step();
-  return created;
+  return tableElement;
 }
 
 function checkedBy(w: Words): HTMLElement {
-  const printed = element("span.printed", checker);
+  const printed = element("span.printed", checkerName);
   const input = Object.assign(document.createElement("input"), {
     type: "text",
-    value: checker,
+    value: checkerName,
     maxLength: 200,
   });
   input.ariaLabel = w.t("report.by");
-  input.oninput = () => (printed.textContent = checker = input.value);
+  input.oninput = () => (printed.textContent = checkerName = input.value);
   return element("dl", element("div", element("dt", w.t("report.by")), element("dd", input, printed)));
 }
 
@@ -173,18 +173,18 @@ function row(
         { text: result, tone: content.verdict.tone ?? "neutral" },
         { text: joined([content.verdict.detail, content.signed], " "), detail: content.problem },
       ];
-  const cells = values.map((value, at) =>
-    titledCell(head || at === 0 ? w.t(COLUMNS[at + 1] ?? "file") : "", ...cell(value)),
+  const cells = values.map((value, index) =>
+    titledCell(head || index === 0 ? w.t(COLUMNS[index + 1] ?? "file") : "", ...cell(value)),
   );
   if (!head) cells.at(-1)?.setAttribute("colspan", "3");
   const remarks = note ? [element("strong.suspended", note), ...content.notices] : content.notices;
-  const below = titledCell(
+  const remarksCell = titledCell(
     "",
     ...remarks.map((text) => element("div.notice", text)),
     element("div.hint", head ? signatures(w, head) : ""),
     element("code.hint", digest && `SHA-256 ${digest}`),
   );
-  below.setAttribute("colspan", `${COLUMNS.length}`);
+  remarksCell.setAttribute("colspan", `${COLUMNS.length}`);
   return element(
     "tbody",
     element(
@@ -192,6 +192,6 @@ function row(
       titledCell(w.t("file"), name, element("div.hint", w.t(`file.${checked.kind}`))),
       ...cells,
     ),
-    element("tr", below),
+    element("tr", remarksCell),
   );
 }

@@ -9,11 +9,14 @@ import { parseKey } from "./state.js";
 export const DAY_MS = 86_400_000n;
 /** The first key component of an authorization's history. */
 const HISTORY = "h";
-/** The last key component of a party's withholdings. A history has the authorization's number there. */
+/**
+ * The last key component of a party's withholdings. In the key of an authorization's history, this component is the
+ * authorization number.
+ */
 const WITHHELD = "withheld";
 /**
- * The last key component of the marker that says that an alias links this operator to an operator whose
- * benefits are withheld.
+ * The last key component of a marker entry. The marker means that an alias links this operator to another operator
+ * whose benefits are withheld.
  */
 const JOINED = "joined";
 export const TYPES = ["AEOC", "AEOS"] as const;
@@ -80,8 +83,8 @@ export interface Transition {
   status: Status;
   terms: Terms;
   /**
-   * The first day of the period to which the terms belong, in days since 1970-01-01; default: that of the
-   * grant.
+   * The first day of the validity period with these terms, in days since 1970-01-01. Defaults to the first day of the
+   * original grant.
    */
   validFrom?: number;
 }
@@ -113,24 +116,26 @@ export interface Withholding {
   recordedMs: bigint;
   reason: (typeof REASONS)[number];
   reference: string;
-  /** Id of the party's control result on which the decision rests, in hex. */
+  /** The id of the control result that the party based its decision on, in hex. */
   result: string | null;
 }
 
 /**
- * The reference prefix of automatic decisions: the extension of a withholding to a linked operator, and the
- * lifting of that extension when the original withholding is lifted.
+ * The prefix of `reference` in automatic decisions. A withholding is automatically extended to linked operators, and
+ * lifting it also lifts those extensions.
  */
 const AUTOMATIC_PREFIX = "not-published/from/";
 
 /**
- * Whether, by `knownMs`, a supervisor of the party had manually lifted a withholding that was automatically
- * extended to the authorization's holder.
+ * Whether the party has exempted the authorization's holder from an automatically extended withholding. A supervisor
+ * does this by lifting the extension manually. Only decisions recorded by `knownMs` count.
  */
-export function isReleased(of: Authorization, party: string, knownMs: bigint): boolean {
-  const log = (of.withholdings ?? []).filter((it) => it.party === party && it.recordedMs <= knownMs);
-  return log.some((decision, at) => {
-    const before = log[at - 1];
+export function isReleased(authorization: Authorization, party: string, knownMs: bigint): boolean {
+  const log = (authorization.withholdings ?? []).filter(
+    (it) => it.party === party && it.recordedMs <= knownMs,
+  );
+  return log.some((decision, index) => {
+    const before = log[index - 1];
     const followsExtension = before?.action === "withhold" && before.reference.startsWith(AUTOMATIC_PREFIX);
     return (
       followsExtension && decision.action === "lift" && !decision.reference.startsWith(AUTOMATIC_PREFIX)
@@ -139,23 +144,24 @@ export function isReleased(of: Authorization, party: string, knownMs: bigint): b
 }
 
 /**
- * Returns the party's decision that applies to an authorization. For each lookup tag, only the last
- * decision that was recorded by `knownMs` and effective by `effectiveMs` counts. The order of precedence
- * is:
+ * Returns the party's decision that applies to an authorization. For each lookup tag, only the last decision that was
+ * recorded by `knownMs` and effective by `effectiveMs` counts.
+ *
+ * The order of precedence is:
  *
  * 1. a withholding under the holder's own tag
  * 2. the first withholding in `governing`
  * 3. the latest lifting
  *
- * @param governing the decisions under each tag that applies to the authorization, by ascending tag
+ * @param governing one list of decisions for each applicable lookup tag, sorted by tag
  */
 export function decidingWithholding(
-  of: Authorization,
+  authorization: Authorization,
   party: string,
   { effectiveMs, knownMs }: { effectiveMs: bigint; knownMs: bigint },
   governing: Withholding[][],
 ): Withholding | undefined {
-  const last = [of.withholdings ?? [], ...governing].map((log) =>
+  const last = [authorization.withholdings ?? [], ...governing].map((log) =>
     log
       .filter((it) => it.party === party && it.recordedMs <= knownMs && it.effectiveMs <= effectiveMs)
       .at(-1),
@@ -167,7 +173,7 @@ export function decidingWithholding(
 }
 
 export class Authorization {
-  /** Set if the issuer has left the network, or may have. */
+  /** Set if the issuer has left the network, or if the proof does not show whether it has. */
   issuerLeft?: Removal;
   /** Set if the same listing has withholdings of the holder's benefits. */
   withholdings?: readonly Withholding[];
@@ -202,10 +208,12 @@ export class Authorization {
 
   /** Returns the status from the history, without considering whether the issuer has left the network. */
   #recorded(effectiveMs: bigint, knownMs: bigint): Standing | null {
-    const known = this.history.filter(({ recordedMs }) => recordedMs <= knownMs);
-    const grant = known[0];
+    const recordedEntries = this.history.filter(({ recordedMs }) => recordedMs <= knownMs);
+    const grant = recordedEntries[0];
     if (grant === undefined) return null;
-    const effective = known.filter((it) => it === grant || it.effectiveMs <= effectiveMs).reverse();
+    const effective = recordedEntries
+      .filter((it) => it === grant || it.effectiveMs <= effectiveMs)
+      .reverse();
     const statusChange = effective.find(({ action }) => action !== "amend") ?? grant;
     const period = effective.find(({ action }) => action === "certify" || action === "amend") ?? grant;
     const { terms, effectiveMs: termsMs, validFrom = this.validFrom } = period;
@@ -256,7 +264,10 @@ export interface Authorizations {
   member: string | null;
   number: string | null;
   found: Authorization[];
-  /** Set if the listing has decisions to withhold or to lift: by operator and party, oldest first. */
+  /**
+   * The decisions to withhold or restore benefits, if the listing has any. They are grouped by operator and party,
+   * oldest first.
+   */
   withholdings?: Withholding[];
   /** Set if an alias links a listed operator to an operator whose benefits are withheld. */
   joined?: true;
@@ -274,11 +285,11 @@ export function authorizations(
   if (key?.contract !== aeo || key.components.length > 4) return null;
   const [kind, operator, member, number] = key.components;
   if (kind && text(kind) !== HISTORY) return null;
-  const found = records.flatMap((record) => authorization(record) ?? []);
+  const found = records.flatMap((record) => readAuthorization(record) ?? []);
   const withholdings = records.flatMap(readWithholdings);
-  for (const of of found) {
-    const own = withholdings.filter((it) => it.operator === of.operator);
-    if (own.length > 0) of.withholdings = own;
+  for (const authorization of found) {
+    const operatorWithholdings = withholdings.filter((it) => it.operator === authorization.operator);
+    if (operatorWithholdings.length > 0) authorization.withholdings = operatorWithholdings;
   }
   return {
     operator: operator ? toHex(operator) : null,
@@ -299,7 +310,7 @@ function isJoinedMark({ key }: StateRecord): boolean {
   return !!kind && !!last && text(kind) === HISTORY && text(last) === JOINED;
 }
 
-function authorization({ key, entries }: StateRecord): Authorization | null {
+function readAuthorization({ key, entries }: StateRecord): Authorization | null {
   const [kind, operator, member, number] = parseKey(key)?.components ?? [];
   if (!entries?.length || !kind || text(kind) !== HISTORY || !operator || !member || !number) return null;
   if ([WITHHELD, JOINED].includes(text(number))) return null;
@@ -308,13 +319,13 @@ function authorization({ key, entries }: StateRecord): Authorization | null {
   return new Authorization(toHex(operator), text(member), text(number), validFrom, history);
 }
 
-/** Decodes a party's decisions on an operator; empty for a record with another key. */
+/** Decodes a party's withholding decisions on an operator. Returns an empty list for any other kind of state record. */
 function readWithholdings({ key, entries }: StateRecord): Withholding[] {
   const [kind, tag, member, last, ...deeper] = parseKey(key)?.components ?? [];
   if (!kind || text(kind) !== HISTORY || !tag || !member || !last || text(last) !== WITHHELD) return [];
   const found = (entries ?? []).map(readWithholding);
-  const isOwn = (it: Withholding): boolean => it.operator === toHex(tag) && it.party === text(member);
-  if (found.length > 0 && deeper.length === 0 && found.every(isOwn)) return found;
+  const matchesKey = (it: Withholding): boolean => it.operator === toHex(tag) && it.party === text(member);
+  if (found.length > 0 && deeper.length === 0 && found.every(matchesKey)) return found;
   throw new Refused("malformed", "a log of withholdings does not hold the decisions that its key names");
 }
 
@@ -338,7 +349,7 @@ function readWithholding({ payload, timeMs }: LogEntry): Withholding {
 
 function readTransition({ payload, timeMs, transaction }: LogEntry): Transition & { validFrom: number } {
   return decode(payload, "an authorization's history", (reader) => {
-    const fields = reader.array(7, 8);
+    const fieldCount = reader.array(7, 8);
     const action = reader.oneOf(ACTIONS);
     const effectiveMs = reader.u64();
     const reason = reader.nullable(() => reader.oneOf(REASONS));
@@ -346,9 +357,9 @@ function readTransition({ payload, timeMs, transaction }: LogEntry): Transition 
     reader.nullable(() => readPerson(reader)); // proposer
     readPerson(reader);
     const state = readState(reader);
-    // A correction of the first day has an eighth element, which earlier verifiers refuse.
-    const corrects = action === "amend" && reason === "correction";
-    if (corrects !== (fields === 8) || (corrects && reader.number() !== 1)) {
+    // A transition that corrects the first day of validity has an eighth element, so older verifiers refuse it.
+    const isCorrection = action === "amend" && reason === "correction";
+    if (isCorrection !== (fieldCount === 8) || (isCorrection && reader.number() !== 1)) {
       throw new Refused("malformed", "an authorization's history has a transition of an unknown form");
     }
     return { action, effectiveMs, recordedMs: timeMs, reason, reference, transaction, ...state };
@@ -356,9 +367,9 @@ function readTransition({ payload, timeMs, transaction }: LogEntry): Transition 
 }
 
 function readPerson(reader: CborReader): void {
-  const fields = reader.array(1, 2);
+  const fieldCount = reader.array(1, 2);
   reader.bytes(32); // key id
-  reader.optional(1, fields, () => reader.bytes(16)); // pseudonym
+  reader.optional(1, fieldCount, () => reader.bytes(16)); // pseudonym
 }
 
 /** Reads the state of an authorization that is stored with each transition. */
@@ -377,15 +388,15 @@ export function readState(reader: CborReader): { validFrom: number; terms: Terms
 }
 
 function readTerms(reader: CborReader): Terms {
-  const fields = reader.array(4, 6);
+  const fieldCount = reader.array(4, 6);
   const types = reader.list(() => reader.oneOf(TYPES));
   const roles = reader.list(() => reader.oneOf(SUPPLY_CHAIN_ROLES));
   const validUntil = reader.nullable(() => reader.number());
   const consent = reader.bool();
-  const identifier = reader.optional(4, fields, (): [string, string] => {
+  const identifier = reader.optional(4, fieldCount, (): [string, string] => {
     reader.array(2);
     return [reader.text(), reader.text()];
   });
-  reader.optional(5, fields, () => reader.bytes(32)); // record
+  reader.optional(5, fieldCount, () => reader.bytes(32)); // record
   return { types, roles, validUntil, consent, identifier };
 }

@@ -21,7 +21,7 @@ export interface Arrangement extends Pick<Terms, "types" | "roles" | "validUntil
   departures: { member: string; effectiveMs: bigint; recordedMs: bigint }[];
 }
 
-/** The arrangement of an id; `found` is null if none exists. */
+/** The result of looking up an arrangement by id. `found` is null if there is no such arrangement. */
 export interface ListedArrangement {
   id: string;
   found: Arrangement | null;
@@ -31,7 +31,7 @@ export interface ListedArrangement {
 export interface Alias {
   operator: string;
   member: string;
-  /** The periods in which the declaration was in force, measured by the times of recording. */
+  /** The periods in which the declaration was in force. The bounds are recorded times, not effective times. */
   periods: { fromMs: bigint; untilMs: bigint | null; mode: (typeof MODES)[number] }[];
 }
 
@@ -48,14 +48,14 @@ function subject(aeo: number | undefined, prefix: Uint8Array, kind: string): Uin
   return String.fromCharCode(...(key.components[0] ?? [])) === kind ? key.components[1] : undefined;
 }
 
-function values<T>(records: StateRecord[], what: string, read: (reader: CborReader) => T): T[] {
+function decodeValues<T>(records: StateRecord[], what: string, read: (reader: CborReader) => T): T[] {
   return records.map(({ value }) => decode(value ?? new Uint8Array(), what, read));
 }
 
-/** Reads a list of structures that have `fields` fields each. */
-function structures<T>(reader: CborReader, fields: number, read: () => T): T[] {
+/** Reads a list of structures that have `fieldCount` fields each. */
+function readStructures<T>(reader: CborReader, fieldCount: number, read: () => T): T[] {
   return reader.list(() => {
-    reader.array(fields);
+    reader.array(fieldCount);
     return read();
   });
 }
@@ -75,7 +75,7 @@ export function arrangement(
 }
 
 export function arrangements(records: StateRecord[]): Arrangement[] {
-  return values(records, "an arrangement", readArrangement);
+  return decodeValues(records, "an arrangement", readArrangement);
 }
 
 /** Decodes the listing of one identifier's aliases; null if the listing is of something else. */
@@ -85,13 +85,15 @@ export function aliases(
   records: StateRecord[],
 ): Aliases | null {
   const tag = subject(aeo, prefix, "i");
-  return tag?.length === 32 ? { tag: toHex(tag), found: values(records, "an alias", readAlias) } : null;
+  return tag?.length === 32
+    ? { tag: toHex(tag), found: decodeValues(records, "an alias", readAlias) }
+    : null;
 }
 
 function readArrangement(reader: CborReader): Arrangement {
   reader.array(5);
   reader.text(); // id
-  const terms = reader.array(7, 8);
+  const termFieldCount = reader.array(7, 8);
   return {
     parties: reader.list(() => reader.text()),
     types: reader.list(() => reader.oneOf(TYPES)),
@@ -99,15 +101,15 @@ function readArrangement(reader: CborReader): Arrangement {
     needsConsent: reader.bool(),
     validFrom: reader.number(),
     validUntil: reader.nullable(() => reader.number()),
-    activations: structures(reader, 3, () => ({
+    activations: readStructures(reader, 3, () => ({
       a: reader.text(),
       b: reader.text(),
       from: reader.number(),
     })),
-    text: reader.optional(7, terms, () => toHex(reader.bytes(32))),
+    text: reader.optional(7, termFieldCount, () => toHex(reader.bytes(32))),
     proposedBy: reader.text(),
-    acceptances: structures(reader, 2, () => ({ member: reader.text(), acceptedMs: reader.u64() })),
-    departures: structures(reader, 3, () => ({
+    acceptances: readStructures(reader, 2, () => ({ member: reader.text(), acceptedMs: reader.u64() })),
+    departures: readStructures(reader, 3, () => ({
       member: reader.text(),
       effectiveMs: reader.u64(),
       recordedMs: reader.u64(),
@@ -122,7 +124,7 @@ function readAlias(reader: CborReader): Alias {
   const member = reader.text();
   reader.oneOf(MODES); // latest mode
   reader.nullable(() => reader.list(() => reader.text())); // published identifier
-  const periods = structures(reader, 3, () => ({
+  const periods = readStructures(reader, 3, () => ({
     fromMs: reader.u64(),
     untilMs: reader.nullable(() => reader.u64()),
     mode: reader.oneOf(MODES),

@@ -13,7 +13,7 @@ import type { Proven } from "./bundle.js";
 import { hasLeft } from "./former.js";
 import type { ProvenListing } from "./listing.js";
 
-/** The reasons for a decision, ordered from the farthest from eligibility to the closest. */
+/** The possible reasons for a decision. The later a reason appears, the closer the operator is to being eligible. */
 export const REASONS = [
   "unknown-mra",
   "member-not-party",
@@ -58,7 +58,9 @@ export interface BenefitQuestion {
   knownMs?: bigint;
 }
 
-/** The eligibility of one authorization at one party. Each of `types` is eligible in each of `roles`. */
+/**
+ * Whether one authorization is eligible for one party's benefits. Every combination of `types` and `roles` is eligible.
+ */
 export interface Eligibility extends Pick<Terms, "types" | "roles"> {
   party: string;
   issuer: string;
@@ -74,7 +76,7 @@ export interface Benefit {
   tag: string;
   /** The reason of the result that comes closest to eligibility. */
   reason: BenefitReason;
-  /** Whether the proof has all inputs. If not, an omitted authorization may be eligible. */
+  /** Whether the proof contains all data that the decision needs. If not, an omitted authorization may be eligible. */
   complete: boolean;
   results: Eligibility[];
 }
@@ -112,20 +114,22 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
       if (!mra || acceptedMs(mra, mra.proposedBy, query) === undefined) {
         return { mra: id, tag, reason: "unknown-mra", complete: true, results: [] };
       }
-      const declared = aliases.get(tag) ?? [];
-      const needed = declared.filter((it) => mra.parties.includes(it.member)).map((it) => it.operator);
-      const isListed = aliases.has(tag) && [tag, ...needed].every((it) => histories.has(it));
+      const declaredAliases = aliases.get(tag) ?? [];
+      const aliasTargets = declaredAliases
+        .filter((it) => mra.parties.includes(it.member))
+        .map((it) => it.operator);
+      const hasAllListings = aliases.has(tag) && [tag, ...aliasTargets].every((it) => histories.has(it));
       // If an alias links to a withheld operator, an incomplete proof cannot show eligibility: an omitted
       // listing may contain the withholding.
-      const mayBeDue = isListed || !isJoined;
-      const all = decide(mra, query, inputs, tag).filter((it) => it.reason !== "due" || mayBeDue);
+      const mayBeEligible = hasAllListings || !isJoined;
+      const all = decide(mra, query, inputs, tag).filter((it) => it.reason !== "due" || mayBeEligible);
       const unproven = mra.parties.filter((it) => removals.get(it) === "unproven");
       const results = all.filter(
         (it) =>
           REASONS.indexOf(it.reason) <= REASONS.indexOf("mra-ended") ||
           (!unproven.includes(it.party) && !unproven.includes(it.issuer)),
       );
-      const complete = isListed && results.length === all.length;
+      const complete = hasAllListings && results.length === all.length;
       return { mra: id, tag, reason: closest(results)?.reason ?? "unknown-operator", complete, results };
     });
   });
@@ -143,12 +147,12 @@ export function inputsOf(listings: ProvenListing[]): {
   const histories = new Map<string, Authorization[]>();
   const aliases = new Map<string, Alias[]>();
   const withholdings = new Map<string, Withholding[]>();
-  for (const { authorizations: listed, aliases: declared } of listings) {
+  for (const { authorizations: listed, aliases: declaredAliases } of listings) {
     if (listed?.operator && listed.member === null) {
       histories.set(listed.operator, listed.found);
       withholdings.set(listed.operator, listed.withholdings ?? []);
     }
-    if (declared) aliases.set(declared.tag, declared.found);
+    if (declaredAliases) aliases.set(declaredAliases.tag, declaredAliases.found);
   }
   return { histories, aliases, withholdings };
 }
@@ -163,29 +167,31 @@ function reachable(
   party: string | null,
   { effectiveMs, knownMs }: Times,
 ): Authorization[] {
-  const declared = aliases.get(tag) ?? [];
-  return unique([tag, ...declared.map((it) => it.operator)])
+  const declaredAliases = aliases.get(tag) ?? [];
+  return unique([tag, ...declaredAliases.map((it) => it.operator)])
     .sort()
     .flatMap((it) => histories.get(it) ?? [])
     .filter(
-      (it) => it.operator === tag || declared.some((alias) => aliasResolvesTo(alias, party, it, knownMs)),
+      (it) =>
+        it.operator === tag || declaredAliases.some((alias) => aliasResolvesTo(alias, party, it, knownMs)),
     )
     .filter((it) => it.standing(effectiveMs, knownMs));
 }
 
 /**
- * Returns the withholding decisions that apply to an authorization, grouped by ascending lookup tag. An
- * operator must not avoid a withholding through an alias, so this includes the decisions on `others`, the
- * authorizations that the queried `tags` resolve to. The exception is a holder that a supervisor has
- * released (`isReleased`).
+ * Returns the withholding decisions that apply to an authorization: one list per lookup tag, sorted by tag.
+ *
+ * `others` are the authorizations that the queried `tags` resolve to. Decisions on their holders are included, so that
+ * an operator cannot avoid a withholding through an alias. They are left out if a supervisor has exempted this holder
+ * (see `isReleased`).
  */
 export function governingAmong(
   { withholdings }: Inputs,
-  of: Authorization,
+  authorization: Authorization,
   { party, knownMs, tags }: { party: string; knownMs: bigint; tags: string[] },
   others: Authorization[],
 ): Withholding[][] {
-  const reachable = isReleased(of, party, knownMs) ? [] : others.map((it) => it.operator);
+  const reachable = isReleased(authorization, party, knownMs) ? [] : others.map((it) => it.operator);
   return unique([...tags, ...reachable])
     .sort()
     .map((it) => withholdings.get(it) ?? []);
@@ -194,26 +200,26 @@ export function governingAmong(
 /** Returns the withholding decisions that apply to an authorization in a query about one benefit. */
 export function governingOf(
   inputs: Inputs,
-  of: Authorization,
+  authorization: Authorization,
   { tag, party }: { tag: string; party: string },
   times: Times,
 ): Withholding[][] {
-  const issued = reachable(inputs, tag, party, times).filter((it) => it.member === of.member);
-  return governingAmong(inputs, of, { party, knownMs: times.knownMs, tags: [tag] }, issued);
+  const issued = reachable(inputs, tag, party, times).filter((it) => it.member === authorization.member);
+  return governingAmong(inputs, authorization, { party, knownMs: times.knownMs, tags: [tag] }, issued);
 }
 
-/** Whether an alias resolves to the authorization `to` for `party`. A null `party` means any member. */
+/** Whether an alias resolves to the `target` authorization for `party`. A null `party` means any member. */
 export function aliasResolvesTo(
   alias: Alias,
   party: string | null,
-  to: Authorization,
+  target: Authorization,
   knownMs: bigint,
 ): boolean {
   const period = alias.periods.find(
     (it) => it.fromMs <= knownMs && (it.untilMs === null || knownMs < it.untilMs),
   );
-  if (!period || alias.operator !== to.operator) return false;
-  return alias.member === (period.mode === "receiver" ? (party ?? alias.member) : to.member);
+  if (!period || alias.operator !== target.operator) return false;
+  return alias.member === (period.mode === "receiver" ? (party ?? alias.member) : target.member);
 }
 
 export function acceptedMs(
@@ -244,14 +250,16 @@ function decide(mra: Arrangement, query: ResolvedQuery, inputs: Inputs, tag: str
 export function evaluate(
   mra: Arrangement,
   pair: Pair,
-  of: Authorization | null,
+  authorization: Authorization | null,
   query: ResolvedQuery,
   governing: Withholding[][],
 ): Eligibility | undefined {
-  const status = of?.standing(query.effectiveMs, query.knownMs) ?? null;
+  const status = authorization?.standing(query.effectiveMs, query.knownMs) ?? null;
   const { types, roles } = status?.terms ?? mra;
   const start = inForce(mra, pair, query);
-  const decision = of ? decidingWithholding(of, pair[0], query, governing) : undefined;
+  const decision = authorization
+    ? decidingWithholding(authorization, pair[0], query, governing)
+    : undefined;
   const answers = specifiedOrAll(query.type, types).flatMap((type) =>
     specifiedOrAll(query.role, roles).map((role) => {
       const outcome = typeof start === "bigint" ? checkTerms(mra, start, status, type, role) : start;
@@ -260,24 +268,25 @@ export function evaluate(
     }),
   );
   const best = closest(answers);
-  const due = answers.filter((it) => it.reason === "due");
+  const eligibleAnswers = answers.filter((it) => it.reason === "due");
   return (
     best && {
       party: pair[0],
       issuer: pair[1],
-      number: of?.number ?? null,
+      number: authorization?.number ?? null,
       reason: best.reason,
       sinceMs: sinceFor(query, best, status),
-      types: unique(due.map((it) => it.type)),
-      roles: unique(due.map((it) => it.role)),
+      types: unique(eligibleAnswers.map((it) => it.type)),
+      roles: unique(eligibleAnswers.map((it) => it.role)),
     }
   );
 }
 
 /**
- * Returns the time since which a result has applied. If the query omits the type or role, the
- * authorization's terms supply it. A refusal of that type or role then starts no earlier than those terms,
- * because earlier terms may have been eligible.
+ * Returns the time since which a result has applied.
+ *
+ * If the query omits the type or role, it is taken from the authorization's terms. A refusal of that type or role
+ * cannot predate those terms, because the operator may have been eligible under earlier ones.
  */
 function sinceFor(
   query: ResolvedQuery,
@@ -291,7 +300,7 @@ function sinceFor(
   return status.termsMs <= query.effectiveMs ? latest(sinceMs ?? 0n, status.termsMs) : null;
 }
 
-/** Applies the party's decision to a benefit that is otherwise due. */
+/** Applies the party's withholding decision to an outcome. Only an eligible outcome is affected. */
 function afterWithholding([reason, sinceMs]: Outcome, decision: Withholding | undefined): Outcome {
   if (reason !== "due" || !decision) return [reason, sinceMs];
   const { action, effectiveMs } = decision;
@@ -304,19 +313,20 @@ function inForce(mra: Arrangement, pair: Pair, query: ResolvedQuery): bigint | O
   if (!mra.parties.includes(pair[1])) return ["partner-not-party", null];
   const accepted = pair.flatMap((it) => acceptedMs(mra, it, query) ?? []);
   if (accepted.length < 2) return ["mra-not-accepted", null];
-  const own = mra.activations.find(({ a, b }) => pair.includes(a) && pair.includes(b));
-  const start = BigInt(own?.from ?? mra.validFrom) * DAY_MS;
+  const activation = mra.activations.find(({ a, b }) => pair.includes(a) && pair.includes(b));
+  const start = BigInt(activation?.from ?? mra.validFrom) * DAY_MS;
   if (query.effectiveMs < start) return ["mra-not-yet-in-force", null];
-  const left = mra.departures
+  const departureTimes = mra.departures
     .filter((it) => pair.includes(it.member) && it.recordedMs <= query.knownMs)
     .map((it) => it.effectiveMs);
-  const ends = mra.validUntil === null ? left : [...left, BigInt(mra.validUntil + 1) * DAY_MS];
-  const removed = pair
+  const ends =
+    mra.validUntil === null ? departureTimes : [...departureTimes, BigInt(mra.validUntil + 1) * DAY_MS];
+  const removalTimes = pair
     .map((it) => query.removals.get(it))
     .filter((it) => hasLeft(it, query.effectiveMs, query.knownMs));
-  if (ends.some((it) => it <= query.effectiveMs)) return ["mra-ended", earliest(...ends, ...removed)];
-  if (left.some((it) => it <= latest(...accepted))) return ["mra-not-accepted", null];
-  return removed.length > 0 ? ["mra-ended", earliest(...removed)] : start;
+  if (ends.some((it) => it <= query.effectiveMs)) return ["mra-ended", earliest(...ends, ...removalTimes)];
+  if (departureTimes.some((it) => it <= latest(...accepted))) return ["mra-not-accepted", null];
+  return removalTimes.length > 0 ? ["mra-ended", earliest(...removalTimes)] : start;
 }
 
 function checkTerms(

@@ -22,8 +22,8 @@ import type { Pin, Trust } from "./trust.js";
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 const ANSWER_LABELS = ["precinto/answer/1", "precinto/answer/2"];
 /**
- * The hash's domain separation tag for each file label. All versions have the same body format. A later
- * version exists only so that older verifiers refuse files with entries that they do not understand.
+ * Maps each file label to the domain separation tag of the file's hash. All versions have the same body format. Later
+ * versions exist only to make older verifiers refuse entries that they do not understand.
  */
 const TAGS = new Map([
   ["precinto/proof/1", "precinto/proof"],
@@ -49,7 +49,7 @@ export interface Proven {
    * proof.
    */
   signersReplaced: Replacement | null;
-  /** The issuers and parties that have left the network, or may have. */
+  /** The issuers and parties that have left the network, or whose membership the bundle does not prove. */
   removals: ReadonlyMap<string, Removal>;
   claims: (ProvenTransaction | ProvenListing)[];
   /** The disclosed fields of a private record, with the record's version; null if none are disclosed. */
@@ -107,9 +107,13 @@ export function verify(file: Uint8Array, trust: Trust, options: { lookupKey?: Ui
   }
   if (lookupKey && "tag" in subject) checkTag(lookupKey, subject.tag, subject.identifier);
   const answer = answerOf(proven, question, lookupKey !== undefined);
-  const { authorization: of, tie } = answer;
-  const isOwn = "tag" in subject && of?.operator === subject.tag && tie !== "published" && !lookupKey;
-  if (isOwn && of.standing(question.effectiveMs, question.knownMs)?.terms.identifier) {
+  const { authorization, tie } = answer;
+  const hasUnconfirmedIdentifier =
+    "tag" in subject && authorization?.operator === subject.tag && tie !== "published" && !lookupKey;
+  if (
+    hasUnconfirmedIdentifier &&
+    authorization.standing(question.effectiveMs, question.knownMs)?.terms.identifier
+  ) {
     throw new Refused("unproven", "the question names another identifier than the authorization publishes");
   }
   return { ...proven, question, answer };
@@ -168,12 +172,12 @@ export function shorten(file: Uint8Array): Uint8Array {
 
 /** Returns the listed record version to which the disclosed fields belong. */
 function versionOf({ commitment, schema }: Disclosure, claims: Proven["claims"]): RecordVersion {
-  const listed = claims.flatMap((claim) =>
+  const listedVersions = claims.flatMap((claim) =>
     claim.kind === "listing"
       ? (claim.versions ?? claim.records.flatMap((record) => versionsOf(record)))
       : [],
   );
-  const found = listed.find((it) => equal(it.commitment, commitment) && equal(it.schema, schema));
+  const found = listedVersions.find((it) => equal(it.commitment, commitment) && equal(it.schema, schema));
   if (found !== undefined) return found;
   throw new Refused("unproven", "the disclosed fields do not belong to any record in the bundle");
 }
@@ -204,16 +208,16 @@ function unwrap(file: Uint8Array): { label: string; tag: string; body: Uint8Arra
 }
 
 export function readBundle(reader: CborReader): Bundle {
-  const fields = reader.array(3, 4);
+  const fieldCount = reader.array(3, 4);
   const seals = reader.list(() => readSeal(reader));
   const head = readHead(reader);
   const claims = reader.list(() =>
     reader.variant<Claim>([1, () => readTransactionClaim(reader)], [1, () => readListingClaim(reader)]),
   );
-  claims.slice(1).forEach((claim, at) => {
-    if (!isBefore(claims[at] as Claim, claim)) reader.fail("claims out of order");
+  claims.slice(1).forEach((claim, index) => {
+    if (!isBefore(claims[index] as Claim, claim)) reader.fail("claims out of order");
   });
-  const disclosure = reader.optional(3, fields, () => readDisclosure(reader));
+  const disclosure = reader.optional(3, fieldCount, () => readDisclosure(reader));
   return { seals, head, claims, disclosure };
 }
 

@@ -6,10 +6,10 @@ export { bytesToHex as toHex, sha256, utf8ToBytes as utf8 };
 /** Concatenates `parts`. It takes an array, because the number of arguments in a call is limited. */
 export function concat(parts: readonly Uint8Array[]): Uint8Array {
   const result = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
-  let at = 0;
+  let offset = 0;
   for (const part of parts) {
-    result.set(part, at);
-    at += part.length;
+    result.set(part, offset);
+    offset += part.length;
   }
   return result;
 }
@@ -34,9 +34,9 @@ export function uint(value: bigint | number, width: 1 | 2 | 4 | 8): Uint8Array {
 
 /** Compares bytes lexicographically, for sorting. A prefix sorts before the longer value. */
 export function compare(a: Uint8Array, b: Uint8Array): number {
-  const shared = Math.min(a.length, b.length);
-  for (let at = 0; at < shared; at += 1) {
-    const difference = (a[at] ?? 0) - (b[at] ?? 0);
+  const commonLength = Math.min(a.length, b.length);
+  for (let offset = 0; offset < commonLength; offset += 1) {
+    const difference = (a[offset] ?? 0) - (b[offset] ?? 0);
     if (difference !== 0) return difference;
   }
   return a.length - b.length;

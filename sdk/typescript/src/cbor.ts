@@ -27,7 +27,7 @@ export class CborReader {
   readonly #bytes: Uint8Array;
   readonly #what: string;
   readonly #reason: Reason;
-  #at = 0;
+  #offset = 0;
 
   constructor(bytes: Uint8Array, what: string, reason: Reason) {
     this.#bytes = bytes;
@@ -37,26 +37,26 @@ export class CborReader {
 
   /** Refuses the input, with the current offset in the error message. */
   fail(problem: string): never {
-    throw new Refused(this.#reason, `${this.#what}, byte ${this.#at}: ${problem}`);
+    throw new Refused(this.#reason, `${this.#what}, byte ${this.#offset}: ${problem}`);
   }
 
   #take(length: number): Uint8Array {
-    if (length > this.#bytes.length - this.#at) this.fail("unexpected end of data");
-    this.#at += length;
-    return this.#bytes.subarray(this.#at - length, this.#at);
+    if (length > this.#bytes.length - this.#offset) this.fail("unexpected end of data");
+    this.#offset += length;
+    return this.#bytes.subarray(this.#offset - length, this.#offset);
   }
 
   #argument(major: number): bigint {
-    const initial = this.#bytes[this.#at];
+    const initial = this.#bytes[this.#offset];
     if (initial === undefined) this.fail("unexpected end of data");
     if (initial >> 5 !== major) this.fail(`${NAMES[major]} is expected`);
-    const short = initial & 31;
-    const smallest = SMALLEST[short - 24];
-    if (short >= 24 && smallest === undefined) this.fail("a definite length is expected");
-    this.#at += 1;
-    if (smallest === undefined) return BigInt(short);
+    const additionalInfo = initial & 31;
+    const smallest = SMALLEST[additionalInfo - 24];
+    if (additionalInfo >= 24 && smallest === undefined) this.fail("a definite length is expected");
+    this.#offset += 1;
+    if (smallest === undefined) return BigInt(additionalInfo);
     let value = 0n;
-    for (const byte of this.#take(1 << (short - 24))) value = (value << 8n) | BigInt(byte);
+    for (const byte of this.#take(1 << (additionalInfo - 24))) value = (value << 8n) | BigInt(byte);
     if (value < smallest) this.fail("the shortest encoding is expected");
     return value;
   }
@@ -64,7 +64,7 @@ export class CborReader {
   #length(major: number): number {
     const length = this.#argument(major);
     // Each element takes at least one byte, so the length cannot exceed the remaining input.
-    if (length > BigInt(this.#bytes.length - this.#at)) this.fail("unexpected end of data");
+    if (length > BigInt(this.#bytes.length - this.#offset)) this.fail("unexpected end of data");
     return Number(length);
   }
 
@@ -122,8 +122,8 @@ export class CborReader {
   }
 
   #skip(byte: number): boolean {
-    const found = this.#bytes[this.#at] === byte;
-    if (found) this.#at += 1;
+    const found = this.#bytes[this.#offset] === byte;
+    if (found) this.#offset += 1;
     return found;
   }
 
@@ -140,7 +140,7 @@ export class CborReader {
   /** Reads an array of any length, and calls `read` for each element. */
   list<T>(read: () => T): T[] {
     const items: T[] = [];
-    for (let left = this.#length(ARRAY); left > 0; left -= 1) items.push(read());
+    for (let remaining = this.#length(ARRAY); remaining > 0; remaining -= 1) items.push(read());
     return items;
   }
 
@@ -157,7 +157,7 @@ export class CborReader {
 
   /** Reads a string, a safe integer, a boolean, null, an empty array or an empty map. */
   scalar(): Scalar {
-    const initial = this.#bytes[this.#at] ?? this.fail("unexpected end of data");
+    const initial = this.#bytes[this.#offset] ?? this.fail("unexpected end of data");
     if (initial >> 5 === TEXT) return this.text();
     if (initial >> 5 === UNSIGNED) return this.number(Number.MAX_SAFE_INTEGER);
     if (initial >> 5 === NEGATIVE) {
@@ -171,9 +171,9 @@ export class CborReader {
 
   /** Skips one item, including any nested items. */
   skip(): void {
-    for (let left = 1; left > 0; left -= 1) {
-      const major = (this.#bytes[this.#at] ?? this.fail("unexpected end of data")) >> 5;
-      if (major === ARRAY) left += this.#length(ARRAY);
+    for (let remaining = 1; remaining > 0; remaining -= 1) {
+      const major = (this.#bytes[this.#offset] ?? this.fail("unexpected end of data")) >> 5;
+      if (major === ARRAY) remaining += this.#length(ARRAY);
       else if (major === BYTES) this.bytes();
       else this.scalar();
     }
@@ -181,22 +181,22 @@ export class CborReader {
 
   /** Reads exactly these bytes, and refuses any others. */
   literal(bytes: Uint8Array, what: string): void {
-    if (!startsWith(this.#bytes.subarray(this.#at), bytes)) this.fail(`${what} is expected`);
-    this.#at += bytes.length;
+    if (!startsWith(this.#bytes.subarray(this.#offset), bytes)) this.fail(`${what} is expected`);
+    this.#offset += bytes.length;
   }
 
   /**
    * Calls `read`, and returns its value with the consumed bytes, which are the value's canonical encoding.
    */
   encoded<T>(read: () => T): [T, Uint8Array] {
-    const start = this.#at;
+    const start = this.#offset;
     const value = read();
-    return [value, this.#bytes.subarray(start, this.#at)];
+    return [value, this.#bytes.subarray(start, this.#offset)];
   }
 
   /** Refuses the input if any bytes remain. */
   end(): void {
-    if (this.#at !== this.#bytes.length) this.fail("unexpected trailing bytes");
+    if (this.#offset !== this.#bytes.length) this.fail("unexpected trailing bytes");
   }
 }
 

@@ -39,7 +39,7 @@ export function readSeal(reader: CborReader): Seal {
 }
 
 const trustedSeals = ({ seals = [] }: Trust): Seal[] =>
-  seals.map(({ seal }, at) => decode(seal, `seals[${at}] of the trust file`, readSeal, "trust"));
+  seals.map(({ seal }, index) => decode(seal, `seals[${index}] of the trust file`, readSeal, "trust"));
 
 const requiredMembers = (set: SignerSet, { members }: Trust): number =>
   Math.max(1, members ?? majority(set));
@@ -68,56 +68,63 @@ export function newestSigners(trust: Trust): SignerSet {
 }
 
 /** Returns the trust file's seals or the bundle's, whichever list is longer. */
-function merge(carried: Seal[], trust: Trust): Seal[] {
+function merge(bundleSeals: Seal[], trust: Trust): Seal[] {
   const trusted = trustedSeals(trust);
-  const other = carried.find((it, at) => !equal(it.encoded, (trusted[at] ?? it).encoded));
-  if (other) {
-    const problem = `the seal of signer set ${other.next.version} differs from the trust file's`;
+  const conflictingSeal = bundleSeals.find(
+    (it, index) => !equal(it.encoded, (trusted[index] ?? it).encoded),
+  );
+  if (conflictingSeal) {
+    const problem = `the seal of signer set ${conflictingSeal.next.version} differs from the trust file's`;
     throw new Refused("outdated", `${problem}; after a recovery, get a current trust file`);
   }
-  return carried.length > trusted.length ? carried : trusted;
+  return bundleSeals.length > trusted.length ? bundleSeals : trusted;
 }
 
-/**
- * Checks that the signer set in force at the head's block signed the head. `carried` are the bundle's
- * seals.
- */
+/** Checks that the head was signed by the signer set in force at its block. */
 export function checkSigners(
   head: Head,
-  carried: Seal[],
+  bundleSeals: Seal[],
   trust: Trust,
 ): { signers: SignerSet; root: Uint8Array; signedBy: Cosigner[]; replaced: Replacement | null } {
   const { block } = head;
   checkChannel(head, trust);
-  const seals = merge(carried, trust);
-  const all = verifySeals(seals, trust);
-  const position = carried.length || Math.max(0, Number(block.signerSetVersion - trust.signers.version));
-  const signers = all[position];
-  if (signers === undefined) throw new NeedsSeals(block.signerSetVersion, all.length);
+  const seals = merge(bundleSeals, trust);
+  const signerSets = verifySeals(seals, trust);
+  const position =
+    bundleSeals.length || Math.max(0, Number(block.signerSetVersion - trust.signers.version));
+  const signers = signerSets[position];
+  if (signers === undefined) throw new NeedsSeals(block.signerSetVersion, signerSets.length);
   seals
     .slice(0, position)
-    .forEach((it, at) => requireMembers(it.head, requiredMembers(all[at] as SignerSet, trust)));
+    .forEach((it, index) =>
+      requireMembers(it.head, requiredMembers(signerSets[index] as SignerSet, trust)),
+    );
   const { root, signedBy } = checkHead(head, signers, trust, requiredMembers(signers, trust));
-  const end = trust.seals?.[position];
-  if (end && (block.height >= end.height || block.timeMs >= end.timeMs)) {
-    const replaced = `signer set ${signers.version} was replaced in block ${end.height}`;
+  const replacingSeal = trust.seals?.[position];
+  if (replacingSeal && (block.height >= replacingSeal.height || block.timeMs >= replacingSeal.timeMs)) {
+    const replaced = `signer set ${signers.version} was replaced in block ${replacingSeal.height}`;
     throw new Refused("signatures", `${replaced}, and cannot sign for that or a later height or time`);
   }
   if (seals.some((it) => it.head.block.epoch > block.epoch && it.head.size <= head.size)) {
     throw new Refused("outdated", `a recovery abandoned this part of the log of epoch ${block.epoch}`);
   }
-  checkPin(all.slice(0, position + 1), head.size, root, trust);
-  return { signers, root, signedBy, replaced: end ? { height: end.height, timeMs: end.timeMs } : null };
+  checkPin(signerSets.slice(0, position + 1), head.size, root, trust);
+  return {
+    signers,
+    root,
+    signedBy,
+    replaced: replacingSeal ? { height: replacingSeal.height, timeMs: replacingSeal.timeMs } : null,
+  };
 }
 
 function checkPin(sets: SignerSet[], size: bigint, root: Uint8Array, { pin, linked }: Trust): void {
   if (pin === null || linked?.some((it) => it.size === size && equal(it.root, root))) return;
-  const older = (problem: string): Refused =>
+  const outdatedError = (problem: string): Refused =>
     new Refused("outdated", `${problem}; precinto trust --link can link an older proof to the pin`);
   if (!sets.some((it) => it.version === pin.version && equal(signerSetHash(it), pin.signers))) {
-    throw older(`the bundle lacks the pinned signer set ${pin.version}`);
+    throw outdatedError(`the bundle lacks the pinned signer set ${pin.version}`);
   }
-  if (size < pin.size) throw older(`the log has ${size} leaves, but the pin has ${pin.size}`);
+  if (size < pin.size) throw outdatedError(`the log has ${size} leaves, but the pin has ${pin.size}`);
   if (pin.root && size === pin.size && !equal(root, pin.root)) {
     throw new Refused("outdated", "the log has the same size as the pin but a different root");
   }

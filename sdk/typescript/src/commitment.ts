@@ -63,8 +63,8 @@ export function commitmentOf(
  * @throws {Refused} if the disclosure is malformed or does not match the commitment
  */
 export function verifyDisclosure(disclosure: Uint8Array, commitment: Uint8Array): Disclosure {
-  const shown = decode(disclosure, "the disclosure", readDisclosure);
-  if (equal(shown.commitment, commitment)) return shown;
+  const decoded = decode(disclosure, "the disclosure", readDisclosure);
+  if (equal(decoded.commitment, commitment)) return decoded;
   throw new Refused("unproven", "the disclosure does not belong to this record, or was modified");
 }
 
@@ -75,10 +75,10 @@ export function readDisclosure(reader: CborReader): Disclosure {
   const schema = reader.bytes(32);
   const leaves = reader.number();
   if (!isPowerOfTwo(leaves) || leaves > MAX_FIELDS) reader.fail(`invalid number of leaves: ${leaves}`);
-  const shown = reader.list(() => readDisclosedField(reader));
-  checkOrder(shown, leaves, reader);
+  const disclosedFields = reader.list(() => readDisclosedField(reader));
+  checkOrder(disclosedFields, leaves, reader);
   const root = rootFrom(
-    shown,
+    disclosedFields,
     leaves,
     reader.list(() => reader.bytes(32)),
   );
@@ -86,7 +86,7 @@ export function readDisclosure(reader: CborReader): Disclosure {
     recordType,
     schema,
     mostFields: leaves,
-    fields: new Map(shown.map(({ pointer, value }) => [pointer, value])),
+    fields: new Map(disclosedFields.map(({ pointer, value }) => [pointer, value])),
     commitment: commitment(recordType, schema, leaves, root ?? reader.fail("wrong number of hashes")),
   };
 }
@@ -98,18 +98,18 @@ function readDisclosedField(reader: CborReader): DisclosedField {
   reader.array(2);
   const pointer = reader.text();
   const value = reader.scalar();
-  const unfit = fieldProblem(pointer, value);
-  if (unfit !== null) reader.fail(`invalid field: ${unfit}`);
+  const problem = fieldProblem(pointer, value);
+  if (problem !== null) reader.fail(`invalid field: ${problem}`);
   return { index, pointer, value, leaf: fieldLeaf(salt, pointer, value) };
 }
 
 /** Checks that the indices and pointers ascend, and that no field is nested in another. */
-function checkOrder(shown: DisclosedField[], leaves: number, reader: CborReader): void {
-  const last = shown.at(-1);
+function checkOrder(disclosedFields: DisclosedField[], leaves: number, reader: CborReader): void {
+  const last = disclosedFields.at(-1);
   if (last === undefined || last.index >= leaves) reader.fail("fields of the record are expected");
-  const pointers = new Set(shown.map(({ pointer }) => pointer));
-  shown.forEach(({ index, pointer }, at) => {
-    const before = shown[at - 1];
+  const pointers = new Set(disclosedFields.map(({ pointer }) => pointer));
+  disclosedFields.forEach(({ index, pointer }, at) => {
+    const before = disclosedFields[at - 1];
     if (before && (before.index >= index || compare(utf8(before.pointer), utf8(pointer)) >= 0))
       reader.fail("fields out of order");
     const names = pointer.split("/");
@@ -122,27 +122,31 @@ function checkOrder(shown: DisclosedField[], leaves: number, reader: CborReader)
  * Computes the Merkle root from the disclosed fields and the sibling `hashes`; null if there are too few or
  * too many hashes.
  */
-function rootFrom(shown: DisclosedField[], leaves: number, hashes: Uint8Array[]): Uint8Array | null {
-  let level = shown.map(({ index, leaf }) => ({ index, hash: leafHash(leaf) }));
-  let used = 0;
+function rootFrom(
+  disclosedFields: DisclosedField[],
+  leaves: number,
+  hashes: Uint8Array[],
+): Uint8Array | null {
+  let level = disclosedFields.map(({ index, leaf }) => ({ index, hash: leafHash(leaf) }));
+  let usedHashes = 0;
   for (let width = leaves; width > 1; width /= 2) {
-    const above: typeof level = [];
+    const parentLevel: typeof level = [];
     for (let at = 0; at < level.length; at += 1) {
       const { index, hash } = level[at] as (typeof level)[0];
       const next = level[at + 1];
       const isPair = index % 2 === 0 && next?.index === index + 1;
-      const sibling = isPair ? next.hash : hashes[used];
+      const sibling = isPair ? next.hash : hashes[usedHashes];
       if (sibling === undefined) return null;
       if (isPair) at += 1;
-      else used += 1;
-      above.push({
+      else usedHashes += 1;
+      parentLevel.push({
         index: Math.floor(index / 2),
         hash: index % 2 === 0 ? nodeHash(hash, sibling) : nodeHash(sibling, hash),
       });
     }
-    level = above;
+    level = parentLevel;
   }
-  return used === hashes.length ? (level[0]?.hash ?? null) : null;
+  return usedHashes === hashes.length ? (level[0]?.hash ?? null) : null;
 }
 
 function fieldLeaf(salt: Uint8Array, pointer: string, value: Scalar): Uint8Array {

@@ -23,11 +23,11 @@ export interface Holder {
 /**
  * Returns the holders that the disclosures describe.
  *
- * @throws {Refused} unless each disclosure is of a current record that the claims list
+ * @throws {Refused} if a disclosure does not match any current record in `claims`
  */
 export function checkDetails(details: Disclosure[], claims: Proven["claims"], trust: Trust): Holder[] {
   if (details.length === 0) return [];
-  const listed = claims.flatMap((claim) => {
+  const currentVersions = claims.flatMap((claim) => {
     if (claim.kind !== "listing") return [];
     const { contract, parts } = describeKey(claim.prefix, trust);
     const [record, ...more] = claim.records;
@@ -36,8 +36,10 @@ export function checkDetails(details: Disclosure[], claims: Proven["claims"], tr
     return versionsOf(record).flatMap((version) => (version.withdrawn ? [] : { version, number }));
   });
   return details.flatMap(({ recordType, commitment, fields }) => {
-    const found = listed.filter((it) => recordType === "aeo" && equal(it.version.commitment, commitment));
-    if (found.length === 0) {
+    const matches = currentVersions.filter(
+      (it) => recordType === "aeo" && equal(it.version.commitment, commitment),
+    );
+    if (matches.length === 0) {
       throw new Refused("unproven", "the issuer's details do not belong to a current record in the bundle");
     }
     const text = (pointer: string): string | null => {
@@ -50,7 +52,7 @@ export function checkDetails(details: Disclosure[], claims: Proven["claims"], tr
       const value = text(`${item}/value`);
       return item && scheme !== null && value !== null ? [[scheme, value]] : [];
     });
-    return found.flatMap(({ version, number }) =>
+    return matches.flatMap(({ version, number }) =>
       typeof number === "string"
         ? { issuer: version.member, number, name: text("/names/0/name"), identifiers }
         : [],
@@ -58,11 +60,16 @@ export function checkDetails(details: Disclosure[], claims: Proven["claims"], tr
   });
 }
 
-export function holderOf(holders: Holder[], of: { member: string; number: string }): Holder | null {
-  return holders.find((it) => it.issuer === of.member && it.number === of.number) ?? null;
+export function holderOf(
+  holders: Holder[],
+  authorization: { member: string; number: string },
+): Holder | null {
+  return (
+    holders.find((it) => it.issuer === authorization.member && it.number === authorization.number) ?? null
+  );
 }
 
-/** Whether an entry is a spelling of a disclosed identifier. Separators in the identifier are ignored. */
+/** Whether the text `entry` matches a disclosed identifier. Separators in the identifier are ignored. */
 export function matchesDisclosed(entry: string, [scheme, value]: Identifier): boolean {
   return matchesIdentifier(entry, scheme, normalizeEntry(value).replace(/[ .-]/g, ""));
 }

@@ -78,20 +78,21 @@ export function readFields(document: string): Map<string, Scalar> {
 
 /** Splits valid JSON into tokens, without commas and colons. */
 function* tokens(json: string): Generator<string> {
-  const isAt = (characters: string): boolean => at < json.length && characters.includes(json.charAt(at));
-  let at = 0;
-  while (at < json.length) {
-    const start = at;
-    at += 1;
+  const isAt = (characters: string): boolean =>
+    offset < json.length && characters.includes(json.charAt(offset));
+  let offset = 0;
+  while (offset < json.length) {
+    const start = offset;
+    offset += 1;
     if (json[start] === '"') {
-      while (!isAt('"')) at += isAt("\\") ? 2 : 1;
-      at += 1;
+      while (!isAt('"')) offset += isAt("\\") ? 2 : 1;
+      offset += 1;
     } else if (" \t\n\r,:".includes(json.charAt(start))) {
       continue;
     } else if (!"{}[]".includes(json.charAt(start))) {
-      while (at < json.length && !isAt(" \t\n\r,:{}[]")) at += 1;
+      while (offset < json.length && !isAt(" \t\n\r,:{}[]")) offset += 1;
     }
-    yield json.slice(start, at);
+    yield json.slice(start, offset);
   }
 }
 
@@ -155,10 +156,10 @@ class FieldCollector {
   }
 
   #scalar(pointer: string, token: string): void {
-    const number = /^[-0-9]/.test(token);
+    const isNumber = /^[-0-9]/.test(token);
     // -0 becomes 0.
-    const value = number ? Number(token) + 0 : (JSON.parse(token) as Scalar);
-    const unfit = (number ? numberProblem(token) : textProblem(value)) ?? fieldProblem(pointer, value);
+    const value = isNumber ? Number(token) + 0 : (JSON.parse(token) as Scalar);
+    const unfit = (isNumber ? numberProblem(token) : textProblem(value)) ?? fieldProblem(pointer, value);
     if (unfit !== null) this.refuse(pointer, unfit);
     else this.fields.set(pointer, value);
   }

@@ -1,11 +1,11 @@
-/** The subjects of events whose payloads the HTTP API does not decode. */
+/** Extracts the subject from event payloads that the HTTP API returns undecoded. */
 import { toHex } from "./bytes.js";
 import { CborReader } from "./cbor.js";
 import { unlessRefused } from "./refused.js";
 
 export type EventSubject =
   | { kind: "agreement"; id: string }
-  /** The owner of a common table is the empty text. */
+  /** For a common table, `owner` is the empty string. */
   | { kind: "table"; owner: string; name: string }
   | { kind: "document"; digest: string };
 

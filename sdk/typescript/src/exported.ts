@@ -22,7 +22,17 @@ const CONTRACTS: Record<RecordType, string> = {
   model: "models",
 };
 const FORMAT = "precinto/record/1";
-const NAMES = ["format", "type", "member", "id", "version", "record", "secret", "disclosure", "proof"];
+const FIELD_NAMES = [
+  "format",
+  "type",
+  "member",
+  "id",
+  "version",
+  "record",
+  "secret",
+  "disclosure",
+  "proof",
+];
 
 /** A field in which a document differs from the notarized record. */
 export interface Difference {
@@ -52,10 +62,10 @@ function refuse(problem: string): never {
 }
 
 /**
- * The source text of each member of a JSON object. `JSON.parse` would hide repeated names and round
- * numbers.
+ * Returns the source text of each top-level property of a JSON object. `JSON.parse` is not enough, because it hides
+ * duplicate keys and rounds numbers.
  */
-function members(json: string): Map<string, string> {
+function rawProperties(json: string): Map<string, string> {
   try {
     JSON.parse(json);
   } catch {
@@ -73,7 +83,7 @@ function members(json: string): Map<string, string> {
     } else if (depth === 1 && token === ":") start = index + 1;
     else if (depth === 1 && name === undefined) {
       name = JSON.parse(token) as string;
-      if (found.has(name) || !NAMES.includes(name))
+      if (found.has(name) || !FIELD_NAMES.includes(name))
         refuse(`the field ${token.slice(0, 64)} is unknown or repeated`);
     }
     if (token === "{" || token === "[") depth += 1;
@@ -83,14 +93,13 @@ function members(json: string): Map<string, string> {
 }
 
 /**
- * Verifies the text of a file from `precinto record export`. The trust file must name the record's
- * contract.
+ * Verifies the text of a file from `precinto record export`. The trust file must list the record's contract.
  *
- * @throws {Refused} unless the document is complete and unchanged; an `AlteredRecord` lists the changed
- * fields
+ * @throws {Refused} unless the document is complete and unchanged
+ * @throws {AlteredRecord} with the changed fields, if the document was modified
  */
 export function verifyExported(json: string, trust: Trust): { proven: Proven; exported: Exported } {
-  const file = members(json);
+  const file = rawProperties(json);
   const source = (name: string): string => file.get(name) ?? refuse(`the field ${name} is missing`);
   const value = (name: string): unknown => JSON.parse(source(name));
   function base64(name: string): Uint8Array {

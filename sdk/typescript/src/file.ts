@@ -7,8 +7,8 @@ import { BrokenScan, NeedsSeals, Refused } from "./refused.js";
 import type { Trust } from "./trust.js";
 
 /**
- * The size limit for all files except list proofs. A proof has at most 4 MiB, and an exported record also
- * contains its document twice.
+ * The size limit for all files except list proofs. It allows for an exported record, which contains a proof of up to 4
+ * MiB and two copies of the document.
  */
 export const MAX_MEGABYTES = 20;
 
@@ -52,19 +52,19 @@ export async function checkFile(
   trust: Trust,
   options: ListOptions = {},
 ): Promise<Checked> {
-  const first = async (length: number) => new Uint8Array(await file.slice(0, length).arrayBuffer());
+  const readPrefix = async (length: number) => new Uint8Array(await file.slice(0, length).arrayBuffer());
   let kind: FileKind = "unknown";
   try {
-    const start = await first(256);
+    const start = await readPrefix(256);
     kind = KINDS.find(([, pattern]) => pattern.test(String.fromCharCode(...start)))?.[0] ?? "unknown";
     if (isListProof(start)) {
-      const list = await verifyList(await first(MAX_LIST_BYTES + 1), trust, options);
+      const list = await verifyList(await readPrefix(MAX_LIST_BYTES + 1), trust, options);
       return { kind, result: "verified", list };
     }
     if (!["proof", "list", "unknown"].includes(kind))
       return { kind, result: "not-checked", cause: "unsupported" };
     if (file.size > MAX_MEGABYTES * 1e6) return { kind, result: "not-checked", cause: "large" };
-    const bytes = await first(file.size);
+    const bytes = await readPrefix(file.size);
     const text = kind === "unknown" ? new TextDecoder().decode(bytes) : "";
     if (/"format"\s*:\s*"precinto\/record\/1"/.test(text)) {
       kind = "record";

@@ -1,4 +1,4 @@
-/** Former members: what a bundle shows about the removal of the members that it names. */
+/** Determines whether the members that a bundle mentions have been removed from the network. */
 import { equal } from "./bytes.js";
 import { decode } from "./cbor.js";
 import type { ProvenListing, StateRecord } from "./listing.js";
@@ -6,8 +6,8 @@ import type { SignerSet } from "./signers.js";
 import { GOVERNANCE, parseKey } from "./state.js";
 
 /**
- * The time at which a member was removed from the network. "unproven": the member is not in the signer set,
- * and the bundle lacks the listing that would show whether it was removed.
+ * The time at which a member was removed from the network. The value is "unproven" if the member is not in the signer
+ * set and the bundle does not show whether it was removed.
  */
 export type Removal = bigint | "unproven";
 
@@ -44,19 +44,19 @@ export function formerMember(prefix: Uint8Array, records: StateRecord[]): Former
 /** Sets `issuerLeft` of the listings' authorizations and documents, and returns all removals by member. */
 export function applyRemovals(listings: ProvenListing[], { signers }: SignerSet): Map<string, Removal> {
   const removals = new Map<string, Removal>();
-  const proven = new Set(signers.map((it) => it.member));
+  const provenMembers = new Set(signers.map((it) => it.member));
   for (const { member, removedMs } of listings.flatMap((it) => it.formerMember ?? [])) {
-    proven.add(member);
+    provenMembers.add(member);
     if (removedMs !== null) removals.set(member, removedMs);
   }
   function applyRemoval(member: string, ...issued: ({ issuerLeft?: Removal } | undefined)[]): void {
-    if (!proven.has(member)) removals.set(member, "unproven");
+    if (!provenMembers.has(member)) removals.set(member, "unproven");
     const removal = removals.get(member);
     for (const it of issued) if (it && removal !== undefined) it.issuerLeft = removal;
   }
   for (const { authorizations, documents, arrangement, records } of listings) {
     authorizations?.found.forEach((it) => applyRemoval(it.member, it));
-    documents?.found.forEach((it, at) => applyRemoval(it.issuer, it, records[at]?.entries?.[0]));
+    documents?.found.forEach((it, index) => applyRemoval(it.issuer, it, records[index]?.entries?.[0]));
     arrangement?.found?.parties.forEach((it) => applyRemoval(it));
   }
   return removals;

@@ -55,8 +55,8 @@ export function checkChannel({ block }: Head, { channel }: Trust): void {
 }
 
 /**
- * Checks that at least `required` members of `signers`, the set in force, signed the log that ends with the
- * head's block.
+ * Checks that at least `required` members signed the log that ends with the head's block. `signers` must be the signer
+ * set in force at that block.
  */
 export function checkHead(
   head: Head,
@@ -67,8 +67,8 @@ export function checkHead(
   const { block, size } = head;
   checkChannel(head, trust);
   if (block.signerSetVersion !== signers.version || !equal(block.signerSetHash, signerSetHash(signers))) {
-    const named = `block ${block.height} names signer set ${block.signerSetVersion}`;
-    throw new Refused("signatures", `${named}, which differs from the set in force (${signers.version})`);
+    const problem = `block ${block.height} names signer set ${block.signerSetVersion}`;
+    throw new Refused("signatures", `${problem}, which differs from the set in force (${signers.version})`);
   }
   const root = rootFromPath(block.encoded, { index: size - 1n, path: head.path }, size);
   if (root === null) throw new Refused("unproven", `block ${block.height} is not the last leaf of the log`);
@@ -77,8 +77,8 @@ export function checkHead(
   const signedBy = cosigners(head, signers);
   requireMembers(head, required);
   const checkpoint = { channel: trust.channel, epoch: block.epoch, size, root };
-  head.cosignatures.forEach(({ node, timeS, signature }, at) => {
-    const { key, member } = signedBy[at] as Signer;
+  head.cosignatures.forEach(({ node, timeS, signature }, index) => {
+    const { key, member } = signedBy[index] as Signer;
     if (!isSigned(utf8(cosignedText(checkpoint, timeS)), signature, key)) {
       throw new Refused("signatures", `the signature of ${signerName(node)} (${member}) is not valid`);
     }
@@ -91,8 +91,8 @@ function cosigners({ cosignatures }: Head, { signers }: SignerSet): Signer[] {
   const refuse = (problem: string): never => {
     throw new Refused("signatures", problem);
   };
-  const found = cosignatures.map(({ node }, at) => {
-    const before = cosignatures[at - 1];
+  const found = cosignatures.map(({ node }, index) => {
+    const before = cosignatures[index - 1];
     if (before !== undefined && before.node >= node) refuse("the signatures are not in order");
     return signers.find((it) => it.node === node) ?? refuse(`${signerName(node)} is not in the signer set`);
   });

@@ -42,7 +42,7 @@ export interface IssuedDocument {
   reason: (typeof REASONS)[number] | null;
   replaces: string | null;
   replacedBy: string | null;
-  /** Set if the issuer has left the network, or may have. */
+  /** Set if the issuer has left the network, or if the proof does not show whether it has. */
   issuerLeft?: Removal;
 }
 
@@ -55,8 +55,8 @@ export interface Documents {
 }
 
 /**
- * Returns a document's status at `timeMs`. That time must be after the document's last change, or be the
- * time for which `documentAt` returned the document.
+ * Returns a document's status at `timeMs`. For a time before the document's last change, first call `documentAt` with
+ * that time and pass its result.
  */
 export function documentStanding(document: IssuedDocument, timeMs: bigint): DocumentStanding {
   const { status, validFrom, validUntil, issuerLeft } = document;
@@ -79,14 +79,14 @@ export function documentAt(
   effectiveMs: bigint,
   knownMs: bigint,
 ): IssuedDocument | null {
-  const known = history.filter((it) => it.timeMs <= knownMs);
+  const recordedEntries = history.filter((it) => it.timeMs <= knownMs);
   const issuerLeft = history[0]?.issuerLeft;
   const removal = issuerLeft === "unproven" || hasLeft(issuerLeft, knownMs) ? { issuerLeft } : {};
   const read = (entry?: LogEntry): IssuedDocument | null =>
     entry ? { ...decode(entry.payload, "a document's history", readChange), ...removal } : null;
-  const last = read(known.at(-1));
+  const last = read(recordedEntries.at(-1));
   if (last?.reason === "error" || last?.reason === "fraud") return last;
-  return read(known.filter((it) => it.timeMs <= effectiveMs).at(-1) ?? known[0]);
+  return read(recordedEntries.filter((it) => it.timeMs <= effectiveMs).at(-1) ?? recordedEntries[0]);
 }
 
 /**
@@ -102,7 +102,8 @@ export function documents(
   const key = parseKey(prefix);
   if (key === null || key.contract !== contract) return null;
   const [kind, digest, ...deeper] = key.components;
-  // Nothing is stored below a document's key, so an empty listing there says nothing about the document.
+  // Ignore prefixes longer than a document's key. Nothing is stored there, so an empty listing would not prove that the
+  // document is absent.
   if (!KEYS.includes(new TextDecoder().decode(kind)) || deeper.length > 0) return null;
   const found = records.map(({ value, entries }) =>
     value === null
@@ -119,7 +120,7 @@ function readChange(reader: CborReader): IssuedDocument {
 }
 
 function readDocument(reader: CborReader): IssuedDocument {
-  const fields = reader.array(9, 12);
+  const fieldCount = reader.array(9, 12);
   const hash = (): string => toHex(reader.bytes(32));
   return {
     digest: hash(),
@@ -139,8 +140,8 @@ function readDocument(reader: CborReader): IssuedDocument {
     }),
     transaction: hash(),
     issuedMs: reader.u64(),
-    reason: reader.optional(9, fields, () => reader.oneOf(REASONS)),
-    replaces: reader.optional(10, fields, hash),
-    replacedBy: reader.optional(11, fields, hash),
+    reason: reader.optional(9, fieldCount, () => reader.oneOf(REASONS)),
+    replaces: reader.optional(10, fieldCount, hash),
+    replacedBy: reader.optional(11, fieldCount, hash),
   };
 }

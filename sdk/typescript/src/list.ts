@@ -1,4 +1,7 @@
-/** List proofs: the rows of a checked list, with the bundles from which their results follow. */
+/**
+ * List proofs. A list proof consists of parts, each with some rows of a checked list and the bundle that proves their
+ * results.
+ */
 import { SUPPLY_CHAIN_ROLES, TYPES } from "./aeo.js";
 import { checkBundle, type Proven, readBundle } from "./bundle.js";
 import { equal, sha256, startsWith, toHex, uint, utf8 } from "./bytes.js";
@@ -39,7 +42,7 @@ export interface ListOptions {
    */
   lookupKey?: Uint8Array;
   /** Called after each part of the file. */
-  onProgress?: (done: number, total: number) => void;
+  onProgress?: (done: number, partCount: number) => void;
   /**
    * Called with each verified part, so that a report can evaluate the part's rows again with newer data.
    */
@@ -66,17 +69,17 @@ export async function verifyList(
   const { body, hasDetails } = await readBody(file, pause);
   const reader = new CborReader(body, "the list", "malformed");
   const question = readQuestion(reader);
-  const total = reader.array(1, MAX_ROWS);
+  const partCount = reader.array(1, MAX_ROWS);
   const rows = [] as ProvenRow[];
   const removals = new Map<string, Removal>();
   const heads: ProvenHead[] = [];
   // One part at a time, so that the decoded listings of only one part are in memory.
-  while (heads.length < total) {
-    const fields = reader.array(2, hasDetails ? 3 : 2);
+  while (heads.length < partCount) {
+    const fieldCount = reader.array(2, hasDetails ? 3 : 2);
     const part = Array.from({ length: reader.array(1, MAX_ROWS) }, () => readRow(reader, lookupKey));
     if (rows.length + part.length > MAX_ROWS) reader.fail(`at most ${MAX_ROWS} rows are expected`);
     const bundle = readBundle(reader);
-    const details = reader.optional(2, fields, () => reader.list(() => readDisclosure(reader)));
+    const details = reader.optional(2, fieldCount, () => reader.list(() => readDisclosure(reader)));
     const proven = checkBundle(bundle, details ?? [], trust);
     const { claims, disclosed, question: none, answer, holders, ...head } = proven;
     const query = { ...question, knownMs: min(question.knownMs, head.timeMs) };
@@ -84,7 +87,7 @@ export async function verifyList(
     head.removals.forEach((removal, member) => removals.set(member, removal));
     heads.push(head);
     onPart?.(proven, part);
-    onProgress?.(heads.length, total);
+    onProgress?.(heads.length, partCount);
     await pause();
   }
   reader.end();
@@ -134,8 +137,8 @@ async function readBody(
   const [body, expected] = decode(file, "the file", read, "damaged");
   // Compute the same hash as `tagged`, but in chunks, because hashing a long list takes seconds.
   const hash = sha256.create().update(uint(tag.length, 1)).update(utf8(tag));
-  for (let at = 0; at < body.length; at += HASH_CHUNK_BYTES) {
-    hash.update(body.subarray(at, at + HASH_CHUNK_BYTES));
+  for (let offset = 0; offset < body.length; offset += HASH_CHUNK_BYTES) {
+    hash.update(body.subarray(offset, offset + HASH_CHUNK_BYTES));
     await pause();
   }
   if (!equal(hash.digest(), expected)) throw new Refused("damaged", "the file: hash mismatch");
@@ -160,7 +163,7 @@ function readRow(reader: CborReader, lookupKey: Uint8Array | undefined): Row {
     reader.array(2);
     return [reader.text(), reader.text()];
   };
-  const fields = reader.array(3, 4);
+  const fieldCount = reader.array(3, 4);
   const entry = reader.text();
   const match = reader.text();
   const subjects = Array.from({ length: reader.array(0, MAX_SUBJECTS) }, () => {
@@ -170,5 +173,5 @@ function readRow(reader: CborReader, lookupKey: Uint8Array | undefined): Row {
     if (lookupKey && identifier) checkTag(lookupKey, tag, identifier);
     return { tag, identifier };
   });
-  return { entry, match, subjects, only: reader.optional(3, fields, pair) };
+  return { entry, match, subjects, only: reader.optional(3, fieldCount, pair) };
 }

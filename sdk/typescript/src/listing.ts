@@ -1,4 +1,4 @@
-/** Listings: claims that state all entries under a key prefix. */
+/** Listings. A listing is a claim that contains all state entries under a key prefix. */
 import { type Authorizations, authorizations } from "./aeo.js";
 import { type Aliases, aliases, arrangement, type ListedArrangement } from "./arrangement.js";
 import { toHex } from "./bytes.js";
@@ -167,8 +167,8 @@ export function listingOf(
 }
 
 /**
- * Describes a state key for people: the contract's name, if the trust file has it, and the components as
- * text or in hex.
+ * Formats a state key for display. `contract` is null if the trust file does not list the contract. Each component is
+ * shown as text if it is printable, and in hex otherwise.
  */
 export function describeKey(key: Uint8Array, trust: Trust): { contract: string | null; parts: string[] } {
   const parsed = parseKey(key);

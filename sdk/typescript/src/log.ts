@@ -37,20 +37,20 @@ export function rootFromPath(
 ): Uint8Array | null {
   if (index >= size || size >= SIZE_LIMIT) return null;
   let hash = leafHash(leaf);
-  let at = index;
-  let last = size - 1n;
+  let nodeIndex = index;
+  let lastIndex = size - 1n;
   for (const sibling of path) {
-    if (last === 0n) return null;
+    if (lastIndex === 0n) return null;
     // Skip the levels at which this subtree is the last one and has no sibling.
-    while (at === last && (at & 1n) === 0n) {
-      at = at >> 1n;
-      last = last >> 1n;
+    while (nodeIndex === lastIndex && (nodeIndex & 1n) === 0n) {
+      nodeIndex = nodeIndex >> 1n;
+      lastIndex = lastIndex >> 1n;
     }
-    hash = (at & 1n) === 1n ? nodeHash(sibling, hash) : nodeHash(hash, sibling);
-    at = at >> 1n;
-    last = last >> 1n;
+    hash = (nodeIndex & 1n) === 1n ? nodeHash(sibling, hash) : nodeHash(hash, sibling);
+    nodeIndex = nodeIndex >> 1n;
+    lastIndex = lastIndex >> 1n;
   }
-  return last === 0n ? hash : null;
+  return lastIndex === 0n ? hash : null;
 }
 
 /** Computes the Merkle root of `leaves`. */

@@ -44,10 +44,12 @@ export function movements(
   const [kind, digest, ...deeper] = key.components;
   if (text(kind) !== "m" || !digest || deeper.length > 0) return null;
   const found: Movement[] = [];
-  // Records are in key order, so the movements precede their notes.
+  // Records are in key order, so each movement is read before its notes (voucher number, late crossing or
+  // cancellation).
   for (const record of records) {
-    const below = parseKey(record.key)?.components.slice(2);
-    const read = below?.length === 0 ? readMovement : below?.map(text).join() === "n" ? readNote : null;
+    const keySuffix = parseKey(record.key)?.components.slice(2);
+    const read =
+      keySuffix?.length === 0 ? readMovement : keySuffix?.map(text).join() === "n" ? readNote : null;
     if (read === null || record.entries === null) return null;
     for (const entry of record.entries) decode(entry.payload, "a movement", (it) => read(it, entry, found));
   }
@@ -78,10 +80,11 @@ function readMovement(reader: CborReader, { timeMs }: LogEntry, found: Movement[
 }
 
 function readNote(reader: CborReader, { timeMs }: LogEntry, found: Movement[]): void {
-  const noted = (): Movement => found[reader.number() - 1] ?? reader.fail("a note names no movement");
+  const readTargetMovement = (): Movement =>
+    found[reader.number() - 1] ?? reader.fail("a note names no movement");
   reader.variant<Movement>(
-    [2, () => Object.assign(noted(), { voucher: reader.number() })],
-    [1, () => Object.assign(noted(), { late: true })],
-    [1, () => Object.assign(noted(), { cancelledMs: timeMs })],
+    [2, () => Object.assign(readTargetMovement(), { voucher: reader.number() })],
+    [1, () => Object.assign(readTargetMovement(), { late: true })],
+    [1, () => Object.assign(readTargetMovement(), { cancelledMs: timeMs })],
   );
 }

@@ -1,5 +1,6 @@
 /**
- * Notarized records: the ledger's entries for control results and reference data, which their owners store.
+ * The ledger's entries for notarized records, such as control results. The records themselves are stored by their
+ * owners.
  */
 import { toHex } from "./bytes.js";
 import { decode, type CborReader } from "./cbor.js";
@@ -8,7 +9,7 @@ import type { StateRecord } from "./listing.js";
 import { unlessRefused } from "./refused.js";
 import { parseKey } from "./state.js";
 
-/** First components of the keys of histories and of newest versions. */
+/** The first key components: "h" for a record's history, and "r" for its newest version. */
 const KINDS = ["h", "r"];
 const REASONS = ["mistake", "duplicate", "overturned", "rights"] as const;
 const CATEGORIES = [
@@ -33,7 +34,7 @@ const CATEGORIES = [
 ] as const;
 
 /** The decoder of a record's public facts, for each contract that notarizes records. */
-const FACTS: Record<string, (reader: CborReader) => Facts> = {
+const FACT_DECODERS: Record<string, (reader: CborReader) => Facts> = {
   "control-results": readControlFacts,
   "reference-data": readReferenceFacts,
   "aeo-details": readOperatorFacts,
@@ -80,10 +81,10 @@ export function versions(
   records: StateRecord[],
 ): RecordVersion[] | null {
   const key = parseKey(prefix);
-  const contract = Object.keys(FACTS).find((name) => contracts.get(name) === key?.contract);
+  const contract = Object.keys(FACT_DECODERS).find((name) => contracts.get(name) === key?.contract);
   const kind = key?.components[0];
   if (contract === undefined || !kind || !KINDS.includes(new TextDecoder().decode(kind))) return null;
-  return records.flatMap((record) => versionsOf(record, FACTS[contract]));
+  return records.flatMap((record) => versionsOf(record, FACT_DECODERS[contract]));
 }
 
 /** Decodes the record versions under one key. Values that are not versions are skipped. */
@@ -94,7 +95,7 @@ export function versionsOf({ value, entries }: StateRecord, readFacts = skipFact
 }
 
 function readVersion(reader: CborReader, readFacts: (reader: CborReader) => Facts): RecordVersion {
-  const fields = reader.array(9, 11);
+  const fieldCount = reader.array(9, 11);
   const member = reader.text();
   const id = toHex(reader.bytes(16));
   const number = reader.number();
@@ -104,10 +105,10 @@ function readVersion(reader: CborReader, readFacts: (reader: CborReader) => Fact
   const facts = readFacts(reader);
   reader.list(() => reader.text()); // endorsing members
   const recordedMs = reader.u64();
-  const withdrawn = reader.optional(9, fields, () => reader.oneOf(REASONS));
-  reader.optional(10, fields, () => reader.bytes(16)); // pseudonym of the approver
-  // The ledger stores a model's approval as a later version that still has the status "candidate". The only
-  // other such version is a withdrawal.
+  const withdrawn = reader.optional(9, fieldCount, () => reader.oneOf(REASONS));
+  reader.optional(10, fieldCount, () => reader.bytes(16)); // pseudonym of the approver
+  // The ledger stores a model's approval as a new version whose status is still "candidate". So a candidate version
+  // after the first is an approval, unless it is a withdrawal.
   if (facts["status"] === "candidate" && number > 1 && !withdrawn) facts["status"] = "approved";
   return { member, id, number, commitment, schema, facts, recordedMs, withdrawn };
 }

@@ -7,8 +7,8 @@ const ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ $%*+-./:";
 
 export function toQrText(proof: Uint8Array): string {
   let text = PREFIX;
-  for (let at = 0; at < proof.length; at += 2) {
-    const bytes = proof.subarray(at, at + 2);
+  for (let offset = 0; offset < proof.length; offset += 2) {
+    const bytes = proof.subarray(offset, offset + 2);
     const value = bytes.reduce((sum, byte) => sum * 256 + byte, 0);
     for (let digit = 0; digit <= bytes.length; digit += 1)
       text += ALPHABET[Math.floor(value / 45 ** digit) % 45];
@@ -42,14 +42,14 @@ export function fromQrText(scanned: string): Uint8Array | null {
   const text = scanned.trim().replace(/[\r\n]/g, "");
   if (!text.startsWith(PREFIX)) return null;
   const bytes: number[] = [];
-  for (let at = PREFIX.length; at < text.length; at += 3) {
+  for (let offset = PREFIX.length; offset < text.length; offset += 3) {
     const digits = text
-      .slice(at, at + 3)
+      .slice(offset, offset + 3)
       .split("")
       .map((it) => ALPHABET.indexOf(it));
     const value = digits.reduceRight((sum, digit) => sum * 45 + digit, 0);
     if (digits.length < 2 || digits.includes(-1) || value >= 256 ** (digits.length - 1)) {
-      throw new Refused("damaged", `the scanned text is not valid Base45 at character ${at + 1}`);
+      throw new Refused("damaged", `the scanned text is not valid Base45 at character ${offset + 1}`);
     }
     bytes.push(...(digits.length === 3 ? [value >> 8, value & 255] : [value]));
   }
@@ -57,7 +57,7 @@ export function fromQrText(scanned: string): Uint8Array | null {
 }
 
 /**
- * Returns the proof in a file of scanned text, and any other file unchanged.
+ * Decodes a file that contains the text of scanned QR codes. Any other file is returned unchanged.
  *
  * @throws {BrokenScan} if a code is missing, repeated, misread or out of order
  */

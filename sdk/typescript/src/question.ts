@@ -13,14 +13,14 @@ import { type TableVersion, versionInForce } from "./tables.js";
 /** The last millisecond of the year 9999. */
 export const LATEST_MS = 253_402_300_799_999n;
 
-/** An operator as the officer named it, with the lookup tag in hex. */
-interface Named {
+/** The operator identifier that the officer entered, and its lookup tag in hex. */
+interface OperatorIdentity {
   tag: string;
   identifier: Identifier;
 }
 
 export type Subject =
-  | ({ kind: "operator"; party: string } & Named)
+  | ({ kind: "operator"; party: string } & OperatorIdentity)
   | { kind: "authorization"; issuer: string; number: string }
   | ({
       kind: "benefit";
@@ -29,7 +29,7 @@ export type Subject =
       mra: string;
       type: Terms["types"][number];
       role: Terms["roles"][number];
-    } & Named)
+    } & OperatorIdentity)
   | { kind: "document"; digest: string }
   | { kind: "table"; owner: string; name: string };
 
@@ -55,7 +55,7 @@ export interface Answer {
   /** The authorization that decides the answer. */
   authorization: Authorization | null;
   holder: Holder | null;
-  /** The evidence that the question names `authorization`; null if the file has none. */
+  /** The kind of evidence that links the query's subject to `authorization`; null if the file has none. */
   tie: "number" | "lookup-key" | "published" | "issuer-record" | null;
   /** The version of a table that is in force. */
   version: TableVersion | null;
@@ -67,7 +67,7 @@ type PartialAnswer = Pick<Answer, "result"> & {
 };
 
 export function readQuestion(reader: CborReader): Question {
-  function named(): Named {
+  function readOperator(): OperatorIdentity {
     reader.array(2);
     const tag = toHex(reader.bytes(32));
     reader.array(2);
@@ -75,7 +75,7 @@ export function readQuestion(reader: CborReader): Question {
   }
   const benefit = (): Subject => ({
     kind: "benefit",
-    ...named(),
+    ...readOperator(),
     party: reader.text(),
     issuer: reader.text(),
     mra: reader.text(),
@@ -88,12 +88,12 @@ export function readQuestion(reader: CborReader): Question {
     effectiveMs: reader.u64(LATEST_MS),
     knownMs: reader.u64(),
     subject: reader.variant<Subject>(
-      [2, () => ({ kind: "operator", ...named(), party: reader.text() })],
+      [2, () => ({ kind: "operator", ...readOperator(), party: reader.text() })],
       [2, () => ({ kind: "authorization", issuer: reader.text(), number: reader.text() })],
       [6, benefit],
       [1, () => ({ kind: "document", digest: toHex(reader.bytes(32)) })],
-      // The query names the owner of a common table "common", as the API does. The state uses an empty
-      // string.
+      // For a common table, the query has the owner "common", as in the API. Convert it to the empty string, which the
+      // state uses.
       [2, () => ({ kind: "table", owner: reader.text().replace(/^common$/, ""), name: reader.text() })],
     ),
   };
@@ -126,7 +126,7 @@ export function authorizationsOf({ claims }: Proven): Authorization[] {
 function find(proven: Proven, question: Question): PartialAnswer {
   const { subject, effectiveMs, knownMs } = question;
   const listings = proven.claims.filter((it) => it.kind === "listing");
-  const numbered = (issuer: string, number: string | null | undefined): Authorization | undefined =>
+  const findByNumber = (issuer: string, number: string | null | undefined): Authorization | undefined =>
     authorizationsOf(proven).find((it) => it.member === issuer && it.number === number);
   switch (subject.kind) {
     case "operator": {
@@ -136,18 +136,18 @@ function find(proven: Proven, question: Question): PartialAnswer {
           aliasResolvesTo(alias, subject.party, it, knownMs),
         ),
       );
-      const own = histories.get(subject.tag);
-      return own ? bestAuthorization([...own, ...aliased], question) : { result: "unproven" };
+      const direct = histories.get(subject.tag);
+      return direct ? bestAuthorization([...direct, ...aliased], question) : { result: "unproven" };
     }
     case "authorization": {
-      const found = numbered(subject.issuer, subject.number);
+      const found = findByNumber(subject.issuer, subject.number);
       return found ? bestAuthorization([found], question) : { result: "unproven" };
     }
     case "benefit": {
       const [decision] = benefits(proven, { ...subject, effectiveMs, knownMs });
       if (!decision || !(decision.complete || decision.reason === "due")) return { result: "unproven" };
       const last = decision.results.filter((it) => it.reason === decision.reason).at(-1);
-      return { result: decision.reason, authorization: numbered(subject.issuer, last?.number) };
+      return { result: decision.reason, authorization: findByNumber(subject.issuer, last?.number) };
     }
     case "document": {
       const listing = listings.find((it) => it.documents?.digest === subject.digest && isHistory(it));
@@ -170,24 +170,26 @@ function isHistory({ prefix }: ProvenListing): boolean {
 }
 
 function bestAuthorization(all: Authorization[], { effectiveMs, knownMs }: Question): PartialAnswer {
-  const known = all.flatMap((of) => {
-    const status = of.standing(effectiveMs, knownMs);
-    return status ? { of, ...status } : [];
+  const candidates = all.flatMap((authorization) => {
+    const status = authorization.standing(effectiveMs, knownMs);
+    return status ? { authorization, ...status } : [];
   });
-  known.sort(
+  candidates.sort(
     (a, b) =>
       Number(a.standing === "valid") - Number(b.standing === "valid") ||
       a.validFrom - b.validFrom ||
-      compare(utf8(a.of.member), utf8(b.of.member)) ||
-      compare(utf8(a.of.number), utf8(b.of.number)),
+      compare(utf8(a.authorization.member), utf8(b.authorization.member)) ||
+      compare(utf8(a.authorization.number), utf8(b.authorization.number)),
   );
-  const last = known.at(-1);
-  return last ? { result: last.standing, authorization: last.of } : { result: "no-authorization" };
+  const last = candidates.at(-1);
+  return last
+    ? { result: last.standing, authorization: last.authorization }
+    : { result: "no-authorization" };
 }
 
 function tieOf(
   question: Question,
-  of: Authorization,
+  authorization: Authorization,
   holder: Holder | null,
   hasKey: boolean,
 ): Answer["tie"] {
@@ -195,8 +197,8 @@ function tieOf(
   if (!("tag" in subject)) return "number";
   if (hasKey) return "lookup-key";
   const [scheme, value] = subject.identifier;
-  const published = of.standing(effectiveMs, knownMs)?.terms.identifier;
-  if (of.operator === subject.tag && published?.[0] === scheme && published[1] === value)
+  const published = authorization.standing(effectiveMs, knownMs)?.terms.identifier;
+  if (authorization.operator === subject.tag && published?.[0] === scheme && published[1] === value)
     return "published";
   const isDisclosed = holder?.identifiers.some((it) => it[0] === scheme && matchesDisclosed(value, it));
   return isDisclosed ? "issuer-record" : null;

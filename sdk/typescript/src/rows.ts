@@ -59,11 +59,13 @@ export interface ProvenRow {
   match: string;
   proven: boolean;
   reason: RowReason;
-  /** The authorization that decides the result, with its status after removals. */
+  /**
+   * The authorization that decides the result. Its status takes into account whether the issuer has left the network.
+   */
   authorization: { issuer: string; number: string; standing: Standing["standing"] } | null;
   /** The holder of `authorization`; null unless the file has the issuer's details. */
   holder: Holder | null;
-  /** The evidence that the entry names `authorization`; null if the file has none. */
+  /** The kind of evidence that links the entry to `authorization`; null if the file has none. */
   tie: "number" | "lookup-key" | "published" | "issuer-record" | null;
   /**
    * The identifiers for which the result is proven. Without the lookup key, these can only be published or
@@ -77,8 +79,7 @@ export interface ProvenRow {
 export const ROW_OUTCOMES = ["eligible", "untied", "ineligible", "unproven"] as const;
 
 /**
- * Classifies a row. "untied" means that the authorization is eligible, but nothing proves that the entry
- * names it.
+ * Classifies a row. "untied" means that the authorization is eligible, but nothing proves that the entry refers to it.
  */
 export function rowOutcome({ proven, reason, tie }: ProvenRow): (typeof ROW_OUTCOMES)[number] {
   if (!proven) return "unproven";
@@ -87,7 +88,7 @@ export function rowOutcome({ proven, reason, tie }: ProvenRow): (typeof ROW_OUTC
 }
 
 interface Candidate {
-  of: Authorization;
+  authorization: Authorization;
   status: Standing;
   reason: RowReason;
 }
@@ -95,7 +96,7 @@ interface Candidate {
 /** Returns a reason's index in `REASONS`, where higher is closer to eligibility; -1 if it is not listed. */
 const rank = (reason: RowReason): number => REASONS.indexOf(reason as BenefitReason);
 
-function order(a: Candidate, b: Candidate): number {
+function compareCandidates(a: Candidate, b: Candidate): number {
   const keys = ({ reason, status }: Candidate): number[] => [
     rank(reason) > rank("unknown-operator") ? rank(reason) : -1,
     Number(status.standing === "valid"),
@@ -105,9 +106,10 @@ function order(a: Candidate, b: Candidate): number {
   const other = keys(b);
   return (
     keys(a)
-      .map((key, at) => key - (other[at] as number))
+      .map((key, index) => key - (other[index] as number))
       .find((it) => it !== 0) ??
-    (compare(utf8(a.of.member), utf8(b.of.member)) || compare(utf8(a.of.number), utf8(b.of.number)))
+    (compare(utf8(a.authorization.member), utf8(b.authorization.member)) ||
+      compare(utf8(a.authorization.number), utf8(b.authorization.number)))
   );
 }
 
@@ -127,14 +129,16 @@ export function rowDecider(
   const inputs = inputsOf(listings);
   const { histories, aliases } = inputs;
   const prefix = aeo === undefined ? null : stateKey(aeo, "m");
-  const listed = listings.find((it) => prefix && equal(it.prefix, prefix));
-  const ofParty = arrangements(listed?.records ?? []).filter((it) => it.parties.includes(party));
+  const arrangementListing = listings.find((it) => prefix && equal(it.prefix, prefix));
+  const partyArrangements = arrangements(arrangementListing?.records ?? []).filter((it) =>
+    it.parties.includes(party),
+  );
   const isPartyUnproven =
-    ofParty.length > 0 &&
+    partyArrangements.length > 0 &&
     !signers.signers.some((it) => it.member === party) &&
     !listings.some((it) => it.formerMember?.member === party);
   const query = { effectiveMs, knownMs, removals, ...(type && { type }), ...(role && { role }) };
-  const proposed = ofParty.filter((it) => acceptedMs(it, it.proposedBy, query) !== undefined);
+  const proposed = partyArrangements.filter((it) => acceptedMs(it, it.proposedBy, query) !== undefined);
 
   /**
    * Returns the authorizations that a lookup tag resolves to for the party; null if the bundle lacks a
@@ -142,76 +146,95 @@ export function rowDecider(
    */
   function resolveTag(tag: string): Authorization[] | null {
     const declared = aliases.get(tag);
-    const own = histories.get(tag);
-    if (!declared || !own || declared.some((it) => !histories.has(it.operator))) return null;
-    return own.concat(
+    const direct = histories.get(tag);
+    if (!declared || !direct || declared.some((it) => !histories.has(it.operator))) return null;
+    return direct.concat(
       declared.flatMap((alias) =>
         (histories.get(alias.operator) ?? []).filter((it) => aliasResolvesTo(alias, party, it, knownMs)),
       ),
     );
   }
 
-  function reasonOf(of: Authorization, governing: Withholding[][]): RowReason {
-    if (of.member === party) return "own-authorization";
+  function reasonOf(authorization: Authorization, governing: Withholding[][]): RowReason {
+    if (authorization.member === party) return "own-authorization";
     return proposed
-      .filter((mra) => mra.parties.includes(of.member))
+      .filter((mra) => mra.parties.includes(authorization.member))
       .flatMap(
         (mra): RowReason[] | RowReason =>
-          evaluate(mra, [party, of.member], of, query, governing)?.reason ?? [],
+          evaluate(mra, [party, authorization.member], authorization, query, governing)?.reason ?? [],
       )
       .reduce((best, it) => (rank(it) > rank(best) ? it : best), "no-arrangement");
   }
 
   return (row) => {
     const { entry, match, subjects, only } = row;
-    const none = { entry, match, authorization: null, holder: null, tie: null, identifiers: [] };
-    if (subjects.length === 0) return { ...none, proven: false, reason: "not-identified" };
-    const all = subjects.map((it) => resolveTag(it.tag));
-    const known = all
+    const emptyResult = { entry, match, authorization: null, holder: null, tie: null, identifiers: [] };
+    if (subjects.length === 0) return { ...emptyResult, proven: false, reason: "not-identified" };
+    const resolvedBySubject = subjects.map((it) => resolveTag(it.tag));
+    const recorded = resolvedBySubject
       .flatMap((it) => it ?? [])
       .filter((it) => !only || (it.member === only[0] && it.number === only[1]))
-      .flatMap((of) => {
-        const status = of.standing(effectiveMs, knownMs);
-        return status ? [{ of, status }] : [];
+      .flatMap((authorization) => {
+        const status = authorization.standing(effectiveMs, knownMs);
+        return status ? [{ authorization, status }] : [];
       });
     const tags = subjects.map((it) => it.tag);
-    const others = known.map((it) => it.of);
-    const governing = (of: Authorization): Withholding[][] =>
-      governingAmong(inputs, of, { party, knownMs, tags }, others);
-    const candidates = known.map((it) => ({ ...it, reason: reasonOf(it.of, governing(it.of)) }));
-    const isIssuerUnproven = candidates.some((it) => it.of.issuerLeft === "unproven");
-    if (!listed || all.includes(null) || isIssuerUnproven || isPartyUnproven) {
-      return { ...none, proven: false, reason: "unproven" };
+    const others = recorded.map((it) => it.authorization);
+    const governing = (authorization: Authorization): Withholding[][] =>
+      governingAmong(inputs, authorization, { party, knownMs, tags }, others);
+    const candidates = recorded.map((it) => ({
+      ...it,
+      reason: reasonOf(it.authorization, governing(it.authorization)),
+    }));
+    const isIssuerUnproven = candidates.some((it) => it.authorization.issuerLeft === "unproven");
+    if (!arrangementListing || resolvedBySubject.includes(null) || isIssuerUnproven || isPartyUnproven) {
+      return { ...emptyResult, proven: false, reason: "unproven" };
     }
-    const deciding = candidates.sort(order).at(-1);
-    const keyed = hasKey &&
+    const deciding = candidates.sort(compareCandidates).at(-1);
+    const verifiedIdentifiers = hasKey &&
       !only && { identifiers: subjects.map((it) => it.identifier).filter((it) => it !== null) };
-    if (!deciding) return { ...none, proven: true, reason: "no-authorization", ...keyed };
-    const { of, status, reason } = deciding;
-    const authorization = { issuer: of.member, number: of.number, standing: status.standing };
-    const holder = holderOf(holders, of);
-    const tied = tieOf(row, deciding, holder, hasKey);
-    const shown = tied.identifiers.length === 0 && keyed;
-    const withheld = reason === "withheld" && decidingWithholding(of, party, query, governing(of));
-    const result = { entry, match, proven: true, reason, authorization, holder, ...tied, ...shown };
+    if (!deciding)
+      return { ...emptyResult, proven: true, reason: "no-authorization", ...verifiedIdentifiers };
+    const { authorization, status, reason } = deciding;
+    const authorizationSummary = {
+      issuer: authorization.member,
+      number: authorization.number,
+      standing: status.standing,
+    };
+    const holder = holderOf(holders, authorization);
+    const evidence = tieOf(row, deciding, holder, hasKey);
+    const fallbackIdentifiers = evidence.identifiers.length === 0 && verifiedIdentifiers;
+    const withheld =
+      reason === "withheld" && decidingWithholding(authorization, party, query, governing(authorization));
+    const result = {
+      entry,
+      match,
+      proven: true,
+      reason,
+      authorization: authorizationSummary,
+      holder,
+      ...evidence,
+      ...fallbackIdentifiers,
+    };
     return withheld ? { ...result, withheld } : result;
   };
 }
 
 function tieOf(
   { entry, subjects, only }: Row,
-  { of, status }: Candidate,
+  { authorization, status }: Candidate,
   holder: Holder | null,
   hasKey: boolean,
 ): Pick<ProvenRow, "tie" | "identifiers"> {
   if (only) return { tie: matchesNumber(entry, only[1]) ? "number" : null, identifiers: [] };
-  const spelled = subjects.flatMap(({ tag, identifier }) =>
+  const matchingSubjects = subjects.flatMap(({ tag, identifier }) =>
     identifier && matchesIdentifier(entry, ...identifier) ? [{ tag, identifier }] : [],
   );
-  if (hasKey && spelled.length === subjects.length) return { tie: "lookup-key", identifiers: [] };
+  if (hasKey && matchingSubjects.length === subjects.length) return { tie: "lookup-key", identifiers: [] };
   const [scheme, value] = status.terms.identifier ?? [];
-  const published = spelled.find(
-    ({ tag, identifier }) => tag === of.operator && identifier[0] === scheme && identifier[1] === value,
+  const published = matchingSubjects.find(
+    ({ tag, identifier }) =>
+      tag === authorization.operator && identifier[0] === scheme && identifier[1] === value,
   );
   if (published) return { tie: "published", identifiers: [published.identifier] };
   const disclosed = holder?.identifiers.find((it) => matchesDisclosed(entry, it));

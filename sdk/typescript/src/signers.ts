@@ -39,7 +39,7 @@ export function readSignerSet(reader: CborReader): SignerSet {
   };
 }
 
-/** The hash by which block leaves name the set. */
+/** Returns the hash that identifies the signer set in block leaves. */
 export function signerSetHash({ attestMembers, signers }: SignerSet): Uint8Array {
   const nodes: Encodable = signers.map(({ node, member, key }) => [node, member, key]);
   return tagged("precinto/signer-set", encode([attestMembers, nodes]));

@@ -2,7 +2,7 @@
 import { compare, concat, equal, startsWith, tagged, uint, utf8 } from "./bytes.js";
 import type { CborReader } from "./cbor.js";
 
-/** Id of the contract whose state is the registry. */
+/** The id of the governance contract, which stores the registry of members and nodes. */
 export const GOVERNANCE = 1;
 
 const MAX_KEY_BYTES = 128;
@@ -42,16 +42,16 @@ export function parseKey(key: Uint8Array): { contract: number; components: Uint8
   if (key.length < 4 || key.length > MAX_KEY_BYTES) return null;
   const components: Uint8Array[] = [];
   let component: number[] = [];
-  for (let at = 4; at < key.length; at += 1) {
-    const byte = key[at] as number;
+  for (let offset = 4; offset < key.length; offset += 1) {
+    const byte = key[offset] as number;
     if (byte !== 0) {
       component.push(byte);
       continue;
     }
-    at += 1;
-    if (key[at] === 0xff) {
+    offset += 1;
+    if (key[offset] === 0xff) {
       component.push(0);
-    } else if (key[at] === 1) {
+    } else if (key[offset] === 1) {
       components.push(Uint8Array.from(component));
       component = [];
     } else {
@@ -99,7 +99,7 @@ export function plainEntry(value: Uint8Array): Entry {
   return { kind: 0, digest: tagged("precinto/state-value", value) };
 }
 
-/** The entry of a record log of `count` entries with this root. */
+/** Returns the state entry for a record log, given the log's length and Merkle root. */
 export function recordLogEntry(count: number, root: Uint8Array): Entry {
   return { kind: 1, digest: tagged("precinto/record-log", uint(count, 8), root) };
 }
@@ -117,8 +117,8 @@ export function isPathOf(path: Path, key: Uint8Array, root: Uint8Array): boolean
 /** Whether `path` proves that `key` has this plain value under `root`. */
 export function isValue(path: Path, key: Uint8Array, value: Uint8Array, root: Uint8Array): boolean {
   if (path === null || !isPathOf(path, key, root)) return false;
-  const { key: shown, entry } = path.leaf;
-  return equal(shown, key) && equal(entry.digest, plainEntry(value).digest);
+  const { key: leafKey, entry } = path.leaf;
+  return equal(leafKey, key) && equal(entry.digest, plainEntry(value).digest);
 }
 
 /** Whether `path` proves that no key under `root` begins with `prefix`. */
@@ -136,8 +136,8 @@ export function isCompleteListing(
   prefix: Uint8Array,
   root: Uint8Array,
 ): boolean {
-  const inOrder = leaves.every(({ key }, at) => {
-    const before = leaves[at - 1];
+  const inOrder = leaves.every(({ key }, index) => {
+    const before = leaves[index - 1];
     return startsWith(key, prefix) && (before === undefined || compare(before.key, key) < 0);
   });
   return (
@@ -157,7 +157,7 @@ function isRoot(hash: Uint8Array | null, root: Uint8Array): boolean {
  * the steps are out of order.
  */
 function hashToRoot(from: Uint8Array, steps: readonly Step[], key: Uint8Array): Uint8Array | null {
-  if (steps.some(({ bit }, at) => at > 0 && bit <= (steps[at - 1] as Step).bit)) return null;
+  if (steps.some(({ bit }, index) => index > 0 && bit <= (steps[index - 1] as Step).bit)) return null;
   return steps.reduceRight(
     (hash, { bit, count, sibling }) =>
       bitOf(key, bit) === 0 ? branch(bit, count, hash, sibling) : branch(bit, count, sibling, hash),
@@ -192,7 +192,7 @@ function bitOf(key: Uint8Array, bit: number): number {
 
 /** The first bit where two different keys differ. */
 function firstDifference(a: Uint8Array, b: Uint8Array): number {
-  let at = 0;
-  while ((a[at] ?? 0) === (b[at] ?? 0)) at += 1;
-  return 8 * at + Math.clz32((a[at] ?? 0) ^ (b[at] ?? 0)) - 24;
+  let offset = 0;
+  while ((a[offset] ?? 0) === (b[offset] ?? 0)) offset += 1;
+  return 8 * offset + Math.clz32((a[offset] ?? 0) ^ (b[offset] ?? 0)) - 24;
 }

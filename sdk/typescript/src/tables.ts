@@ -21,9 +21,9 @@ export interface TableVersion {
   withdrawn: { recordedMs: bigint; reason: string } | null;
 }
 
-/** All versions of one table, in the order of publication. None if the table was never published. */
+/** All versions of one table, in the order of publication. The list is empty if the table was never published. */
 export interface TableHistory {
-  /** A member's id; the empty text for a common table. */
+  /** The owning member's id, or the empty string for a common table. */
   owner: string;
   name: string;
   versions: TableVersion[];

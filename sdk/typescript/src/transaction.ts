@@ -16,8 +16,8 @@ export interface ProvenTransaction {
   member: string;
   roles: Role[];
   /**
-   * The officer for whom a node signed, under a pseudonym that only the member can resolve; null if the
-   * author signed directly.
+   * The officer on whose behalf a node signed; null if the author signed directly. Only the officer's member can
+   * resolve the pseudonym.
    */
   onBehalf: { pseudonym: string; role: Role } | null;
   contract: string;
@@ -54,7 +54,7 @@ export function readTransactionClaim(reader: CborReader): TransactionClaim {
   };
 }
 
-/** Checks a claim against the log of `size` leaves with this root, whose last block is `head`. */
+/** Verifies a transaction claim. `head`, `size` and `root` are the log's last block, leaf count and Merkle root. */
 export function checkTransaction(
   claim: TransactionClaim,
   head: BlockLeaf,
@@ -66,9 +66,9 @@ export function checkTransaction(
   const refuse = (problem: string): never => {
     throw new Refused("unproven", `transaction ${transaction}: ${problem}`);
   };
-  const isInLog = (leaf: Uint8Array, place: InclusionProof): boolean => {
-    const found = rootFromPath(leaf, place, size);
-    return found !== null && equal(found, root);
+  const isInLog = (leaf: Uint8Array, proof: InclusionProof): boolean => {
+    const computedRoot = rootFromPath(leaf, proof, size);
+    return computedRoot !== null && equal(computedRoot, root);
   };
 
   if (!isInLog(outcome.encoded, claim)) refuse("its outcome is not in the log");

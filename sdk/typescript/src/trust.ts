@@ -12,7 +12,7 @@ const GENESIS = 0x88;
 const NEWEST_PROTOCOL = 3;
 
 export interface Trust {
-  /** The genesis hash, which names the network. */
+  /** The genesis hash, which identifies the network. */
   channel: Uint8Array;
   /** The initial signer set, from the genesis. */
   signers: SignerSet;
@@ -21,7 +21,8 @@ export interface Trust {
    */
   members: number | null;
   /**
-   * Contract ids by name. A genesis lacks those that members installed later; a node's trust file has them.
+   * Contract ids by name. A genesis lists only the initial contracts. A node's trust file also lists those installed
+   * later.
    */
   contracts: ReadonlyMap<string, number>;
   pin: Pin | null;
@@ -127,8 +128,8 @@ function parse(json: string): unknown {
 }
 
 /**
- * Reads the trust anchor from a genesis, and validates only the fields that a verifier needs. Every node of
- * the network has already validated the genesis with the trusted hash.
+ * Reads the trust anchor from a genesis. Validates only the fields that a verifier needs, because the network's nodes
+ * have already validated the whole genesis.
  */
 function fromGenesis(reader: CborReader, genesis: Uint8Array): Trust {
   reader.array(8);
@@ -140,10 +141,10 @@ function fromGenesis(reader: CborReader, genesis: Uint8Array): Trust {
   reader.u64(); // created_ms
   const members = reader.list(() => readMember(reader));
   const nodes = reader.list(() => readNode(reader));
-  const operating = new Set(nodes.map(({ member }) => member));
+  const membersWithNodes = new Set(nodes.map(({ member }) => member));
   const roots = members
-    .filter(({ member }) => operating.has(member))
-    .map((root, at) => ({ node: FIRST_ROOT_SIGNER + BigInt(at), ...root }));
+    .filter(({ member }) => membersWithNodes.has(member))
+    .map((root, index) => ({ node: FIRST_ROOT_SIGNER + BigInt(index), ...root }));
   const signers = version === 1 ? nodes : [...nodes, ...roots];
   reader.list(() => readIdentity(reader));
   const contracts = new Map(reader.list(() => readContract(reader)));

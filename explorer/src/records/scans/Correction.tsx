@@ -28,7 +28,7 @@ interface Props {
   onClose: () => void;
 }
 
-const readOwn = (type: string, id: string): Promise<StoredRecord> =>
+const readRecord = (type: string, id: string): Promise<StoredRecord> =>
   ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id } } }));
 
 export function Correction(props: Props): ReactElement {
@@ -38,8 +38,8 @@ export function Correction(props: Props): ReactElement {
     queryKey: [SCANS.section, "facts", id, link],
     gcTime: 0,
     queryFn: async () => ({
-      scan: await readOwn(type, id),
-      result: link ? documentOf(await readOwn(RESULTS.type, link)) : undefined,
+      scan: await readRecord(type, id),
+      result: link ? documentOf(await readRecord(RESULTS.type, link)) : undefined,
     }),
   });
   return (
@@ -57,12 +57,13 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
   const t = useText("scanFacts", "upload");
   const outcomes = useText("scan");
   const format = useFormat();
-  const conflict = useConflicts();
+  const handleConflict = useConflicts();
   const concealments = useCodes("concealment-methods");
   const stored = cargoOf(document);
-  // The draft has only the fields that the user changed, so the others follow a colleague's new version.
+  // The draft stores only the fields that the user changed. If a colleague saves a new version, the other fields show
+  // its values.
   const draft = useDraft(`scan-facts:${id}:${link}`, result ? proposedCargo(document, result) : stored);
-  const linked = textAt(document, "/control_result");
+  const linkedResultId = textAt(document, "/control_result");
   const containers = result ? containersOf(result) : [];
   const containerHint = [
     stored.identifier &&
@@ -76,7 +77,7 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
     const body = { records: [record], follows: [scan.version] };
     const { outcome } = await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type } }, body }))
       .then(({ results }) => requireFiled(results[0]))
-      .catch(conflict);
+      .catch(handleConflict);
     announce(outcomes.code("outcome", outcome));
     draft.clear();
     onClose();
@@ -87,7 +88,7 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
   return (
     <Form submit={t(`submit.${action}`)} draft={draft} onSubmit={submit} onCancel={onClose}>
       <p>{t(`lead.${action}`, names)}</p>
-      {link && linked && linked !== link && <Note tone="suspended">{t("replacesLink")}</Note>}
+      {link && linkedResultId && linkedResultId !== link && <Note tone="suspended">{t("replacesLink")}</Note>}
       <ThreatFields {...draft.bind("threats")} />
       {isIrregular(draft.value.threats) && (
         <Select label={t("field./goods/concealment")} options={concealments} optional {...draft.bind("concealment")} />

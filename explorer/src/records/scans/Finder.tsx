@@ -39,7 +39,7 @@ async function find(
 export function Finder({ type, onChoose, onClose }: Props): ReactElement {
   const t = useText("scanFacts", "common");
   const { member } = useSession();
-  const [typed, setTyped] = useState("");
+  const [searchText, setSearchText] = useState("");
   const [reference, setReference] = useState("");
   const query = useQuery({
     queryKey: ["link-search", type, reference],
@@ -48,12 +48,12 @@ export function Finder({ type, onChoose, onClose }: Props): ReactElement {
     gcTime: 0,
   });
   async function search(): Promise<void> {
-    if (typed.trim() === reference) await query.refetch();
-    else setReference(typed.trim());
+    if (searchText.trim() === reference) await query.refetch();
+    else setReference(searchText.trim());
   }
   return (
     <Form submit={t("find")} onSubmit={search} onCancel={onClose}>
-      <Input label={t(`search.${type}`)} value={typed} onChange={setTyped} pattern=".*\S.*" required />
+      <Input label={t(`search.${type}`)} value={searchText} onChange={setSearchText} pattern=".*\S.*" required />
       {reference && (
         <Loaded query={query}>
           {({ rows, more }) => (

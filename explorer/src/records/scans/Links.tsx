@@ -24,7 +24,8 @@ export function LinkedResults({ scan, isEditable }: { scan: StoredRecord; isEdit
   const id = textAt(document, "/control_result");
   const type = "control-result";
   async function load(): Promise<RelatedRecord[]> {
-    // Reading a partner's result would be reported to its owner, although the user has not opened it.
+    // Do not fetch a partner's result: the read would be reported to its owner, although the user has not opened the
+    // result.
     if (scan.member !== member) return [{ member: scan.member, id }];
     const result = await ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id } } }));
     const content = documentOf(result);
@@ -42,7 +43,7 @@ export function LinkedResults({ scan, isEditable }: { scan: StoredRecord; isEdit
   );
 }
 
-/** The scans of a control result. `current`: the page shows the result's newest version. */
+/** The scans of a control result. `current` is true if the page shows the result's newest version. */
 export function LinkedScans({ result, current }: { result: StoredRecord; current: boolean }): ReactElement {
   const { member } = useSession();
   const document = documentOf(result);
@@ -74,7 +75,7 @@ interface Props {
 function Links({ consignment, linked, canLink, canUnlink, pairWith }: Props): ReactElement {
   const t = useText("scanFacts");
   const { member, can } = useSession();
-  // The dialog searches until the user has chosen the other record.
+  // The dialog shows a search form until the user has chosen the record to link.
   const [open, setOpen] = useState<{ other?: string; unlinks?: boolean }>();
   const { type } = consignment;
   const isOfficer = can("officer");

@@ -1,6 +1,6 @@
 /**
- * Warns that a new version of a scan discards its adjudication or the partners' agreement. The surrounding form cannot
- * be submitted until the user confirms.
+ * Warns that saving a new version of a scan discards its adjudication, or the partners' endorsement of its annotations.
+ * The surrounding form cannot be submitted until the user confirms.
  */
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../text";

@@ -6,7 +6,7 @@ import { Actions } from "../../ui/layout";
 import css from "../records.module.css";
 import { isIrregular, NO_THREAT, NOT_EXAMINED } from "./cargo";
 
-/** Returns the codes of a list in the order of their names. */
+/** Returns the entries of a code list as options, sorted by label. */
 export function useCodes(list: "irregularity-types" | "concealment-methods"): Options {
   const { locale } = useLanguage();
   return useText("codes")
@@ -17,7 +17,7 @@ export function useCodes(list: "irregularity-types" | "concealment-methods"): Op
 interface Props {
   value: string[];
   onChange: (threats: string[]) => void;
-  /** The hint while the cargo is not examined. */
+  /** The hint to show while "not examined" is selected. */
   notExaminedHint?: string;
   /** Returns the error of the threat at an index. */
   errorAt?: (at: number) => string | undefined;

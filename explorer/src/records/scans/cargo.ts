@@ -19,7 +19,7 @@ export interface Cargo {
 
 export const isIrregular = ([first = ""]: string[]): boolean => !["", NOT_EXAMINED, NO_THREAT].includes(first);
 
-/** Returns the record's list of irregularities, which a scan lacks if nobody has examined its cargo. */
+/** Converts `threats` to the record's list of irregularities. Returns undefined if nobody has examined the cargo. */
 export function irregularitiesOf(threats: string[]): string[] | undefined {
   if (isIrregular(threats)) return [...new Set(threats)];
   return threats[0] === NO_THREAT ? [] : undefined;
@@ -48,14 +48,15 @@ export function cargoOf(scan: JsonObject): Cargo {
  */
 export function proposedCargo(scan: JsonObject, result: JsonObject): Cargo {
   const cargo = cargoOf(scan);
-  const found = (field: string): string[] => listAt(result, "/irregularities").flatMap((it) => textAt(it, field) || []);
-  const types = [...new Set([...(irregularitiesOf(cargo.threats) ?? []), ...found("/type")])];
+  const irregularityValues = (field: string): string[] =>
+    listAt(result, "/irregularities").flatMap((it) => textAt(it, field) || []);
+  const types = [...new Set([...(irregularitiesOf(cargo.threats) ?? []), ...irregularityValues("/type")])];
   const [container, another] = containersOf(result);
   const isNew = container && !another && !containersOf(scan).includes(container);
   return {
     ...cargo,
     threats: types.length > 0 ? types : cargo.threats,
-    concealment: cargo.concealment || (found("/concealment")[0] ?? ""),
+    concealment: cargo.concealment || (irregularityValues("/concealment")[0] ?? ""),
     identifier: isNew ? container : cargo.identifier,
   };
 }
@@ -67,7 +68,7 @@ function withContainer(identifiers: Json[], value: string): Json[] | undefined {
   return changed.length > 0 ? changed : undefined;
 }
 
-/** Returns the scan's document with these facts. Every other field stays as it is. */
+/** Returns a copy of the scan's document with these cargo details. All other fields are unchanged. */
 export function withCargo(scan: JsonObject, { threats, concealment, confirmed, identifier }: Cargo): JsonObject {
   const values: [pointer: string, value: Json | undefined][] = [
     [IRREGULARITIES, irregularitiesOf(threats)],

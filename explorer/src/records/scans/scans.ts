@@ -10,13 +10,13 @@ type Facts = Extract<Schemas["FactsAnswer"], { modality: string }>;
 
 export const factsOf = (record: StoredRecord): Facts => record.public.facts as Facts;
 
-/** The largest page of the library. */
-const PAGE = 100;
+/** The API's largest page size for scans. */
+const PAGE_SIZE = 100;
 
 /** Returns a page of scans. Throws while the node builds its index, because scans would be missing. */
 export async function scansOf(query: object): Promise<{ rows: Schemas["ScanOutline"][]; next?: string | null }> {
   // The filter values can come from the URL, and the node validates them.
-  const page = await ok(api.GET("/v1/library/scans", { params: { query: { limit: PAGE, ...query } } }));
+  const page = await ok(api.GET("/v1/library/scans", { params: { query: { limit: PAGE_SIZE, ...query } } }));
   if (page.indexing) throw new ApiError("index-incomplete", "", "", true);
   return { rows: page.scans, next: page.next };
 }

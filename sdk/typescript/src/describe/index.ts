@@ -25,7 +25,7 @@ import * as operators from "./operators.js";
 import * as records from "./records.js";
 import type { MessageKey, Words } from "./words.js";
 
-/** The maximum number of subjects and results that the summary of a description names. */
+/** The maximum number of subjects, and of results, listed in a description's summary. */
 const MAX_NAMED = 3;
 
 const EMPTY = {
@@ -43,7 +43,7 @@ const EMPTY = {
 /**
  * Builds the human-readable description of a checked file.
  *
- * @param asked changes the sections only: the verdict always answers the file's own question
+ * @param asked an alternative query for the sections. The verdict always answers the stored query.
  */
 export function describe(checked: Checked, trust: Trust, w: Words, asked: Asked = {}): Description {
   if (checked.result === "verified") {
@@ -98,7 +98,7 @@ function describeHead(w: Words, head: ProvenHead, effectiveMs: bigint, limits: M
 }
 
 /** Formats the times of a query. The recorded time is shown only if it is before the time of the proof. */
-function when(w: Words, { effectiveMs, knownMs }: operators.Times, provenMs: bigint): string {
+function formatTimes(w: Words, { effectiveMs, knownMs }: operators.Times, provenMs: bigint): string {
   const times = { effective: w.time(effectiveMs), known: w.time(knownMs) };
   return w.t(knownMs < provenMs ? "when.known" : "when", times);
 }
@@ -119,7 +119,7 @@ function describeList(w: Words, list: ProvenList): Description {
       party: w.member(party),
       type: type ?? w.t("any"),
       role: w.t(role ? `role.${role}` : "any"),
-      when: when(w, list, list.timeMs),
+      when: formatTimes(w, list, list.timeMs),
     }),
     notices: [...head.notices, ...notices],
     sections: [section],
@@ -135,11 +135,14 @@ function describeProof(
 ): Description {
   const { question, answer, timeMs } = proven;
   const listings = proven.claims.filter((it) => it.kind === "listing");
-  const own = { effectiveMs: question?.effectiveMs ?? timeMs, knownMs: question?.knownMs ?? timeMs };
+  const storedTimes = {
+    effectiveMs: question?.effectiveMs ?? timeMs,
+    knownMs: question?.knownMs ?? timeMs,
+  };
   const limits: MessageKey[] = question ? ["limit.question"] : [];
   if (listings.some((it) => it.authorizations)) limits.push("limit.tag");
-  const head = describeHead(w, proven, own.effectiveMs, limits);
-  const sections = sectionsOf(w, proven, exported, trust, { ...question?.subject, ...own });
+  const head = describeHead(w, proven, storedTimes.effectiveMs, limits);
+  const sections = sectionsOf(w, proven, exported, trust, { ...question?.subject, ...storedTimes });
   const lead =
     question && answer
       ? summarizeQuestion(w, proven, question, answer)
@@ -153,7 +156,7 @@ function describeProof(
     // Retired keys could have signed anything, so their verdict is never green.
     ...(proven.signersReplaced && { verdict: withoutGreen(lead.verdict) }),
     notices: [...head.notices, ...lead.notices],
-    asks: hasTimes ? own : {},
+    asks: hasTimes ? storedTimes : {},
     asksScope: listings.some((it) => it.arrangement),
     sections: sections.all,
   };
@@ -163,18 +166,21 @@ function describeProof(
     type: question.subject.type,
     role: question.subject.role,
   };
-  const other = { ...own, ...scope, ...asked };
-  if (other.knownMs > timeMs) other.knownMs = timeMs;
-  const { all, answers } = sectionsOf(w, proven, exported, trust, other);
-  const again = question && { ...other, subject: { ...question.subject, ...other } };
-  const reply = again
-    ? summarizeQuestion(w, proven, again, answerOf(proven, again))
+  const changedQuery = { ...storedTimes, ...scope, ...asked };
+  if (changedQuery.knownMs > timeMs) changedQuery.knownMs = timeMs;
+  const { all, answers } = sectionsOf(w, proven, exported, trust, changedQuery);
+  const changedQuestion = question && {
+    ...changedQuery,
+    subject: { ...question.subject, ...changedQuery },
+  };
+  const summary = changedQuestion
+    ? summarizeQuestion(w, proven, changedQuestion, answerOf(proven, changedQuestion))
     : summarizeSections(w, proven, answers);
-  const texts = [again ? reply.question : when(w, other, timeMs)];
-  if (other.effectiveMs > timeMs) texts.push(w.t("future"));
+  const texts = [changedQuestion ? summary.question : formatTimes(w, changedQuery, timeMs)];
+  if (changedQuery.effectiveMs > timeMs) texts.push(w.t("future"));
   return {
     ...description,
-    sections: [{ title: w.t("yourQuestion"), verdict: reply.verdict, texts }, ...all],
+    sections: [{ title: w.t("yourQuestion"), verdict: summary.verdict, texts }, ...all],
   };
 }
 
@@ -185,10 +191,10 @@ type Summary = Pick<Description, "verdict" | "subject" | "question" | "notices">
 function summarizeQuestion(w: Words, proven: Proven, question: Question, answer: Answer): Summary {
   const { subject } = question;
   const { authorization, tie } = answer;
-  const named = subjectOf(w, subject);
+  const subjectName = subjectOf(w, subject);
   const values = {
-    subject: named,
-    when: when(w, question, proven.timeMs),
+    subject: subjectName,
+    when: formatTimes(w, question, proven.timeMs),
     ...("party" in subject && { party: w.member(subject.party) }),
     ...(subject.kind === "benefit" && {
       mra: clip(subject.mra),
@@ -209,12 +215,12 @@ function summarizeQuestion(w: Words, proven: Proven, question: Question, answer:
   const isStatus = subject.kind === "authorization" || subject.kind === "document";
   return {
     verdict: verdictOf(w, proven, question, answer),
-    subject: authorization ? operators.operatorName(w, proven, authorization, question) : named,
+    subject: authorization ? operators.operatorName(w, proven, authorization, question) : subjectName,
     question: w.t(isStatus ? "question.status" : `question.${subject.kind}`, values),
     notices: [
       ...(decision?.action === "withhold" ? [operators.withheldText(w, decision)] : []),
       ...atProof(w, proven, question),
-      ...("tag" in subject && !tie ? [w.t("untied", { identifier: named })] : []),
+      ...("tag" in subject && !tie ? [w.t("untied", { identifier: subjectName })] : []),
     ],
   };
 }
@@ -275,21 +281,25 @@ function summarizeSections(w: Words, proven: Proven, answers: Section[]): Summar
   const brief = (all: string[]): string =>
     joined([...all.slice(0, MAX_NAMED), all.length > MAX_NAMED && "…"], "; ");
   const verdicts = answers.flatMap((it) => it.verdict ?? []);
-  const present = { effectiveMs: proven.timeMs, knownMs: proven.timeMs };
-  const names = authorizationsOf(proven).map((it) => operators.operatorName(w, proven, it, present));
+  const proofTimes = { effectiveMs: proven.timeMs, knownMs: proven.timeMs };
+  const names = authorizationsOf(proven).map((it) => operators.operatorName(w, proven, it, proofTimes));
   const digests = proven.claims.flatMap((it) => (it.kind === "listing" && it.documents?.found) || []);
   const subjects = new Set([...answers.map((it) => it.title), ...names, ...digests.map((it) => it.digest)]);
-  const several: Cell = { text: brief(verdicts.map((it) => it.text)), tone: "neutral" };
-  const none = w.answer("result.verified", "neutral", proven.claims.length > 0 ? "" : w.t("onlyLedger"));
+  const combinedVerdict: Cell = { text: brief(verdicts.map((it) => it.text)), tone: "neutral" };
+  const defaultVerdict = w.answer(
+    "result.verified",
+    "neutral",
+    proven.claims.length > 0 ? "" : w.t("onlyLedger"),
+  );
   return {
-    verdict: verdicts.length > 1 ? several : (verdicts[0] ?? none),
+    verdict: verdicts.length > 1 ? combinedVerdict : (verdicts[0] ?? defaultVerdict),
     subject: brief([...subjects]),
     question: w.t("noQuestion"),
     notices: [],
   };
 }
 
-/** Returns the sections of a proof, and those among them that hold its result. */
+/** Returns all sections of a proof. `answers` is the subset that states the proof's result. */
 export function sectionsOf(
   w: Words,
   proven: Proven,
@@ -297,7 +307,8 @@ export function sectionsOf(
   trust: Trust,
   asked: operators.Times & Asked,
 ): { all: Section[]; answers: Section[] } {
-  // A proof with a query lists records only to prove the holders' details, so they get no section.
+  // If the proof stores a query, show no sections for its records. They are included only to prove the holders'
+  // details.
   const shown = proven.question ? [] : records.recordsOf(proven, exported, trust);
   const claims = proven.claims.flatMap((claim): Section | Section[] => {
     if (claim.kind === "transaction") return records.transaction(w, claim);
@@ -311,7 +322,7 @@ export function sectionsOf(
       const issued = operators.authorizations(w, proven, claim.authorizations, asked);
       return [...issued, ...operators.withholdings(w, claim.authorizations, asked.knownMs)];
     }
-    // The verdict already says all that is known of the requested document.
+    // Omit the section of a document that was never issued, because the verdict already says so.
     if (proven.question && isNeverIssued({ ...proven, claims: [claim] }, proven.question.subject))
       return [];
     if (claim.documents) return records.documents(w, claim, asked, proven.timeMs);

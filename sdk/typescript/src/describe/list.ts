@@ -9,8 +9,8 @@ const TONES = { eligible: "valid", ineligible: "ended", unproven: "neutral" } as
 const GROUPS = ["eligible", "ineligible", "unproven"] as const;
 
 /**
- * Returns a row's group. As in the node's check, a row counts as eligible even without evidence (`tie`)
- * that its entry names the authorization.
+ * Returns a row's group. A row can count as eligible even if nothing proves that its entry refers to the authorization
+ * (`tie` is null). The node's own check counts rows in the same way.
  */
 const groupOf = ({ proven, reason }: ProvenRow): (typeof GROUPS)[number] =>
   !proven ? "unproven" : reason === "due" ? "eligible" : "ineligible";
@@ -35,19 +35,22 @@ function explanation(w: Words, { reason, withheld }: ProvenRow): string {
 export const rowAnswer = (w: Words, { withheld, ...row }: ProvenRow): string =>
   joined([w.t(groupOf(row)), explanation(w, row)], " – ");
 
-function tableRow(w: Words, row: ProvenRow, at: number): Cell[] {
-  const { entry, authorization: of, holder, tie, identifiers } = row;
+function tableRow(w: Words, row: ProvenRow, index: number): Cell[] {
+  const { entry, authorization, holder, tie, identifiers } = row;
   const group = groupOf(row);
   const shown = identifiers.length > 0 ? identifiers : (holder?.identifiers ?? []);
-  const detail = of && [
-    w.member(of.issuer),
-    w.t(`standing.${of.standing}`),
+  const detail = authorization && [
+    w.member(authorization.issuer),
+    w.t(`standing.${authorization.standing}`),
     ...shown.map((it) => w.identifier(it)),
   ];
   return cells(
-    `${at + 1}. ${clip(entry)}`,
+    `${index + 1}. ${clip(entry)}`,
     { text: w.t(group), tone: TONES[group], detail: explanation(w, row) },
-    { text: joined([of?.number, holder?.name && clip(holder.name)]), detail: joined(detail ?? []) },
+    {
+      text: joined([authorization?.number, holder?.name && clip(holder.name)]),
+      detail: joined(detail ?? []),
+    },
     tie ? w.t(`list.tie.${tie}`) : row.proven ? "–" : "",
   );
 }
@@ -61,22 +64,22 @@ export function checkedList(
   const totals = Object.fromEntries(
     GROUPS.map((group) => [group, w.count(count((it) => groupOf(it) === group))]),
   );
-  const untied = count((it) => it.proven && !it.tie);
-  const absent = count((it) => it.reason === "no-authorization");
-  const rows = list.rows.map((it, at) => tableRow(w, it, at));
+  const unlinkedCount = count((it) => it.proven && !it.tie);
+  const noAuthorizationCount = count((it) => it.reason === "no-authorization");
+  const rows = list.rows.map((it, index) => tableRow(w, it, index));
   const groups = GROUPS.map((group) => ({
     label: w.t(group),
-    rows: rows.filter((_, at) => groupOf(list.rows[at] as ProvenRow) === group),
+    rows: rows.filter((_, index) => groupOf(list.rows[index] as ProvenRow) === group),
   }));
   const columns = (["entry", "result", "authorization", "tie"] as const).map((it) => w.t(`list.${it}`));
   return {
     verdict: { text: w.t("list.totals", totals), tone: "neutral" },
-    notices: untied > 0 ? [w.t("list.untied", { count: w.count(untied) })] : [],
+    notices: unlinkedCount > 0 ? [w.t("list.untied", { count: w.count(unlinkedCount) })] : [],
     section: {
       title: w.t("list.title"),
       texts:
-        absent > 0 || count((it) => !it.proven) > 0
-          ? [w.t("list.reconcile", { absent: w.count(absent) })]
+        noAuthorizationCount > 0 || count((it) => !it.proven) > 0
+          ? [w.t("list.reconcile", { absent: w.count(noAuthorizationCount) })]
           : [],
       table: { columns, rows, groups },
     },

@@ -1,7 +1,4 @@
-/**
- * The description of a checked file: plain text in one language, which a page lays out and never reads as
- * HTML.
- */
+/** The description of a checked file, as plain text in one language. A page must never interpret this text as HTML. */
 import type { Terms } from "../aeo.js";
 
 /**
@@ -37,7 +34,8 @@ export interface Section {
 }
 
 /**
- * A query that replaces the file's own. An absent field takes the stored query's value, or else any value.
+ * Overrides for the query stored in a file. An omitted field keeps its stored value. If no type or role is stored
+ * either, any type or role matches.
  */
 export interface Asked {
   effectiveMs?: bigint;
@@ -60,7 +58,7 @@ export interface Description {
   signed: string;
   /** Warnings that the reader must see before relying on the verdict. */
   notices: string[];
-  /** The library's own message, in English. */
+  /** The verifier's error message, in English; empty if there is none. */
   problem: string;
   /** The fields of `Asked` that can change the sections, with their default values. */
   asks: Asked;
@@ -74,7 +72,10 @@ export interface Description {
 
 const MAX_TEXT_LENGTH = 300;
 
-/** Replaces the characters with which text from a file could reorder or break the text around it. */
+/**
+ * Replaces control characters, including bidirectional controls, so that text from a file cannot reorder or break the
+ * surrounding text.
+ */
 export const sanitize = (text: string): string =>
   text.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, "\ufffd");
 
@@ -87,7 +88,7 @@ export const code = (text: string): Cell => ({ text, isCode: true });
 export const cells = (...row: (Cell | string)[]): Cell[] =>
   row.map((it) => (typeof it === "string" ? { text: it } : it));
 
-/** Omits the facts without a value. */
+/** Builds a list of facts from label-value pairs, and omits the pairs without a value. */
 export function facts(...pairs: [label: string, value: Cell | string | null | undefined][]): Fact[] {
   return pairs.flatMap(([label, value]): Fact[] => (value ? [[label, cells(value)[0] as Cell]] : []));
 }

@@ -11,16 +11,17 @@ import type { Words } from "./words.js";
 export type Times = Omit<Question, "subject">;
 
 /**
- * Names an operator by its authorization, and by the legal name and the identifiers that the proof shows.
+ * Returns an operator's display name: the legal name and identifiers, if the proof shows them, followed by the
+ * authorization number and issuer.
  */
-export function operatorName(w: Words, proven: Proven, of: Authorization, times: Times): string {
-  const holder = holderOf(proven.holders, of);
-  const published = of.standing(times.effectiveMs, times.knownMs)?.terms.identifier;
+export function operatorName(w: Words, proven: Proven, authorization: Authorization, times: Times): string {
+  const holder = holderOf(proven.holders, authorization);
+  const published = authorization.standing(times.effectiveMs, times.knownMs)?.terms.identifier;
   const identifiers = published ? [published] : (holder?.identifiers ?? []);
   return joined([
     holder?.name && clip(holder.name),
     ...identifiers.map((it) => w.identifier(it)),
-    w.t("authorization", { number: of.number, member: w.member(of.member) }),
+    w.t("authorization", { number: authorization.number, member: w.member(authorization.member) }),
   ]);
 }
 
@@ -58,9 +59,9 @@ export function withheldText(w: Words, decision: Withholding): string {
 }
 
 export function withholdings(w: Words, listed: Authorizations, knownMs: bigint): Section[] {
-  const known = listed.withholdings?.filter((it) => it.recordedMs <= knownMs) ?? [];
-  return [...new Set(known.map((it) => it.operator))].map((operator) => {
-    const rows = known
+  const recordedEntries = listed.withholdings?.filter((it) => it.recordedMs <= knownMs) ?? [];
+  return [...new Set(recordedEntries.map((it) => it.operator))].map((operator) => {
+    const rows = recordedEntries
       .filter((it) => it.operator === operator)
       .map((decision) =>
         cells(
@@ -80,7 +81,7 @@ export function withholdings(w: Words, listed: Authorizations, knownMs: bigint):
 
 export function authorizations(w: Words, proven: Proven, listed: Authorizations, times: Times): Section[] {
   const { operator, member, number, found } = listed;
-  if (found.length > 0) return found.map((it) => authorization(w, proven, it, times));
+  if (found.length > 0) return found.map((it) => authorizationSection(w, proven, it, times));
   return [
     {
       title: w.t("noAuthorization"),
@@ -94,12 +95,17 @@ export function authorizations(w: Words, proven: Proven, listed: Authorizations,
   ];
 }
 
-function authorization(w: Words, proven: Proven, of: Authorization, times: Times): Section {
-  const current = of.standing(times.effectiveMs, times.knownMs);
-  const { terms } = current ?? (of.history[0] as Transition);
-  const known = of.history.filter((it) => it.recordedMs <= times.knownMs);
-  const rows = known.map((entry, at) => {
-    const mark = markOf(known, at) ?? (entry.effectiveMs > proven.timeMs ? "scheduled" : null);
+function authorizationSection(
+  w: Words,
+  proven: Proven,
+  authorization: Authorization,
+  times: Times,
+): Section {
+  const current = authorization.standing(times.effectiveMs, times.knownMs);
+  const { terms } = current ?? (authorization.history[0] as Transition);
+  const recordedEntries = authorization.history.filter((it) => it.recordedMs <= times.knownMs);
+  const rows = recordedEntries.map((entry, index) => {
+    const mark = markOf(recordedEntries, index) ?? (entry.effectiveMs > proven.timeMs ? "scheduled" : null);
     return cells(
       { text: w.t(`action.${entry.action}`), detail: mark ? w.t(mark) : "" },
       w.time(entry.effectiveMs),
@@ -108,10 +114,10 @@ function authorization(w: Words, proven: Proven, of: Authorization, times: Times
     );
   });
   return {
-    title: operatorName(w, proven, of, times),
+    title: operatorName(w, proven, authorization, times),
     verdict: status(w, current),
     facts: facts(
-      [w.t("validity"), w.period(current?.validFrom ?? of.validFrom, terms.validUntil)],
+      [w.t("validity"), w.period(current?.validFrom ?? authorization.validFrom, terms.validUntil)],
       [w.t("scope"), w.scope(terms)],
       [w.t("consent"), w.t(terms.consent ? "yes" : "no")],
     ),
@@ -123,8 +129,8 @@ function authorization(w: Words, proven: Proven, of: Authorization, times: Times
  * Returns "overridden" if a later entry of the history replaces this one, and "repeats" if this entry only
  * repeats an earlier one to cancel a scheduled change.
  */
-function markOf(history: readonly Transition[], at: number): "overridden" | "repeats" | null {
-  const entry = history[at] as Transition;
+function markOf(history: readonly Transition[], index: number): "overridden" | "repeats" | null {
+  const entry = history[index] as Transition;
   const setsTermsOrStatus = (it: Transition, terms: boolean): boolean =>
     it.action === "certify" || (it.action === "amend") === terms;
   const repeats = (later: Transition, earlier: Transition): boolean =>
@@ -138,8 +144,8 @@ function markOf(history: readonly Transition[], at: number): "overridden" | "rep
     setsTermsOrStatus(it, entry.action === "amend") &&
     it.effectiveMs <= entry.effectiveMs &&
     !repeats(it, entry);
-  if (at > 0 && history.slice(at + 1).some(replaces)) return "overridden";
-  return history.slice(0, at).some((it) => repeats(entry, it)) ? "repeats" : null;
+  if (index > 0 && history.slice(index + 1).some(replaces)) return "overridden";
+  return history.slice(0, index).some((it) => repeats(entry, it)) ? "repeats" : null;
 }
 
 export function benefit(w: Words, { mra, reason, complete, results }: Benefit): Section {
@@ -165,11 +171,11 @@ export function arrangement(w: Words, { id, found }: ListedArrangement, knownMs:
   if (found === null) return { title, texts: [w.t("noArrangement")] };
   const parties = found.parties.map((party): [string, string] => {
     const accepted = found.acceptances.find((it) => it.member === party && it.acceptedMs <= knownMs);
-    const left = found.departures.find((it) => it.member === party && it.recordedMs <= knownMs);
+    const departure = found.departures.find((it) => it.member === party && it.recordedMs <= knownMs);
     const state = accepted
-      ? w.t(left ? "leaves" : "accepted", {
+      ? w.t(departure ? "leaves" : "accepted", {
           time: w.time(accepted.acceptedMs),
-          left: left ? w.time(left.effectiveMs) : "",
+          left: departure ? w.time(departure.effectiveMs) : "",
         })
       : w.t("notAccepted");
     return [w.t("party", { member: w.member(party) }), state];

@@ -163,8 +163,8 @@ export function documentStatus(w: Words, status: DocumentStanding | "no-document
 }
 
 /**
- * Describes documents with their status at the requested times. If the proof lacks a document's history,
- * the status is that at the time of the proof.
+ * Describes documents with their status at the requested times. If the proof lacks a document's history, shows its
+ * status at the time of the proof instead.
  */
 export function documents(w: Words, listing: ProvenListing, times: Times, provenMs: bigint): Section[] {
   const { digest, found = [] } = listing.documents ?? {};
@@ -172,17 +172,17 @@ export function documents(w: Words, listing: ProvenListing, times: Times, proven
     const verdict = w.answer("noDocument", "ended", w.t("neverIssued"));
     return [{ title: joined([w.t("file.document"), digest]), verdict }];
   }
-  return found.map((last, index) => {
+  return found.map((latest, index) => {
     const history = listing.records[index]?.entries;
-    const document = history ? documentAt(history, times.effectiveMs, times.knownMs) : last;
-    const title = w.t("document", { kind: w.t(`kind.${last.kind}`), member: w.member(last.issuer) });
+    const document = history ? documentAt(history, times.effectiveMs, times.knownMs) : latest;
+    const title = w.t("document", { kind: w.t(`kind.${latest.kind}`), member: w.member(latest.issuer) });
     if (document === null) return { title, verdict: documentStatus(w, "no-document") };
-    const reason = last.reason && `(${w.t(`revocation.${last.reason}`)})`;
-    const later = joined([w.t(`document.${last.status}`), reason], " ");
+    const reason = latest.reason && `(${w.t(`revocation.${latest.reason}`)})`;
+    const latestStatus = joined([w.t(`document.${latest.status}`), reason], " ");
     return {
       title,
       verdict: documentStatus(w, documentStanding(document, history ? times.effectiveMs : provenMs)),
-      texts: last.status === document.status ? [] : [w.t("later", { status: later })],
+      texts: latest.status === document.status ? [] : [w.t("later", { status: latestStatus })],
       facts: facts(
         [w.t("digest"), code(document.digest)],
         [w.t("issuedAt"), w.time(document.issuedMs)],

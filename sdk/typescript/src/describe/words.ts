@@ -50,7 +50,7 @@ export class Words {
     return { text: this.t(key).toLocaleUpperCase(this.locale), tone, detail };
   }
 
-  /** Returns each value that has a message `prefix.value`, with its text. */
+  /** Returns a `[value, label]` pair for every message `<prefix>.<value>`. */
   options(prefix: "role" | "type"): [value: string, label: string][] {
     return Object.entries(this.#messages).flatMap(([key, text]): [string, string][] =>
       key.startsWith(`${prefix}.`) ? [[key.slice(prefix.length + 1), text]] : [],
