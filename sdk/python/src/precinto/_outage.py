@@ -14,7 +14,9 @@ if TYPE_CHECKING:
     import pandas as pd
 
 COLUMN = "node_cut_off_since"
-"""The added column with the start of the outage. The CLI's exports use the same name."""
+"""Name of the added column, which holds the time at which the outage began. The CLI's exports use the same
+name.
+"""
 
 P = ParamSpec("P")
 

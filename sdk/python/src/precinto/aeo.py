@@ -100,10 +100,10 @@ class Aeo:
         known: When | None = None,
         names: bool = False,
     ) -> bytes:
-        """Returns a proof of an identifier's lookup, including the query: see `precinto.verify`.
+        """Looks up an identifier, and returns a proof that contains the query (see `precinto.verify`).
 
-        `names` discloses the holder's legal name and this identifier from the issuer's record. The node
-        reports that read to the issuer.
+        If `names` is set, the proof also discloses the holder's legal name and this identifier from the
+        issuer's record. The node then reports to the issuer that the record was read.
         """
         query = {
             "effective": to_parameter(effective),
@@ -123,8 +123,8 @@ class Aeo:
     ) -> StandingAuthorization:
         """Returns a member's authorization by number; raises `unknown-authorization` if there is none."""
         query = _as_of(effective, known, consistency)
-        answer = self._transport.get(*_AEO, "numbers", member, number, query=query)
-        return read(StandingAuthorization, answer["authorization"])
+        response = self._transport.get(*_AEO, "numbers", member, number, query=query)
+        return read(StandingAuthorization, response["authorization"])
 
     def history(
         self, scheme: str, identifier: str, member: str, number: str, *, known: When | None = None
@@ -149,23 +149,26 @@ class Aeo:
     ) -> Sequence[AuthorizationVersion]:
         """Returns the versions of an authorization, oldest first, including its scheduled changes."""
         query = _as_of(None, known, consistency)
-        answer = self._transport.get(*_AEO, "numbers", member, number, "versions", query=query)
-        return [read(AuthorizationVersion, it) for it in answer["versions"]]
+        response = self._transport.get(*_AEO, "numbers", member, number, "versions", query=query)
+        return [read(AuthorizationVersion, it) for it in response["versions"]]
 
     def _entries(self, path: tuple[str, ...], query: Query, known: When | None) -> Iterator[HistoryEntry]:
         start = 0
         known_at = to_parameter(known)
         while True:
-            page = {**query, "from": start, "known": known_at}
-            answer = self._transport.get(*path, query=page)
-            for entry in answer["entries"]:
+            page_query = {**query, "from": start, "known": known_at}
+            response = self._transport.get(*path, query=page_query)
+            for entry in response["entries"]:
                 yield read(HistoryEntry, entry)
-            if not answer["entries"]:
+            if not response["entries"]:
                 return
-            start = answer["next"]
+            start = response["next"]
 
     def list(self, **question: Unpack[ListQuestion]) -> Iterator[StandingAuthorization]:
-        """Yields the authorizations that match all filters, as of one time despite concurrent changes."""
+        """Yields the authorizations that match all filters.
+
+        All pages show the ledger at the same time, even if it changes meanwhile.
+        """
         for page in self.pages(**question):
             yield from page.authorizations
 
@@ -225,30 +228,30 @@ class Aeo:
 
     def aliases(self, scheme: str, identifier: str) -> Sequence[Alias]:
         """Returns the aliases of an operator, including retired ones."""
-        answer = self._transport.get(*_OPERATORS, scheme, identifier, "aliases")
-        return [read(Alias, it) for it in answer["aliases"]]
+        response = self._transport.get(*_OPERATORS, scheme, identifier, "aliases")
+        return [read(Alias, it) for it in response["aliases"]]
 
     def pending(self) -> Iterator[PendingAction]:
         """Yields the revocations and annulments of the node's member that await four-eyes approval."""
         query: dict[str, str | int | None] = {}
         while True:
-            answer = self._transport.get(*_AEO, "pending", query=query)
-            for action in answer["pending"]:
+            response = self._transport.get(*_AEO, "pending", query=query)
+            for action in response["pending"]:
                 yield read(PendingAction, action)
-            if answer.get("next") is None:
+            if response.get("next") is None:
                 return
-            query = {"cursor": answer["next"]}
+            query = {"cursor": response["next"]}
 
     def mras(self) -> Iterator[Mra]:
         """Yields all mutual recognition arrangements, ordered by id."""
         query: dict[str, str | int | None] = {}
         while True:
-            answer = self._transport.get(*_MRAS, query=query)
-            for mra in answer["mras"]:
+            response = self._transport.get(*_MRAS, query=query)
+            for mra in response["mras"]:
                 yield read(Mra, mra)
-            if answer.get("next") is None:
+            if response.get("next") is None:
                 return
-            query = {"cursor": answer["next"]}
+            query = {"cursor": response["next"]}
 
     def mra(self, id: str) -> Mra:
         """Returns an arrangement; raises `unknown-mra` if there is none."""
@@ -273,7 +276,7 @@ class Aeo:
         return self._command((*_AUTHORIZATIONS, "reinstate"), form, wait)
 
     def cancel(self, number: str, version: int, *, wait: float | None = WAIT) -> Transaction:
-        """Cancels the amendment, suspension or reinstatement that `version` scheduled."""
+        """Cancels a scheduled amendment, suspension or reinstatement, identified by its `version`."""
         return self._command((*_AUTHORIZATIONS, "cancel"), {"number": number, "version": version}, wait)
 
     def withdraw(self, form: Change, *, wait: float | None = WAIT) -> Transaction:
@@ -312,13 +315,13 @@ class Aeo:
         send = self._transport.check if mode is BatchMode.CHECK else self._transport.write
         remaining = iter(rows)
         while batch := [_row(row) for row in islice(remaining, MAX_BATCH)]:
-            answer = send(
+            response = send(
                 *_AUTHORIZATIONS,
                 "batch",
                 form={"rows": batch, "mode": mode},
                 query=wait_query(wait),
             )
-            for result in answer["results"]:
+            for result in response["results"]:
                 yield None if result is None else item_result(result)
 
     def declare_alias(
@@ -330,15 +333,15 @@ class Aeo:
         publish: bool = False,
         wait: float | None = WAIT,
     ) -> Transaction:
-        """Declares that an identifier means an operator; both are (scheme, identifier)."""
-        form = {**_pair(alias, operator), "mode": mode, "publish": publish}
+        """Declares `alias` as another identifier of `operator`. Both are pairs of scheme and identifier."""
+        form = {**_alias_json(alias, operator), "mode": mode, "publish": publish}
         return self._command((*_AEO, "aliases"), form, wait)
 
     def retire_alias(
         self, alias: tuple[str, str], operator: tuple[str, str], *, wait: float | None = WAIT
     ) -> Transaction:
         """Retires an alias."""
-        return self._command((*_AEO, "aliases", "retire"), _pair(alias, operator), wait)
+        return self._command((*_AEO, "aliases", "retire"), _alias_json(alias, operator), wait)
 
     def propose_mra(self, terms: MraTerms, *, wait: float | None = WAIT) -> Transaction:
         """Proposes an arrangement to which the node's member is a party (role `supervisor`)."""
@@ -383,8 +386,8 @@ def _row(row: Row) -> dict[str, Any]:
     return {"action": action, **form}
 
 
-def _pair(alias: tuple[str, str], operator: tuple[str, str]) -> dict[str, object]:
-    def to_json(it: tuple[str, str]) -> dict[str, str]:
-        return {"scheme": it[0], "identifier": it[1]}
+def _alias_json(alias: tuple[str, str], operator: tuple[str, str]) -> dict[str, object]:
+    def to_json(identifier: tuple[str, str]) -> dict[str, str]:
+        return {"scheme": identifier[0], "identifier": identifier[1]}
 
     return {"alias": to_json(alias), "operator": to_json(operator)}

@@ -67,11 +67,13 @@ class Certification:
     consent: bool
     """Whether the holder consents to benefits abroad."""
     publish: bool = False
-    """Whether the member's law publishes the identifier."""
+    """Whether the identifier is public under the member's law."""
     record: str | None = None
     """Commitment of the private record."""
     accept_irregular_rfc: bool | None = None
-    """Whether to accept a Mexican RFC whose check digit does not fit; most are typing errors."""
+    """Whether to accept a Mexican tax number (RFC) with a wrong check digit, which is usually a typing
+    error.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -90,7 +92,7 @@ class Amendment:
     effective: When | None = None
     """Effective time of the change; now by default."""
     follows: int | None = None
-    """The version that the authorization must have (`Aeo.versions`), or the error is `not-newest`."""
+    """The expected current version (see `Aeo.versions`). A mismatch raises `not-newest`."""
     overwrite: Sequence[str] | None = None
     """The terms that may overwrite later amendments. A conflict in another term raises `later-amendment`.
     """
@@ -114,12 +116,12 @@ class Change:
     effective: When | None = None
     """Effective time of the change; now by default."""
     follows: int | None = None
-    """The version that the authorization must have (`Aeo.versions`), or the error is `not-newest`."""
+    """The expected current version (see `Aeo.versions`). A mismatch raises `not-newest`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Decision:
-    """The approval or refusal of a pending action. It applies only to the proposal that it names."""
+    """The approval or refusal of a pending action. It applies only to the specified proposal."""
 
     number: str
     proposal: str
@@ -129,10 +131,10 @@ class Decision:
 def to_form(value: Any) -> Any:
     """Converts a request body to JSON values, and omits the fields that are `None`."""
     if dataclasses.is_dataclass(value):
-        named = (
+        named_values = (
             (it.metadata.get("json", it.name), getattr(value, it.name)) for it in dataclasses.fields(value)
         )
-        return {name: to_form(part) for name, part in named if part is not None}
+        return {name: to_form(part) for name, part in named_values if part is not None}
     if isinstance(value, Mapping):
         return {name: to_form(part) for name, part in value.items() if part is not None}
     if isinstance(value, datetime):

@@ -1,6 +1,6 @@
 """Enumerations and response types for Authorized Economic Operators.
 
-Enumerations are in the order in which the ledger numbers their values.
+The values of each enumeration are in the order of their numeric codes on the ledger.
 """
 
 from __future__ import annotations
@@ -129,7 +129,7 @@ class AliasMode(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Identifier:
-    """An identifier that the member's law publishes."""
+    """An identifier that is public under the member's law."""
 
     scheme: str
     value: str
@@ -155,7 +155,7 @@ class Authorization:
     """Whether the holder consents to benefits abroad."""
     status: AeoStatus
     identifier: Identifier | None
-    """The operator's identifier, if the member's law publishes it."""
+    """The operator's identifier, if it is public under the member's law."""
     record: str | None
     """Commitment of the private record, if there is one."""
     recorded: datetime
@@ -200,7 +200,7 @@ class AuthorizationVersion:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AsOf(Answer):
-    """A result for one effective time, based on the data recorded by one recorded time."""
+    """A query result that applies at the time `effective`, according to the data recorded up to `known`."""
 
     effective: datetime
     """The effective time of the query."""
@@ -349,7 +349,7 @@ class Period:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Alias:
-    """A declaration that an identifier means an operator."""
+    """A declaration that an additional identifier refers to an operator."""
 
     alias: str
     """Lookup tag of the alias."""

@@ -22,7 +22,8 @@ def decode(encoded: bytes) -> Any:
     """Decodes a value; raises `unexpected-answer` if the encoding is invalid or not deterministic."""
     try:
         value = cbor2.loads(encoded)
-        # cbor2 5 decodes a stray break code to a marker, which only the encoder refuses.
+        # Re-encode inside the `try`: cbor2 5 decodes a stray break code without an error, and only its
+        # encoder refuses the result.
         canonical = encode(value)
     except (cbor2.CBORError, ValueError, EOFError) as error:
         raise unexpected(f"invalid CBOR: {error}") from error

@@ -159,8 +159,8 @@ class Client:
             "args": cbor.encode(args).hex(),
             "consistency": consistency,
         }
-        answer = self._transport.post("v1", "query", form=form, repeatable=True)
-        return read(Evaluation, answer)
+        response = self._transport.post("v1", "query", form=form, repeatable=True)
+        return read(Evaluation, response)
 
     def sign(self, signer: Signer, contract: str, method: str, args: Any) -> Statement:
         """Signs a contract call with the caller's own key. `args` is encoded as CBOR.
@@ -182,28 +182,28 @@ class Client:
 
         A rejection by the contract is returned as a status, not raised. Sending a statement again is safe.
         """
-        answer = self._transport.request(
+        response = self._transport.request(
             "POST",
             ("v1", "transactions"),
             query=wait_query(wait),
             body=("application/cose", statement.encoded),
             repeatable=True,
         )
-        return read(Transaction, answer)
+        return read(Transaction, response)
 
     def submit_many(
         self, statements: Sequence[Statement], *, wait: float | None = None
     ) -> list[ItemResult]:
         """Submits up to 1000 statements in one request: one result each, in order."""
         items = [statement.transaction() for statement in statements]
-        answer = self._transport.request(
+        response = self._transport.request(
             "POST",
             ("v1", "transactions"),
             query=wait_query(wait),
             body=("application/cbor", cbor.encode(items)),
             repeatable=True,
         )
-        return [item_result(item) for item in answer["results"]]
+        return [item_result(item) for item in response["results"]]
 
     def transaction(self, id: str) -> Transaction:
         """Returns a transaction's status, which is `unknown` if the node has never seen the transaction."""
@@ -220,13 +220,15 @@ class Client:
     def wait(self, id: str, timeout: float = LONGEST_WAIT, *, attested: bool = False) -> Transaction:
         """Returns a transaction once it is final (and `attested`, if set), or after `timeout` seconds."""
         target_status = "attested" if attested else "committed"
-        until = time.monotonic() + timeout
+        deadline = time.monotonic() + timeout
         while True:
-            left = min(max(until - time.monotonic(), 0.0), LONGEST_WAIT)
-            answer = self._transport.get("v1", "transactions", id, query=wait_query(left, target_status))
-            transaction = read(Transaction, answer)
+            remaining = min(max(deadline - time.monotonic(), 0.0), LONGEST_WAIT)
+            response = self._transport.get(
+                "v1", "transactions", id, query=wait_query(remaining, target_status)
+            )
+            transaction = read(Transaction, response)
             done = transaction.status.is_final and (transaction.attested is not False or not attested)
-            if done or time.monotonic() >= until:
+            if done or time.monotonic() >= deadline:
                 return transaction
 
     def feed(
@@ -238,12 +240,13 @@ class Client:
         limit: int | None = None,
         wait: float = 0.0,
     ) -> Iterator[feed.FeedPage]:
-        """Yields the changes of current state since the cursor `after`, until a copy equals the node.
+        """Yields the state changes after the cursor `after`, until the caller has caught up with the node.
 
-        `types` has `authorization`, `finding` or record types; the default is all that the account may
-        read. With `purpose`, records say whether they may be used for it. If nothing is new, the node
-        waits up to `wait` seconds (at most 30), and the only page is empty. To follow the feed, call this
-        method again with the last page's `next`. A node of an earlier release raises `node-outdated`.
+        `types` can list `authorization`, `finding` and record types; the default is all that the account
+        may read. If `purpose` is set, each record states whether it may be used for that purpose. If
+        nothing is new, the node waits up to `wait` seconds (at most 30), and the only page is empty. To get
+        later changes, call this method again with the last page's `next`. Raises `node-outdated` if the
+        node is too old to have a feed.
         """
         return feed.pages(
             self._transport, after=after, types=types, purpose=purpose, limit=limit, wait=wait

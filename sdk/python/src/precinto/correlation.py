@@ -17,7 +17,7 @@ class Correlation:
     """A correlation table, read from the column `from` to the column `to`, or `backwards`."""
 
     def __init__(self, content: bytes, *, backwards: bool) -> None:
-        # Codes are ASCII, so a wrong encoding garbles only the other columns.
+        # Fall back to Latin-1. Codes are ASCII, so a wrong encoding garbles only the other columns.
         encoding = "latin-1"
         with suppress(UnicodeDecodeError):
             content.decode()
@@ -27,10 +27,10 @@ class Correlation:
         self._successors: dict[str, set[str]] = {}
         self._invalid_lines: list[int] = []
         for row in rows:
-            fits = row.width <= head.width <= len(row.cells)
-            # Excel keeps the leading zero of ="0305.10".
-            cells = (re.sub(r'^=?"(.*)"$', r"\1", row.cells[at].strip()) for at in columns)
-            old, new = (it and _digits(it) for it in cells) if fits else (None, None)
+            has_valid_width = row.width <= head.width <= len(row.cells)
+            # Unwrap cells such as ="0305.10", a form that makes Excel keep the leading zero.
+            cells = (re.sub(r'^=?"(.*)"$', r"\1", row.cells[index].strip()) for index in columns)
+            old, new = (it and _digits(it) for it in cells) if has_valid_width else (None, None)
             if old is None or new is None:
                 self._invalid_lines.append(row.number)
             elif old or new:
@@ -49,9 +49,9 @@ class Correlation:
         if code in self._successors:
             return tuple(sorted(self._successors[code]))
         shorter = (code[:end] for end in range(2, len(code)) if code[:end] in self._successors)
-        if listed := self._parents.get(code) or next(shorter, None):
-            detail = f"{code} is not listed, but the table lists {listed} as changed"
-            hint = f"Write codes with {len(listed)} digits, as the table does."
+        if related_code := self._parents.get(code) or next(shorter, None):
+            detail = f"{code} is not listed, but the table lists {related_code} as changed"
+            hint = f"Write codes with {len(related_code)} digits, as the table does."
             raise PrecintoError("bad-code", detail, hint)
         if self._invalid_lines:
             detail = f"{code} may have changed: cannot read {name_lines(self._invalid_lines)} of the table"
@@ -60,12 +60,12 @@ class Correlation:
 
 
 def _column(headings: list[str], name: str) -> int:
-    found = [at for at, it in enumerate(headings) if it.strip() == name]
-    found = found or [at for at, it in enumerate(headings) if fold(it) == name]
-    if len(found) != 1:
+    matches = [index for index, it in enumerate(headings) if it.strip() == name]
+    matches = matches or [index for index, it in enumerate(headings) if fold(it) == name]
+    if len(matches) != 1:
         detail = f"the table needs exactly one column {name!r}; its headings start with {headings[:10]}"
         raise PrecintoError("no-codes", detail, _REPUBLISH)
-    return found[0]
+    return matches[0]
 
 
 def _digits(text: str) -> str | None:

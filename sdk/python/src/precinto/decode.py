@@ -49,10 +49,10 @@ def read(shape: type[T], data: object) -> T:
 
     """
     try:
-        answer: T = _reader_of(shape)(data)
+        result: T = _reader_of(shape)(data)
     except (KeyError, TypeError, ValueError, AttributeError, OverflowError) as error:
         raise unexpected(f"not a valid {shape.__name__}: {error!r}") from error
-    return answer
+    return result
 
 
 def write(value: Any) -> Any:
@@ -124,13 +124,13 @@ def _make_reader(shape: Any) -> Reader:
         return lambda data: {name: inner(it) for name, it in data.items()}
     if isinstance(shape, type) and issubclass(shape, Enum):
         return shape
-    return _PLAIN[shape]
+    return _SCALAR_READERS[shape]
 
 
 _reader_of: Callable[[Any], Reader] = cache(_make_reader)
 
 
-def _checked(kind: type) -> Reader:
+def _type_checker(kind: type) -> Reader:
     def check(data: object) -> object:
         # Python's `bool` is a subclass of `int`, but a JSON boolean is not a number.
         if not isinstance(data, kind) or (kind is int and isinstance(data, bool)):
@@ -141,11 +141,11 @@ def _checked(kind: type) -> Reader:
     return check
 
 
-_PLAIN: dict[Any, Reader] = {
-    str: _checked(str),
-    int: _checked(int),
-    float: lambda data: float(data) if type(data) is int else _checked(float)(data),
-    bool: _checked(bool),
+_SCALAR_READERS: dict[Any, Reader] = {
+    str: _type_checker(str),
+    int: _type_checker(int),
+    float: lambda data: float(data) if type(data) is int else _type_checker(float)(data),
+    bool: _type_checker(bool),
     bytes: bytes.fromhex,
     date: date.fromisoformat,
     datetime: from_ms,
@@ -159,24 +159,24 @@ _PLAIN: dict[Any, Reader] = {
 def _fields(shape: Any) -> list[tuple[dataclasses.Field[Any], Any, str]]:
     """A data class's fields with their types and their names in JSON."""
     hints = typing.get_type_hints(shape)
-    found = []
+    entries = []
     for field in dataclasses.fields(shape):
         hint = hints[field.name]
         suffix = "_ms" if {hint, *typing.get_args(hint)} & {datetime, timedelta} else ""
-        found.append((field, hint, field.metadata.get("json", field.name + suffix)))
-    return found
+        entries.append((field, hint, field.metadata.get("json", field.name + suffix)))
+    return entries
 
 
 def _class_reader(shape: Any) -> Reader:
-    plan = []
+    field_readers = []
     for field, hint, name in _fields(shape):
         optional = type(None) in typing.get_args(hint)
         required = field.default is dataclasses.MISSING and field.default_factory is dataclasses.MISSING
-        plan.append((field.name, name, _reader_of(hint), optional, required))
+        field_readers.append((field.name, name, _reader_of(hint), optional, required))
 
     def read_class(data: Any) -> Any:
         values = {}
-        for field, name, reader, optional, required in plan:
+        for field, name, reader, optional, required in field_readers:
             if name in data:
                 values[field] = reader(data[name])
             elif optional:

@@ -7,6 +7,6 @@ from collections import Counter
 
 def separator_of(text: str) -> str:
     """Returns the most frequent of comma, semicolon and tab in the first line; a comma by default."""
-    first, _, _ = text.lstrip().partition("\n")
-    found = Counter(it for it in first if it in ",;\t").most_common(1)
-    return found[0][0] if found else ","
+    first_line, _, _ = text.lstrip().partition("\n")
+    most_common = Counter(it for it in first_line if it in ",;\t").most_common(1)
+    return most_common[0][0] if most_common else ","

@@ -127,7 +127,7 @@ class Document:
     movements: tuple[Movement, ...] = ()
     """All movements under an ATA carnet; only `Documents.verify` returns them."""
     later_status: DocumentStanding | None = None
-    """Revoked, replaced or surrendered, if that happened after the requested time."""
+    """The new status, if the document was revoked, replaced or surrendered after the requested time."""
     issuer_left: datetime | None = None
     """The time at which the issuer was removed from the network."""
 
@@ -162,7 +162,10 @@ class DocumentQuestion(TypedDict, total=False):
 
 
 def digest_of(document: Path | bytes | str) -> str:
-    """Returns the SHA-256 that identifies a document, from its path or content. A string is the digest."""
+    """Returns the SHA-256 of a document, from its path or content.
+
+    A string is taken to be the digest already.
+    """
     if isinstance(document, str):
         return document
     content = document.read_bytes() if isinstance(document, Path) else document
@@ -198,8 +201,8 @@ class Documents:
             query["from"] = query.pop("since")
         while True:
             page = self._transport.get(*_DOCUMENTS, query=query)
-            for answer in page["documents"]:
-                yield read(Document, answer)
+            for item in page["documents"]:
+                yield read(Document, item)
             if page.get("next") is None:
                 return
             query["cursor"] = page["next"]
@@ -233,8 +236,8 @@ class Documents:
             "items": items,
             "replaces": None if replaces is None else digest_of(replaces),
         }
-        answer = self._transport.write(*_DOCUMENTS, form=to_form(form), query=wait_query(wait))
-        return read(Transaction, answer)
+        response = self._transport.write(*_DOCUMENTS, form=to_form(form), query=wait_query(wait))
+        return read(Transaction, response)
 
     def revoke(
         self, document: Path | bytes | str, reason: str, *, wait: float | None = WAIT
@@ -244,8 +247,8 @@ class Documents:
         `reason` is `error`, `request`, `fraud`, `lost` or `order`.
         """
         path = (*_DOCUMENTS, digest_of(document), "revoke")
-        answer = self._transport.write(*path, form={"reason": reason}, query=wait_query(wait))
-        return read(Transaction, answer)
+        response = self._transport.write(*path, form={"reason": reason}, query=wait_query(wait))
+        return read(Transaction, response)
 
     def move(
         self,
@@ -272,5 +275,5 @@ class Documents:
     ) -> Transaction:
         """Cancels a movement of the node's member, unless later movements depend on its goods."""
         path = (*_DOCUMENTS, digest_of(carnet), "cancel-movement")
-        answer = self._transport.write(*path, form={"number": number}, query=wait_query(wait))
-        return read(Transaction, answer)
+        response = self._transport.write(*path, form={"number": number}, query=wait_query(wait))
+        return read(Transaction, response)

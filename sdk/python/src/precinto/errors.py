@@ -29,7 +29,9 @@ class Remedy:
     option: str
     """Key of the option in the mapping, such as `days`."""
     values: tuple[str, ...]
-    """The values to choose from; with `all`, the entries to add. Empty if the user supplies the value."""
+    """Suggested values of the option. If `all` is set, pass all of them; otherwise choose one. Empty if the
+    user must supply the value.
+    """
     all: bool
 
     def flags(self) -> str:
@@ -82,8 +84,8 @@ class PrecintoError(Exception):
         self.maybe_done = maybe_done
         """Whether the request may have taken effect despite the error. Check before repeating a command."""
         self.remedy = remedy
-        """With `bad-file`: the reading option to which `hint` refers."""
+        """For the error `bad-file`, the import option that `hint` recommends."""
 
     def __reduce__(self) -> tuple[object, ...]:
-        # By default, unpickling would call the constructor with the message as its only argument.
+        # Skip the constructor: by default, unpickling would call it with the message as its only argument.
         return Exception.__new__, (type(self), *self.args), vars(self)

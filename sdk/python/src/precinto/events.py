@@ -86,7 +86,8 @@ def follow(
             failures += 1
             if failures == 1:
                 give_up_at = time.monotonic() + retry_seconds
-            # Report an outage beyond the client's `max_age` early, or it would look like an idle ledger.
+            # `cut-off` means that the outage exceeds the client's `max_age`. Do not wait for the deadline
+            # then, or the caller would mistake the outage for an idle ledger.
             is_late = error.code == "cut-off" or time.monotonic() >= give_up_at
             exhausted = failures >= transport.retries.attempts and is_late
             if error.retry is Retry.NEVER or exhausted:

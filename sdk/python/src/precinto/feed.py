@@ -63,19 +63,21 @@ class AuthorizationState:
     valid_until: date | None
     eligible: bool
     reason: str
-    """A benefit's reason, `own-authorization` or `no-arrangement`."""
+    """The reason for `eligible`: a value of `Benefit.reason`, `own-authorization` or `no-arrangement`."""
     arrangements: tuple[ArrangementResult, ...]
     transitions: int
     """Number of entries in the authorization's history."""
     tags: tuple[str, ...] = ()
     """The lookup tags of the operator and of its aliases; empty from a node before release 0.5."""
     withheld: dict[str, Any] | None = field(default=None, hash=False)
-    """The member's withholding of the operator's benefits, as the API returns it, whatever the status."""
+    """The member's decision to withhold the operator's benefits, as the API returns it. It is included
+    whatever the authorization's status.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AuthorizationItem:
-    """An authorization that is new, has a new recording, or whose status, terms or eligibility changed."""
+    """An authorization that is new, or whose history, status, terms or eligibility changed."""
 
     key: str
     authorization: AuthorizationState
@@ -98,25 +100,29 @@ class RecordItem:
     key: str
     type: str
     record: Any
-    """The outline, without a document: a `ControlResult`, or the `Record` class of another `type`."""
+    """The record without its document. Its class depends on `type`, for example `ControlResult`."""
     digest: str
     """Digest of the visible fields. Call `Records.document_of` only if it differs from the stored one."""
     use: Use | None
     """Present if the feed has a `purpose`, and the record may be used for that purpose now."""
 
     def is_whole_copy(self, commitment: str, *, partial: bool) -> bool:
-        """Whether a copy that was stored without a digest certainly has the fields that are visible now."""
+        """Whether a stored copy is certainly complete and current.
+
+        Use this for copies stored without a `digest`.
+        """
         return commitment == self.record.commitment and not partial and not self.record.partial
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FindingItem:
-    """A partner's result with an irregularity that names an own AEO or a watched firm."""
+    """An irregularity that a partner found, involving one of this member's AEOs or a watched firm."""
 
     key: str
     finding: dict[str, Any]
     revision: dict[str, Any] | None = None
-    """The owner's correction of the last 90 days, with its `change`, such as `moved`."""
+    """The owner's correction, if one was made in the last 90 days. Its `change` is, for example, `moved`.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -146,7 +152,7 @@ class FeedPage:
     next: str
     """The cursor. Store it in one transaction with the items."""
     more: bool
-    """`False` if the copy equals the node once this page is applied."""
+    """Whether more pages follow. If not, the consumer's copy is up to date once this page is applied."""
     channel: str
     """Genesis hash of the channel."""
     height: int
@@ -174,8 +180,8 @@ def pages(
     }
     while True:
         with needs_release("0.4.0", "the node has no feed"):
-            answer = transport.get("v1", "feed", query={**query, "after": after})
-        page = read(FeedPage, answer)
+            response = transport.get("v1", "feed", query={**query, "after": after})
+        page = read(FeedPage, response)
         yield replace(page, items=tuple(it for it in map(_item, page.items) if it is not None))
         if not page.more:
             return

@@ -98,17 +98,25 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
     """
 
     def values(row: CheckedRow) -> tuple[object, ...]:
-        it = row.authorization
-        due = "+".join(result.mra for result in row.arrangements if result.due)
-        identifier = row.read_as or (it and it.identifier)
+        authorization = row.authorization
+        eligible_mras = "+".join(result.mra for result in row.arrangements if result.due)
+        identifier = row.read_as or (authorization and authorization.identifier)
         return (
-            *(row.entry, row.match.value, row.eligible, row.reason, due),
+            *(row.entry, row.match.value, row.eligible, row.reason, eligible_mras),
             *((identifier.scheme, identifier.value) if identifier else (None, None)),
             row.flaw and row.flaw.explanation,
-            *((it.member, it.number, it.operator, it.name) if it else (None,) * 4),
-            *((it.standing.value, it.since, it.valid_until) if it else (None,) * 3),
+            *(
+                (authorization.member, authorization.number, authorization.operator, authorization.name)
+                if authorization
+                else (None,) * 4
+            ),
+            *(
+                (authorization.standing.value, authorization.since, authorization.valid_until)
+                if authorization
+                else (None,) * 3
+            ),
             *(checked.effective, checked.known, "+".join(row.evidence)),
-            it.own_standing.value if it and it.own_standing else None,
+            authorization.own_standing.value if authorization and authorization.own_standing else None,
         )
 
     frame = _frame(list(map(values, checked.rows)), _CHECKED)
@@ -119,14 +127,14 @@ def authorizations_frame(authorizations: Iterable[StandingAuthorization]) -> pd.
     """Returns one row per authorization, with a boolean column for each type and each role."""
     rows = [
         (
-            *_values(it),
-            it.standing.value,
-            it.in_force,
-            it.since,
-            it.terms_since,
-            it.recorded,
+            *_values(authorization),
+            authorization.standing.value,
+            authorization.in_force,
+            authorization.since,
+            authorization.terms_since,
+            authorization.recorded,
         )
-        for it in authorizations
+        for authorization in authorizations
     ]
     return _frame(rows, _STANDING)
 
@@ -135,17 +143,17 @@ def history_frame(entries: Iterable[HistoryEntry]) -> pd.DataFrame:
     """Returns one row per transition, with the authorization as that transition recorded it."""
     rows = [
         (
-            it.index,
-            it.recorded,
-            it.effective,
-            it.action.value,
-            it.reason and it.reason.value,
-            it.reference,
-            it.recorded_height,
-            it.transaction,
-            *_values(it.authorization),
+            entry.index,
+            entry.recorded,
+            entry.effective,
+            entry.action.value,
+            entry.reason and entry.reason.value,
+            entry.reference,
+            entry.recorded_height,
+            entry.transaction,
+            *_values(entry.authorization),
         )
-        for it in entries
+        for entry in entries
     ]
     return _frame(rows, _HISTORY)
 
@@ -164,20 +172,20 @@ def control_results_frame(results: Iterable[ControlResult], *, lines: bool = Fal
     return _frame(rows, {name: result_columns.dtype(it) for name, it in kinds.items()})
 
 
-def _values(it: Authorization) -> tuple[object, ...]:
+def _values(authorization: Authorization) -> tuple[object, ...]:
     """Returns an authorization's cells in the order of `_AUTHORIZATION`."""
     return (
-        it.member,
-        it.number,
-        it.operator,
-        it.identifier and it.identifier.scheme,
-        it.identifier and it.identifier.value,
-        *(kind in it.types for kind in AeoType),
-        *(role in it.roles for role in Role),
-        it.valid_from,
-        it.valid_until,
-        it.consent,
-        it.status.value,
+        authorization.member,
+        authorization.number,
+        authorization.operator,
+        authorization.identifier and authorization.identifier.scheme,
+        authorization.identifier and authorization.identifier.value,
+        *(kind in authorization.types for kind in AeoType),
+        *(role in authorization.roles for role in Role),
+        authorization.valid_from,
+        authorization.valid_until,
+        authorization.consent,
+        authorization.status.value,
     )
 
 

@@ -27,7 +27,9 @@ _AEO = ("v1", "aeo")
 _MAX_PAGE = 1000
 
 Entry = str | Mapping[str, str]
-"""A text, or a manifest's row with any of the keys `identifier`, `number`, `name` and `country`."""
+"""An entry to check: a text, or a row of a cargo manifest with any of the keys `identifier`, `number`,
+`name` and `country`.
+"""
 
 
 class Register:
@@ -42,7 +44,7 @@ class Register:
 
     def check(self, entries: Iterable[Entry], **question: Unpack[CheckQuestion]) -> CheckedList:
         """Checks up to 10,000 identifiers, authorization numbers, names or rows. Every entry gets a row."""
-        return read(CheckedList, self._post("check", _list(entries, question)))
+        return read(CheckedList, self._post("check", _check_body(entries, question)))
 
     def prove(
         self,
@@ -54,12 +56,13 @@ class Register:
     ) -> bytes:
         """Returns the proof of a list, for `precinto.verify.verify_list`.
 
-        To prove an earlier result, pass its `effective` as `date`, and its `known`. `names` discloses each
-        holder's legal name, and the identifier that the entry spells, from the issuers' records.
+        To prove an earlier result, pass `date=result.effective` and `known=result.known`. If `names` is
+        set, the proof also discloses each holder's legal name and the matched identifier from the issuers'
+        records.
         """
         query = {"names": "true" if names else None}
-        form = _list(entries, question)
-        proof: bytes = self._indexed(
+        form = _check_body(entries, question)
+        proof: bytes = self._when_indexed(
             lambda: fetch_proof(self._transport, *_AEO, "check", form=form, query=query, short=short)
         )
         return proof
@@ -68,11 +71,14 @@ class Register:
         """Checks the operators of any number of declarations, each at its time of acceptance, in order."""
         send = partial(self._transport.request, "POST", (*_AEO, "eligibility"), repeatable=True)
         for body in request_bodies(declarations):
-            answer = self._indexed(partial(send, body=("application/json", body)))
-            yield from (read(CheckedDeclaration, it) for it in answer["declarations"])
+            response = self._when_indexed(partial(send, body=("application/json", body)))
+            yield from (read(CheckedDeclaration, it) for it in response["declarations"])
 
     def pages(self, **question: Unpack[RegisterQuestion]) -> Iterator[RegisterPage]:
-        """Yields the sorted pages of the matching authorizations. All pages have the times of the first."""
+        """Yields the matching authorizations in sorted pages.
+
+        All pages use the effective and recorded time of the first page.
+        """
         query = {"limit": _MAX_PAGE, **to_form(question)}
         while True:
             page = read(RegisterPage, self._get("register", query))
@@ -82,12 +88,12 @@ class Register:
             query["cursor"] = page.next
 
     def changes(self, limit: int = _MAX_PAGE) -> StatusChanges:
-        """Returns the authorizations that lost or regained their validity, until they are dismissed."""
+        """Returns the authorizations that lost or regained their validity, except for dismissed changes."""
         return read(StatusChanges, self._get("changes", {"limit": limit}))
 
     def dismiss(self, changes: Iterable[StatusChange] = (), *, until: datetime | None = None) -> None:
         """Dismisses these changes for the account, and all changes up to `until` (`StatusChanges.time`)."""
-        single = [
+        change_keys = [
             {
                 "member": it.authorization.member,
                 "number": it.authorization.number,
@@ -97,7 +103,7 @@ class Register:
             for it in changes
         ]
         self._transport.ask_bytes(
-            *_AEO, "changes", "dismiss", form={"changes": single, "until_ms": write(until)}
+            *_AEO, "changes", "dismiss", form={"changes": change_keys, "until_ms": write(until)}
         )
 
     def watched(self) -> Sequence[str]:
@@ -109,16 +115,16 @@ class Register:
         return tuple(self._post("watch", {"add": _texts(add), "remove": _texts(remove)})["operators"])
 
     def _get(self, name: str, query: dict[str, Any]) -> Any:
-        return self._indexed(lambda: self._transport.get(*_AEO, name, query=query))
+        return self._when_indexed(lambda: self._transport.get(*_AEO, name, query=query))
 
     def _post(self, name: str, form: object) -> Any:
-        return self._indexed(lambda: self._transport.post(*_AEO, name, form=form, repeatable=True))
+        return self._when_indexed(lambda: self._transport.post(*_AEO, name, form=form, repeatable=True))
 
-    def _indexed(self, request: Callable[[], Any]) -> Any:
+    def _when_indexed(self, request: Callable[[], Any]) -> Any:
         return when_loaded(self._transport, request, "index-incomplete")
 
 
-def _list(entries: Iterable[Entry], question: CheckQuestion) -> dict[str, object]:
+def _check_body(entries: Iterable[Entry], question: CheckQuestion) -> dict[str, object]:
     form: dict[str, object] = {name: str(it) for name, it in to_form(question).items()}
     items = _texts(entries) if isinstance(entries, str) else list(entries)
     if not any(isinstance(it, Mapping) for it in items):

@@ -56,7 +56,10 @@ class RegisterQuestion(TypedDict, total=False):
 
 
 class Match(StrEnum):
-    """The way in which an entry matches an operator. Only the first four can be eligible."""
+    """The way in which an entry matches an operator.
+
+    Only a match by identifier, number, other identifier or name can be eligible.
+    """
 
     IDENTIFIER = "identifier"
     NUMBER = "number"
@@ -94,7 +97,7 @@ class AuthorizationRow(OperatorHit):
     valid_from: date
     valid_until: date | None
     own_standing: Standing | None = None
-    """With `issuer-left`: the status by the issuer's own decisions."""
+    """If `standing` is `issuer-left`, the status that the issuer's decisions alone would give."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -128,13 +131,13 @@ class CheckedEntry:
     match: Match
     eligible: bool
     reason: str
-    """A benefit's reason, `own-authorization`, `no-arrangement`, or the reason why no single operator
-    matches.
+    """The reason for `eligible`: a value of `Benefit.reason`, `own-authorization`, `no-arrangement`, or the
+    reason why no single operator matches.
     """
     arrangements: tuple[ArrangementResult, ...]
     read_as: Identifier | None
     authorization: AuthorizationRow | None
-    """The deciding authorization, if the entry names one operator."""
+    """The deciding authorization, if the entry matches exactly one operator."""
     others: tuple[AuthorizationRow, ...]
     """Up to 10 other authorizations of the operator, or candidates for a similar or ambiguous entry."""
     flaw: Flaw | None
@@ -188,7 +191,7 @@ class CheckedDeclaration:
 
     reference: str | None
     effective: datetime | None
-    """The time of acceptance, for which the results hold."""
+    """The time at which the declaration was accepted. The results apply to that time."""
     operators: tuple[DeclaredOperator, ...]
     faults: tuple[Fault, ...] = ()
 

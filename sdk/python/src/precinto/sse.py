@@ -27,29 +27,29 @@ class Parser:
     """
 
     def __init__(self) -> None:
-        self._rest = b""
+        self._partial_line = b""
         self._message = Message()
         self._size = 0
 
     def push(self, piece: bytes) -> list[Message]:
         """Adds bytes to the input, and returns the messages that they complete."""
-        *lines, self._rest = (self._rest + piece).split(b"\n")
+        *lines, self._partial_line = (self._partial_line + piece).split(b"\n")
         messages = []
         for raw in lines:
             line = raw.removesuffix(b"\r")
             self._size += len(line)
             if line:
-                self._take(line.decode())
+                self._parse_field(line.decode())
             else:
                 if self._message != Message():
                     messages.append(self._message)
                 self._message = Message()
                 self._size = 0
-        if self._size + len(self._rest) > MAX_MESSAGE_BYTES:
+        if self._size + len(self._partial_line) > MAX_MESSAGE_BYTES:
             raise unexpected(f"a message of the event stream exceeds {MAX_MESSAGE_BYTES} bytes")
         return messages
 
-    def _take(self, line: str) -> None:
+    def _parse_field(self, line: str) -> None:
         name, _, value = line.partition(":")
         value = value.removeprefix(" ")
         match name:

@@ -35,7 +35,7 @@ class Line(NamedTuple):
     @property
     def width(self) -> int:
         """Number of cells up to the last one with a value."""
-        return max((at for at, cell in enumerate(self.cells, 1) if cell.strip()), default=0)
+        return max((index for index, cell in enumerate(self.cells, 1) if cell.strip()), default=0)
 
 
 def fold(heading: str) -> str:
@@ -66,16 +66,19 @@ def read_lines(
         sample = list(islice(_split(lines, separator), _SAMPLE_ROWS))
         if not sample:
             raise PrecintoError("bad-file", "the table is empty", _UNREADABLE_HINT)
-        known = next((it for at, it in enumerate(sample) if is_heading(it, sample[:at])), None)
+        recognized_heading = next(
+            (it for index, it in enumerate(sample) if is_heading(it, sample[:index])), None
+        )
         median = median_high(it.width for it in sample)
-        head = known or next(it for it in sample if it.width * 2 > median)
-        alike = sum(head.width > 1 and len(it.cells) == len(head.cells) for it in sample)
-        layouts.append(((known is not None, alike, head.width), separator, head))
+        head = recognized_heading or next(it for it in sample if it.width * 2 > median)
+        same_width_count = sum(head.width > 1 and len(it.cells) == len(head.cells) for it in sample)
+        layouts.append(((recognized_heading is not None, same_width_count, head.width), separator, head))
     _, separator, head = max(layouts, key=lambda it: it[0])
     rows = [it for it in _split(lines, separator) if it.number >= head.number]
     for row in rows:
         if row.last > row.number:
-            # A stray quote would hide the lines that follow it.
+            # Parse a multi-line row again strictly, because a stray quote would swallow the following
+            # lines.
             list(_split(lines[row.number - 1 : row.last], separator, first=row.number, strict=True))
     return head, [it for it in rows if it.cells != head.cells]
 

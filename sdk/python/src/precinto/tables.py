@@ -44,7 +44,9 @@ _TABLES = ("v1", "tables")
 _MAX_TITLES = 10
 _CODES_PER_REQUEST = 1000
 _FALLBACK_CODES = ("unknown-path", "bad-file", "bad-rows", "too-many-items")
-"""Errors of a node that is too old to read tables, or that refuses CSV which this client can read."""
+"""Error codes after which this client parses the CSV file itself: the node is too old to read tables, or
+refuses the file.
+"""
 
 _log = logging.getLogger(__name__)
 
@@ -131,13 +133,13 @@ class Tables:
 
     def find(self) -> Iterator[Table]:
         """Yields every table, the common ones first."""
-        for answer in self._pages(_TABLES, "tables"):
-            yield read(Table, answer)
+        for item in self._pages(_TABLES, "tables"):
+            yield read(Table, item)
 
     def versions(self, owner: str, name: str) -> Iterator[TableVersion]:
         """Yields every version of a table, ordered by `effective`, the latest first."""
-        for answer in self._pages((*_TABLES, owner, name, "versions"), "versions"):
-            yield read(TableVersion, answer)
+        for item in self._pages((*_TABLES, owner, name, "versions"), "versions"):
+            yield read(TableVersion, item)
 
     def in_force(
         self, owner: str, name: str, *, day: date | None = None, known: When | None = None
@@ -150,7 +152,7 @@ class Tables:
         return read(TableVersion, self._transport.get(*_TABLES, owner, name, query=query))
 
     def read(self, owner: str, name: str, *, day: date | None = None, known: When | None = None) -> bytes:
-        """Returns the published file of the version `in_force`; raises `file-not-here` if unavailable."""
+        """Returns the file of the version that is in force; raises `file-not-here` if it is unavailable."""
         return self.read_version(owner, name, self.in_force(owner, name, day=day, known=known))
 
     def read_version(self, owner: str, name: str, version: TableVersion) -> bytes:
@@ -167,7 +169,7 @@ class Tables:
         return content
 
     def rows(self, owner: str, name: str, version: TableVersion) -> TableRows:
-        """Returns the rows of one of the table's `versions`, which the node reads in any format."""
+        """Returns the rows of one version of a table. The node parses the file, whatever its format."""
         path = (*_TABLES, owner, name, "versions", str(version.number), "rows")
         rows: list[list[str]] = []
         remarks: set[int] = set()
@@ -178,7 +180,7 @@ class Tables:
             except PrecintoError as error:
                 with _fallback(version, error):
                     return _csv_rows(self.read_version(owner, name, version), "utf-8")
-            remarks.update(len(rows) + at for at in page["remarks"])
+            remarks.update(len(rows) + index for index in page["remarks"])
             rows += page["rows"]
             if (cursor := page.get("next")) is None:
                 columns = tuple(page["columns"])
@@ -195,10 +197,12 @@ class Tables:
         known: When | None = None,
         encoding: str = "utf-8",
     ) -> pd.DataFrame:
-        """Returns the version `in_force` as a data frame. All columns are text, to keep leading zeros.
+        """Returns the version that is in force as a data frame.
 
-        Another `encoding` applies to a CSV file that was published without a layout. Raises `bad-file` for
-        an unreadable file, and `bad-rows` for rows with more cells than headings.
+        All columns are text, to keep leading zeros.
+
+        `encoding` applies only to a CSV file that was published without a layout. Raises `bad-file` for an
+        unreadable file, and `bad-rows` for rows with more cells than headings.
         """
         import pandas as pd  # noqa: PLC0415, pandas is optional
 
@@ -207,7 +211,7 @@ class Tables:
             table = self.rows(owner, name, version)
         else:
             table = _csv_rows(self.read_version(owner, name, version), encoding)
-        # pandas names the columns whose headings are empty or repeated.
+        # Go through `read_csv`, which generates names for empty or repeated headings.
         text = io.StringIO()
         csv.writer(text).writerows([table.columns, *table.rows])
         text.seek(0)
@@ -218,30 +222,35 @@ class Tables:
     ) -> dict[str, tuple[str, ...]]:
         """Maps codes from one edition of the Harmonized System to another, such as 2017 to 2022.
 
-        The `table` (by default, such as `common/hs-2017-2022`) lists every code that changed; others map to
-        themselves. A discontinued code maps to an empty tuple. A code is never returned as unchanged if the
-        code (`bad-code`) or a line of the table (`bad-codes`) was not understood.
+        `table` lists every code that changed; for these editions, the default is `common/hs-2017-2022`.
+        Other codes map to themselves, and a discontinued code maps to an empty tuple. Instead of guessing
+        that a code is unchanged, the call raises `bad-code` if the code is malformed, and `bad-codes` if a
+        line of the table is unreadable.
         """
         older, newer = sorted((since, to))
         owner, name = table or (COMMON, f"hs-{older}-{newer}")
         version = self.in_force(owner, name)
-        wanted = list(dict.fromkeys(codes))
+        unique_codes = list(dict.fromkeys(codes))
         path = (*_TABLES, owner, name, "versions", str(version.number), "correlate")
-        found: list[tuple[str, ...]] = []
-        for start in range(0, len(wanted), _CODES_PER_REQUEST):
-            form = {"codes": wanted[start : start + _CODES_PER_REQUEST], "from": int(since), "to": int(to)}
+        successors: list[tuple[str, ...]] = []
+        for start in range(0, len(unique_codes), _CODES_PER_REQUEST):
+            form = {
+                "codes": unique_codes[start : start + _CODES_PER_REQUEST],
+                "from": int(since),
+                "to": int(to),
+            }
             try:
-                answer = self._transport.post(*path, form=form, repeatable=True)
+                response = self._transport.post(*path, form=form, repeatable=True)
             except PrecintoError as error:
                 with _fallback(version, error):
                     local = Correlation(self.read_version(owner, name, version), backwards=since != older)
-                return {code: local.of(code) for code in wanted}
-            found += (tuple(it.get("became", [it["code"]])) for it in answer["codes"])
-            if start == 0 and (unread := answer["unread_lines"]):
+                return {code: local.of(code) for code in unique_codes}
+            successors += (tuple(it.get("became", [it["code"]])) for it in response["codes"])
+            if start == 0 and (unread := response["unread_lines"]):
                 _log.warning(
                     "cannot read %s of %s, so the result may be incomplete", name_lines(unread), name
                 )
-        return dict(zip(wanted, found, strict=True))
+        return dict(zip(unique_codes, successors, strict=True))
 
     def prove(self, owner: str, name: str, *, day: date | None = None, known: When | None = None) -> bytes:
         """Returns a proof of a table's whole history, including the query: see `precinto.verify`."""
@@ -282,8 +291,8 @@ class Tables:
         options = {"sheet": sheet, "heading_row": heading_row, "encoding": encoding, "separator": separator}
         mapping = {key: it for key, it in options.items() if it is not None}
         table = {"kind": kind, "name": name, "label": label}
-        named = [columns] if isinstance(columns, str) else list(columns)
-        choices: dict[str, object] = {"source": source, "columns": named}
+        column_names = [columns] if isinstance(columns, str) else list(columns)
+        choices: dict[str, object] = {"source": source, "columns": column_names}
         if accept_rows:
             choices["accept_rows"] = list(accept_rows)
         if skip_bad:
@@ -309,11 +318,14 @@ class Tables:
             "source": source,
             "common": common,
         }
-        answer = self._transport.write(*_TABLES, form=to_form(form), query=wait_query(wait))
-        return read(Transaction, answer)
+        response = self._transport.write(*_TABLES, form=to_form(form), query=wait_query(wait))
+        return read(Transaction, response)
 
     def receivers(self, digest: str, *, common: bool = False) -> TableReceivers:
-        """Returns the members that receive a file that this member publishes, as its own or as `common`."""
+        """Returns the members that receive the file `digest`.
+
+        Set `common` if it is published as a common table.
+        """
         query = {"common": "true" if common else None}
         return read(
             TableReceivers, self._transport.get("v1", "table-files", digest, "receivers", query=query)
@@ -324,8 +336,8 @@ class Tables:
     ) -> Transaction:
         """Withdraws a version that was published by mistake, so that the previous version applies again."""
         form = {"name": name, "number": number, "reason": reason, "common": common}
-        answer = self._transport.write(*_TABLES, "withdraw", form=form, query=wait_query(wait))
-        return read(Transaction, answer)
+        response = self._transport.write(*_TABLES, "withdraw", form=form, query=wait_query(wait))
+        return read(Transaction, response)
 
     def _check(self, content: bytes, **fields: object) -> Preview | None:
         """Validates a file at the node. Returns `None` if the file is too large, or the node is too old."""
@@ -360,11 +372,11 @@ class Tables:
                 raise
             state = {"chunks": 0, "complete": False}
         while not state["complete"]:
-            at = state["chunks"]
-            chunk = content[at * CHUNK_BYTES : (at + 1) * CHUNK_BYTES]
+            index = state["chunks"]
+            chunk = content[index * CHUNK_BYTES : (index + 1) * CHUNK_BYTES]
             state = self._transport.request(
                 "PUT",
-                (*path, str(at)),
+                (*path, str(index)),
                 query={"bytes": len(content)},
                 body=("application/octet-stream", chunk),
                 repeatable=True,
@@ -387,12 +399,13 @@ def _has_layout(version: TableVersion) -> bool:
 
 @contextmanager
 def _fallback(version: TableVersion, error: PrecintoError) -> Iterator[None]:
-    """Lets the block read the CSV file locally after the node's `error`, or else raises an error.
+    """Runs the `with` block, which reads the CSV file locally, if the node's `error` allows a fallback.
 
-    There is no fallback for a file with a layout, because only a node can apply the layout.
+    Otherwise raises an error. A file with a layout has no fallback, because only a node can apply the
+    layout.
     """
-    is_old = error.code == "unknown-path"
-    if is_old and _has_layout(version):
+    is_old_node = error.code == "unknown-path"
+    if is_old_node and _has_layout(version):
         detail = f"version {version.label} has a layout, which this node's release cannot read"
         raise PrecintoError("bad-layout", detail, "Upgrade the node.") from None
     if error.code not in _FALLBACK_CODES or _has_layout(version):
@@ -400,14 +413,14 @@ def _fallback(version: TableVersion, error: PrecintoError) -> Iterator[None]:
     try:
         yield
     except PrecintoError as local:
-        raise (local if is_old else error) from None
+        raise (local if is_old_node else error) from None
 
 
 def _csv_rows(content: bytes, encoding: str) -> TableRows:
     head, lines = read_lines(content, encoding, _is_heading)
     width = len(head.cells)
-    if wide := [it.number for it in lines if it.width > width]:
-        detail = f"the table has more cells than the headings on line {head.number}: {name_lines(wide)}"
+    if too_wide := [it.number for it in lines if it.width > width]:
+        detail = f"the table has more cells than the headings on line {head.number}: {name_lines(too_wide)}"
         raise PrecintoError("bad-rows", detail, "Publish the table with one cell for each heading.")
     codes = (head.cells.index("code"),) if "code" in head.cells else ()
     rows = [(it.cells + [""] * width)[:width] for it in lines]
@@ -415,7 +428,11 @@ def _csv_rows(content: bytes, encoding: str) -> TableRows:
 
 
 def _is_heading(row: Line, above: list[Line]) -> bool:
-    """Whether a row names a code column, and the rows above it are narrower or set apart."""
+    """Whether a row is the heading row.
+
+    It must contain the heading of a code column. The rows above it must be narrower, or be separated from
+    it by a blank line.
+    """
     is_apart = bool(above) and above[-1].last + 1 < row.number and len(above) <= _MAX_TITLES
     has_codes = any(fold(it) in ("code", "codigo", "from") for it in row.cells)
     return has_codes and (is_apart or all(it.width < row.width for it in above))

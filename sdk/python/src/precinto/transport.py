@@ -30,7 +30,9 @@ CONNECT_SECONDS = 5.0
 READ_SECONDS = 50.0
 """Read timeout, in seconds: longer than a node's deadline (45 s) and three keep-alives (15 s each)."""
 RECONNECT_SECONDS = 300.0
-"""Default time for which an event stream reconnects: enough to restart a node, or its machine."""
+"""Default time, in seconds, that an event stream keeps trying to reconnect. It is enough to restart a node
+or its machine.
+"""
 
 _NOT_SUBMITTED_CODES = frozenset(
     {"overloaded", "queue-full", "no-leader", "budget-exceeded", "clock-wrong", "not-caught-up"}
@@ -167,19 +169,20 @@ class Transport:
         return _json(response)
 
     def _repeat_write(
-        self, repeat: Callable[[], httpx.Response], first: PrecintoError, started: float
+        self, repeat: Callable[[], httpx.Response], first_error: PrecintoError, started: float
     ) -> httpx.Response:
-        if not first.maybe_done or first.retry is Retry.NEVER:
-            raise first
+        if not first_error.maybe_done or first_error.retry is Retry.NEVER:
+            raise first_error
         for failures in range(1, self.retries.attempts):
-            time.sleep(self.retries.pause(failures, first))
+            time.sleep(self.retries.pause(failures, first_error))
             is_repeated = False
             try:
-                # An earlier release ignores the key, and does not have this route.
-                period = self._send_once(
+                # Ask how long the node remembers idempotency keys. An earlier release ignores the key and
+                # lacks this route, so the write is not repeated there.
+                response = self._send_once(
                     "GET", ("v1", "idempotency"), None, None, None, seconds=CONNECT_SECONDS
                 )
-                if _json(period).get("remembered_ms", 0) <= (time.monotonic() - started) * 1000:
+                if _json(response).get("remembered_ms", 0) <= (time.monotonic() - started) * 1000:
                     break
                 is_repeated = True
                 return repeat()
@@ -190,7 +193,7 @@ class Transport:
                 if is_repeated and error.status not in (401, 403):
                     raise
                 break
-        raise first
+        raise first_error
 
     def post_long(self, *path: str, form: object, seconds: float) -> Any:
         """Sends a query that may take `seconds`. A timeout is final: a repetition only adds load."""
@@ -235,8 +238,8 @@ class Transport:
             except PrecintoError as error:
                 failures += 1
                 can_retry = error.retry is not Retry.NEVER and failures < self.retries.attempts
-                safe = repeatable or error.code == "unreachable" or error.code in _NOT_SUBMITTED_CODES
-                if not (can_retry and safe) or (seconds > READ_SECONDS and _timed_out(error)):
+                is_safe = repeatable or error.code == "unreachable" or error.code in _NOT_SUBMITTED_CODES
+                if not (can_retry and is_safe) or (seconds > READ_SECONDS and _timed_out(error)):
                     raise
                 time.sleep(self.retries.pause(failures, error))
 
@@ -289,7 +292,7 @@ class Transport:
 
 def _warn_of_outage(response: httpx.Response) -> None:
     since = response.headers.get("precinto-cut-off", "").partition(";")[0]
-    # A client error, such as an unknown document, is also a result that may be outdated.
+    # Warn on client errors too: a response such as "unknown document" may also be outdated.
     if since and not response.is_server_error:
         start = f"{from_ms(int(since)):%Y-%m-%d %H:%M:%S} UTC" if since.isdecimal() else since
         message = f"the node is cut off from the network since {start}; results may lack later changes"
@@ -335,19 +338,19 @@ def _authorities(ca_file: str | Path | None) -> ssl.SSLContext | bool:
 
 
 def _proxy_description(http: httpx.BaseTransport | None) -> str:
-    """Returns the words that name a transport's proxy in an error, without its credentials."""
+    """Describes the transport's proxy for an error message, without the proxy's credentials."""
     # httpx has no public accessor for the proxy.
     proxy = getattr(getattr(http, "_pool", None), "_proxy_url", None)
     return f" through the proxy {proxy.origin}" if proxy else ""
 
 
 @contextmanager
-def _transport_errors(route: str) -> Iterator[None]:
+def _transport_errors(proxy_description: str) -> Iterator[None]:
     hint = "Check the node's address and that the node is running, then try again."
     try:
         yield
     except (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout, httpx.ProxyError) as error:
-        detail = f"the node cannot be reached{route}: {error}"
+        detail = f"the node cannot be reached{proxy_description}: {error}"
         if "CERTIFICATE_VERIFY_FAILED" in str(error):
             hint = (
                 "Check the node's address. For a private certificate authority, pass ca_file (--ca-file), "
@@ -359,7 +362,7 @@ def _transport_errors(route: str) -> Iterator[None]:
             raise PrecintoError("unreachable", detail, hint) from error
         raise PrecintoError("unreachable", detail, hint, retry=Retry.LATER) from error
     except httpx.TransportError as error:
-        detail = f"the connection to the node{route} broke: {error!r}"
+        detail = f"the connection to the node{proxy_description} broke: {error!r}"
         raise PrecintoError(
             "connection-broken", detail, hint, retry=Retry.LATER, maybe_done=True
         ) from error

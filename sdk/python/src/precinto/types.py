@@ -100,7 +100,7 @@ ItemResult = Transaction | PrecintoError
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PendingSeal:
-    """A change of signers that the signer set in force has not sealed yet."""
+    """A change of signers that the current signers have not sealed yet."""
 
     version: int
     """Version of the next signer set."""
@@ -109,9 +109,9 @@ class PendingSeal:
     signing: tuple[str, ...]
     """Members with a connected node in the signer set in force."""
     offline: tuple[str, ...]
-    """Members whose nodes in that set are not connected."""
+    """Members whose nodes in the current signer set are not connected."""
     root_key_only: tuple[str, ...]
-    """Members with no node left in that set."""
+    """Members with no node left in the current signer set."""
     stuck: bool
     """Whether new proofs must wait until offline members return, or members run `precinto root seal`."""
 
@@ -123,7 +123,7 @@ class NodeStatus(Answer):
     network: str
     """Name of network and channel."""
     channel: str
-    """Genesis hash of the channel, for which transactions are signed."""
+    """Genesis hash of the channel. Signed transactions include it."""
     epoch: int
     """Quorum-loss recoveries so far."""
     node: int

@@ -47,10 +47,11 @@ Declaration = Mapping[str, Any]
 
 
 class Analytics:
-    """Scores of declarations (schemas/declaration/1.json). The node stores no declaration.
+    """Scores declarations (schemas/declaration/1.json). The node stores no declaration.
 
-    The caller needs a role that may read control results, because reasons reveal findings. After a
-    node's start, scoring waits up to five minutes for its rates, unless the client has its own `Retries`.
+    The caller needs a role that may read control results, because the reasons for a score reveal findings.
+    A node that has just started must first load its risk rates. Scoring waits up to five minutes for that,
+    unless the client has its own `Retries`.
     """
 
     def __init__(self, transport: Transport) -> None:
@@ -114,33 +115,33 @@ class Analytics:
             body=("application/json", body),
             repeatable=True,
         )
-        answer = when_loaded(self._transport, request)
+        response = when_loaded(self._transport, request)
         try:
-            shared = {"model": answer["model"], "results": answer["results"]}
-            shared |= {it: answer[it] for it in ("warnings", "since_training") if it in answer}
-            return [{**it, **shared} for it in answer["scores"]]
+            common_fields = {"model": response["model"], "results": response["results"]}
+            common_fields |= {it: response[it] for it in ("warnings", "since_training") if it in response}
+            return [{**it, **common_fields} for it in response["scores"]]
         except (KeyError, TypeError) as error:
             raise unexpected(f"the response has no scores: {error!r}") from error
 
 
-def _row(it: Score | InvalidDeclaration) -> dict[str, object]:
-    if isinstance(it, InvalidDeclaration):
-        return {"faults": "; ".join(f"{fault.pointer}: {fault.hint}" for fault in it.faults)}
+def _row(score: Score | InvalidDeclaration) -> dict[str, object]:
+    if isinstance(score, InvalidDeclaration):
+        return {"faults": "; ".join(f"{fault.pointer}: {fault.hint}" for fault in score.faults)}
     row: dict[str, object] = {
-        "reference": it.reference,
-        "score": it.score,
-        "line": it.line,
-        "random": it.random,
-        "model": it.model,
-        "reasons": " ".join(reason.text for reason in it.reasons),
-        **{f"score_{head.threat}": head.score for head in it.threats},
-        "found_codes": " ".join(dict.fromkeys(code for head in it.threats for code in head.found_codes)),
-        "absent": " ".join(it.absent),
-        "unchecked": " ".join(it.unchecked),
-        "later_results": it.later_results,
-        "warnings": " ".join(warning.code for warning in it.warnings),
+        "reference": score.reference,
+        "score": score.score,
+        "line": score.line,
+        "random": score.random,
+        "model": score.model,
+        "reasons": " ".join(reason.text for reason in score.reasons),
+        **{f"score_{head.threat}": head.score for head in score.threats},
+        "found_codes": " ".join(dict.fromkeys(code for head in score.threats for code in head.found_codes)),
+        "absent": " ".join(score.absent),
+        "unchecked": " ".join(score.unchecked),
+        "later_results": score.later_results,
+        "warnings": " ".join(warning.code for warning in score.warnings),
     }
-    if money := it.at_stake:
+    if money := score.at_stake:
         row.update(at_stake=money.amount, at_stake_currency=money.currency, at_stake_basis=money.basis)
     return row
 
@@ -151,7 +152,7 @@ def _encode(declaration: Declaration, number: int) -> bytes:
     except (TypeError, ValueError) as error:
         message = f"declaration {number} cannot be written as JSON: {error}"
         raise ValueError(message) from error
-    # The node reports an escaped lone surrogate as an error of this declaration alone.
+    # Escape lone surrogates, so that the node rejects only this declaration, not the whole batch.
     encoded = text.encode(errors="backslashreplace")
     if len(_ENVELOPE) + len(encoded) > MAX_BODY_BYTES:
         message = f"declaration {number} has {len(encoded)} bytes; a request holds at most 4 MiB"

@@ -44,13 +44,17 @@ class FeatureTable:
     sha256: str
     """Digest of `features.csv`; the card of an imported model cites it as `table`."""
     manifest_root: str
-    """Root of the manifest that lists the control results behind the rows."""
+    """Root hash of the manifest, which lists the control results that the rows were built from."""
     test_from: datetime | None
-    """Start of the test period, whose rows have `holdout` set; `None` without own results."""
+    """Start of the test period, whose rows have `holdout` set. `None` if the member has no control results
+    of its own.
+    """
     data: dict[str, Any]
     """Period and sources of the rows, as in a model card."""
     weights_csv: Path | None = None
-    """Path of `weights.csv`, whose column `weight` follows the rows of `csv`; `None` in version 1."""
+    """Path of `weights.csv`, which has one `weight` for each row of `csv`, in the same order. `None` in
+    feature version 1.
+    """
     weights_sha256: str | None = None
     """Digest of `weights.csv`."""
 
@@ -62,19 +66,22 @@ class FeatureTable:
             FeatureTableError: a file is missing, malformed or altered.
 
         """
-        description = Path(directory, "table.json")
+        metadata_path = Path(directory, "table.json")
         csv = Path(directory, "features.csv")
         try:
-            stated = json.loads(description.read_bytes())
-            test_from_ms = stated.get("test_from_ms")
-            weights_sha256 = stated.get("weights_sha256")
+            metadata = json.loads(metadata_path.read_bytes())
+            test_from_ms = metadata.get("test_from_ms")
+            weights_sha256 = metadata.get("weights_sha256")
             table = cls(
                 csv=csv,
                 weights_csv=None if weights_sha256 is None else Path(directory, "weights.csv"),
                 weights_sha256=weights_sha256,
-                features=tuple(stated["features"]),
+                features=tuple(metadata["features"]),
                 test_from=None if test_from_ms is None else from_ms(test_from_ms),
-                **{it: stated[it] for it in ("feature_version", "rows", "sha256", "manifest_root", "data")},
+                **{
+                    it: metadata[it]
+                    for it in ("feature_version", "rows", "sha256", "manifest_root", "data")
+                },
             )
             digests = ((csv, table.sha256), (table.weights_csv, weights_sha256))
             altered = [path for path, digest in digests if path and _digest(path) != digest]
@@ -83,7 +90,7 @@ class FeatureTable:
                 f"failed to read {error.filename}: {error.strerror}; {_HINT}"
             ) from error
         except (AttributeError, KeyError, TypeError, ValueError) as error:
-            raise FeatureTableError(f"{description} is malformed ({error!r}); {_HINT}") from error
+            raise FeatureTableError(f"{metadata_path} is malformed ({error!r}); {_HINT}") from error
         if altered:
             message = f"{altered[0]} does not match the SHA-256 digest in table.json; {_HINT}"
             raise FeatureTableError(message)

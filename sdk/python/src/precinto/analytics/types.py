@@ -32,7 +32,9 @@ class Reason:
     value: float | None
     """Value of the feature; `None` if the declaration lacks the fields for it."""
     controls: int
-    """Number of controls behind a rate, weighted by age for `recent_*`; 0 for other features."""
+    """For a rate, the number of controls that it was computed from; 0 for other features. The `recent_*`
+    features weight the controls by age.
+    """
     findings: int
     """Number of these controls with a finding."""
     members: int
@@ -63,7 +65,11 @@ class ThreatScore:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AtStake:
-    """The money at stake: the revenue score, times the value, times the share that findings recovered."""
+    """The estimated money at stake.
+
+    It is the product of the revenue score, the value of the goods, and the share of the value that was
+    recovered after earlier findings.
+    """
 
     amount: str
     """A decimal number, such as `1234.50`."""
@@ -102,7 +108,8 @@ class ModelHealth:
     uncovered: int
     """Number of these results that were withdrawn, or that no agreement covers any more."""
     new_members: tuple[str, ...] = ()
-    """Members whose results are in the rates, but not in the training data."""
+    """Members whose control results count towards the node's risk rates, but were not in the training data.
+    """
     warnings: tuple[ModelWarning, ...] = ()
     since_training: ModelStanding | None = None
     """Whether the model still works; `None` from a node of an earlier release."""
@@ -125,9 +132,9 @@ class Score:
     model: str
     """Name of the model. Cite it as `selection.model` in the control result."""
     results: int
-    """Number of control results behind the rates."""
+    """Number of control results that the risk rates were computed from."""
     threats: tuple[ThreatScore, ...] = ()
-    """One score for each threat that the model has a head for."""
+    """One score for each threat that the model predicts separately."""
     at_stake: AtStake | None = None
     """The money at stake; `None` if the model does not score revenue, or no amounts are declared."""
     absent: tuple[str, ...] = ()
@@ -195,7 +202,10 @@ class TrainingJob:
 
 
 class ModelStatus(StrEnum):
-    """Stage in the life cycle of a model, in the order of the ledger's numbers."""
+    """Stage in the life cycle of a model.
+
+    The values are in the order of their numeric codes on the ledger.
+    """
 
     CANDIDATE = "candidate"
     """Registered and never activated."""

@@ -92,7 +92,7 @@ def _hint(args: Namespace, error: AnnotationError) -> str:
         ),
     )
     return "; ".join(
-        text for used, signs, text in remedies if not used and any(it in str(error) for it in signs)
+        text for used, markers, text in remedies if not used and any(it in str(error) for it in markers)
     )
 
 
@@ -139,36 +139,36 @@ def _import_options(args: Namespace) -> dict[str, Any]:
     return {"images": images, "tool": args.tool, "clip": args.clip, "skip_invalid": args.skip_invalid}
 
 
-def _finish_import(args: Namespace, found: AnnotationSet) -> str:
-    if args.skip_invalid and not found.images:
+def _finish_import(args: Namespace, annotation_set: AnnotationSet) -> str:
+    if args.skip_invalid and not annotation_set.images:
         raise AnnotationError([f"{args.source}: no valid image is left"])
     if args.boxes:
-        found = found.boxes()
+        annotation_set = annotation_set.boxes()
     if args.taxonomy:
-        found = with_labels_of(read_file(args.taxonomy, read_taxonomy), found)
-    attributed = (replace(it, author=args.author or it.author) for it in found.annotations)
-    found = replace(found, annotations=tuple(attributed))
-    args.target.write_text(to_json(found), encoding="utf-8")
-    return _summary(found, args.target)
+        annotation_set = with_labels_of(read_file(args.taxonomy, read_taxonomy), annotation_set)
+    attributed = (replace(it, author=args.author or it.author) for it in annotation_set.annotations)
+    annotation_set = replace(annotation_set, annotations=tuple(attributed))
+    args.target.write_text(to_json(annotation_set), encoding="utf-8")
+    return _summary(annotation_set, args.target)
 
 
 def _to_coco(args: Namespace) -> str:
-    found, labels = _prepare_export(args)
-    args.target.write_text(to_coco(found, labels=labels), encoding="utf-8")
+    annotation_set, labels = _prepare_export(args)
+    args.target.write_text(to_coco(annotation_set, labels=labels), encoding="utf-8")
     _warn_of_class_numbers(labels)
-    return _summary(found, args.target)
+    return _summary(annotation_set, args.target)
 
 
 def _to_voc(args: Namespace) -> str:
-    found, _ = _prepare_export(args)
-    return _write_folder(args.target, to_voc(found, edges=args.edges), found)
+    annotation_set, _ = _prepare_export(args)
+    return _write_folder(args.target, to_voc(annotation_set, edges=args.edges), annotation_set)
 
 
 def _to_yolo(args: Namespace) -> str:
-    found, labels = _prepare_export(args)
-    written = _write_folder(args.target, to_yolo(found, labels=labels), found)
+    annotation_set, labels = _prepare_export(args)
+    summary = _write_folder(args.target, to_yolo(annotation_set, labels=labels), annotation_set)
     _warn_of_class_numbers(labels)
-    return written
+    return summary
 
 
 def _warn_of_class_numbers(labels: list[str] | None) -> None:
@@ -178,15 +178,17 @@ def _warn_of_class_numbers(labels: list[str] | None) -> None:
 
 def _prepare_export(args: Namespace) -> tuple[AnnotationSet, list[str] | None]:
     """Returns the annotations to export, and the taxonomy's labels if one is specified."""
-    found = read_file(args.source, from_json if args.rejected else standing)
+    annotation_set = read_file(args.source, from_json if args.rejected else standing)
     if args.boxes:
-        found = found.boxes()
+        annotation_set = annotation_set.boxes()
     if args.images:
-        found = replace(found, images=_with_orientations(found.images, args.images))
+        annotation_set = replace(
+            annotation_set, images=_with_orientations(annotation_set.images, args.images)
+        )
     if not args.taxonomy:
-        return found, None
+        return annotation_set, None
     taxonomy = read_file(args.taxonomy, read_taxonomy)
-    return with_labels_of(taxonomy, found), labels_of(taxonomy)
+    return with_labels_of(taxonomy, annotation_set), labels_of(taxonomy)
 
 
 def _with_orientations(images: tuple[Image, ...], folder: Path) -> tuple[Image, ...]:
@@ -196,25 +198,26 @@ def _with_orientations(images: tuple[Image, ...], folder: Path) -> tuple[Image, 
     by_digest = {digest: name for name, digest in digests.items()}
     index = NameIndex(names)
     oriented = []
-    for it in images:
-        position = index.find(it.name)
-        name = by_digest.get(Path(it.name).stem) if position is None else names[position]
+    for image in images:
+        position = index.find(image.name)
+        name = by_digest.get(Path(image.name).stem) if position is None else names[position]
         file = measure_image(folder / name) if name else None
-        if file and (file.width, file.height) == (it.width, it.height):
-            oriented.append(replace(it, orientation=file.orientation))
+        if file and (file.width, file.height) == (image.width, image.height):
+            oriented.append(replace(image, orientation=file.orientation))
         else:
             LOG.warning(
-                "%s: %s has no such image of this size; its orientation is unchecked", it.name, folder
+                "%s: %s has no such image of this size; its orientation is unchecked", image.name, folder
             )
-            oriented.append(it)
+            oriented.append(image)
     return tuple(oriented)
 
 
-def _summary(found: AnnotationSet, target: Path) -> str:
-    labels = Counter(it.label for it in found.annotations)
-    counts = ", ".join(f"{label} {times}" for label, times in labels.most_common())
+def _summary(annotation_set: AnnotationSet, target: Path) -> str:
+    labels = Counter(it.label for it in annotation_set.annotations)
+    counts = ", ".join(f"{label} {count}" for label, count in labels.most_common())
     return (
-        f"{target}: images {len(found.images)}, annotations {len(found.annotations)} ({counts or 'none'})"
+        f"{target}: images {len(annotation_set.images)},"
+        f" annotations {len(annotation_set.annotations)} ({counts or 'none'})"
     )
 
 
@@ -222,27 +225,27 @@ def _summary(found: AnnotationSet, target: Path) -> str:
 
 
 def _files(folder: Path, suffix: str) -> list[Path]:
-    """Returns the files with this suffix in either case, without the `._` files that macOS adds."""
-    paths = [it for it in sorted(folder.iterdir()) if not it.name.startswith("._")]
-    for it in paths:
-        if it.is_dir() and any(it.glob(f"*{suffix}")):
-            LOG.warning("passed over %s: subdirectories are not read", it)
-    files = [it for it in paths if it.suffix.lower() == suffix and not it.is_dir()]
+    """Returns the files with this suffix, ignoring case. Skips the `._` files that macOS adds."""
+    paths = [path for path in sorted(folder.iterdir()) if not path.name.startswith("._")]
+    for path in paths:
+        if path.is_dir() and any(path.glob(f"*{suffix}")):
+            LOG.warning("passed over %s: subdirectories are not read", path)
+    files = [path for path in paths if path.suffix.lower() == suffix and not path.is_dir()]
     if not files:
         raise AnnotationError([f"{folder}: no {suffix} files found"])
     return files
 
 
-def _write_folder(folder: Path, files: Mapping[str, str], found: AnnotationSet) -> str:
+def _write_folder(folder: Path, files: Mapping[str, str], annotation_set: AnnotationSet) -> str:
     folder.mkdir(parents=True, exist_ok=True)
-    # Files that are left from another export would be read with these.
+    # Require an empty directory: a reader would mix leftovers of another export with the new files.
     if any(folder.iterdir()):
         raise AnnotationError([f"{folder}: is not empty"])
     for name, text in files.items():
         # Refuse to overwrite, because some file systems treat `a.txt` and `A.txt` as one file.
         with (folder / name).open("x", encoding="utf-8") as file:
             file.write(text)
-    return _summary(found, folder)
+    return _summary(annotation_set, folder)
 
 
 # --- Annotators ---------------------------------------------------------------------------------------
@@ -273,8 +276,8 @@ def _warn_of_orientations(sets: list[AnnotationSet], folder: Path, names: list[s
 
 def _adjudicate(args: Namespace) -> str:
     decided = datetime.now().astimezone()
-    by = Adjudicator(pseudonym=args.by, role=args.role, decided=decided, reason=args.reason)
-    record = read_file(args.record, lambda text: adjudicate(text, by, args.holds, args.nothing))
+    adjudicator = Adjudicator(pseudonym=args.by, role=args.role, decided=decided, reason=args.reason)
+    record = read_file(args.record, lambda text: adjudicate(text, adjudicator, args.holds, args.nothing))
     args.record.write_text(record, encoding="utf-8")
     return _summary(from_json(record), args.record)
 
@@ -283,9 +286,9 @@ def _compare(args: Namespace) -> str:
     sets = {}
     for path in args.annotations:
         parts = read_file(path, from_json).by_author()
-        for it in parts:
-            name = str(path) if len(parts) == 1 else str(it.annotations[0].author)
-            sets[f"{name} in {path}" if name in sets and len(parts) > 1 else name] = it
+        for part in parts:
+            name = str(path) if len(parts) == 1 else str(part.annotations[0].author)
+            sets[f"{name} in {path}" if name in sets and len(parts) > 1 else name] = part
     if len(sets) == 1:
         raise AnnotationError(
             [f"{args.annotations[0]}: only one annotator found; specify another annotator's file too"]
@@ -316,6 +319,6 @@ _COMMANDS = {
 
 if __name__ == "__main__":
     if isinstance(sys.stdout, io.TextIOWrapper):
-        # A label may have characters that the terminal's encoding lacks.
+        # Escape the characters of a label that the terminal's encoding lacks.
         sys.stdout.reconfigure(errors="backslashreplace")
     sys.exit(main(sys.argv[1:]))

@@ -1,4 +1,4 @@
-"""Keeps the images of a record out of an export if a model would wrongly learn them as background."""
+"""Omits a record's images from an export if a model would wrongly learn that they show no object."""
 
 from __future__ import annotations
 
@@ -16,31 +16,35 @@ def without_doubtful_images(
 
     `unsettled` has the positions of the images with a contested object.
     """
-    positions: dict[int, int] = {}
-    for position, drawn in enumerate(holding.by_image()):
+    new_positions: dict[int, int] = {}
+    for position, shapes in enumerate(holding.by_image()):
         name = holding.images[position].name
-        if position in unsettled or (unsettled and not drawn):
+        if position in unsettled or (unsettled and not shapes):
             doubt: str | None = "the scan is contested"
         else:
-            doubt = None if drawn else _doubt(root, holding, annotators)
+            doubt = None if shapes else _doubt(root, holding, annotators)
         if doubt:
             LOG.warning("%s: left out the image, because %s; --rejected exports it", name, doubt)
         else:
-            positions[position] = len(positions)
-    if positions and not holding.annotations and annotators == 1 and _is_unconfirmed(root):
+            new_positions[position] = len(new_positions)
+    if new_positions and not holding.annotations and annotators == 1 and _is_unconfirmed(root):
         LOG.warning("an empty answer that no second person has reviewed is included")
-    kept = (replace(it, image=positions[it.image]) for it in holding.annotations if it.image in positions)
-    return AnnotationSet(tuple(holding.images[it] for it in positions), tuple(kept))
+    remaining = (
+        replace(it, image=new_positions[it.image])
+        for it in holding.annotations
+        if it.image in new_positions
+    )
+    return AnnotationSet(tuple(holding.images[it] for it in new_positions), tuple(remaining))
 
 
-def _doubt(root: Value, holding: AnnotationSet, annotators: int) -> str | None:
-    """Returns why an image without objects is not known to be background."""
+def _doubt(root: Value, consensus: AnnotationSet, annotators: int) -> str | None:
+    """Returns a reason to doubt that an image without annotations really shows no object, or `None`."""
     irregularities = root["goods"]["irregularities"].value
     if not annotators:
         return "nobody has examined the scan, or its annotations are withheld"
     if irregularities:
         return "the scan has an irregularity that the image does not mark"
-    if holding.annotations and irregularities is None:
+    if consensus.annotations and irregularities is None:
         return "only other views are annotated, and the record does not state that nothing is irregular"
     return None
 

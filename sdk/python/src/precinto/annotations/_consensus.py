@@ -20,10 +20,12 @@ class ScanObject:
 
     members: tuple[Annotation, ...]
     annotators: int
-    """Number of the scan's annotators, including those who drew nothing, without the adjudicator."""
+    """Number of the scan's annotators. It includes those who drew nothing, but not the adjudicator."""
     majority: Annotation | None
     can_be_outvoted: bool
-    """Whether the annotators who saw nothing can outvote the object, as in a record without `answers`."""
+    """Whether annotators who saw nothing can outvote those who drew the object. True if the record has no
+    `answers`.
+    """
 
     @property
     def is_unanimous(self) -> bool:
@@ -53,22 +55,25 @@ class ScanObject:
 
 
 def annotators_of(root: Value, drawn: AnnotationSet) -> int:
-    """Counts the people who have answered, with or without shapes, apart from the adjudicator."""
+    """Counts the people who have examined the scan, even if they drew nothing.
+
+    The adjudicator is not counted.
+    """
     authors = {it.author for it in drawn.annotations if not _is_final(root, it)}
     answers = root["answers"].value
-    stated = root["agreement"]["annotators"].value
+    stated_count = root["agreement"]["annotators"].value
     return max(
         len(authors),
         len(answers) if isinstance(answers, list) else 0,
-        stated if isinstance(stated, int) else 0,
+        stated_count if isinstance(stated_count, int) else 0,
     )
 
 
 def _is_final(root: Value, annotation: Annotation) -> bool:
-    """Whether an annotation is a shape of the adjudicator's decision."""
+    """Whether the adjudicator drew this annotation as part of the decision."""
     if root["adjudication"].value is None or not annotation.id.startswith("final:"):
         return False
-    # An agreement may have withheld either pseudonym.
+    # Accept a missing adjudicator or author, because a sharing agreement can withhold pseudonyms.
     adjudicator = root["adjudication"]["by"].value
     return adjudicator is None or annotation.author in (None, adjudicator)
 
@@ -77,14 +82,14 @@ def objects_of(root: Value, drawn: AnnotationSet, least: Fraction = HALF) -> lis
     """Groups the annotations that were `drawn` in the document `root` into objects, image by image."""
     annotators = annotators_of(root, drawn)
     can_be_outvoted = root["answers"].value is None
-    found = []
+    objects = []
     for image in drawn.by_image():
         # If an agreement withholds the authors, each shape is treated as the work of another annotator.
-        owned = [(annotators > 1 and (it.author or at), it) for at, it in enumerate(image)]
-        groups, overlaps = match_shapes(owned, least)
+        authored_shapes = [(annotators > 1 and (it.author or index), it) for index, it in enumerate(image)]
+        groups, overlaps = match_shapes(authored_shapes, least)
         for group in sorted(groups):
-            members = tuple(image[at] for at in group)
-            votes = [at for at in group if not _is_final(root, image[at])]
-            winner = majority(owned, votes, annotators, overlaps) if votes else None
-            found.append(ScanObject(members, annotators, winner, can_be_outvoted))
-    return found
+            members = tuple(image[index] for index in group)
+            votes = [index for index in group if not _is_final(root, image[index])]
+            winner = majority(authored_shapes, votes, annotators, overlaps) if votes else None
+            objects.append(ScanObject(members, annotators, winner, can_be_outvoted))
+    return objects

@@ -41,11 +41,11 @@ def adjudicate(
     objects stay accepted. `AnnotationError` lists each undecided object with its annotation ids.
     """
     root = read_json(record)
-    drawn = from_json(record)
-    findings = objects_of(root, drawn, least)
+    annotation_set = from_json(record)
+    findings = objects_of(root, annotation_set, least)
     contested = [it for it in findings if not it.is_unanimous]
     problems = [
-        *_unknown_id_errors(drawn, {*holds, *nothing}),
+        *_unknown_id_errors(annotation_set, {*holds, *nothing}),
         *_self_review_errors(contested, adjudicator.pseudonym),
     ]
     chosen = [it.majority for it in findings if it.is_unanimous]
@@ -77,7 +77,7 @@ def adjudicate(
         "reason": adjudicator.reason,
     }
     document["adjudication"] = {name: it for name, it in decision.items() if it is not None}
-    # Records have decimals as text.
+    # `default=str` writes decimals as strings, which is how records store them.
     return json.dumps(document, ensure_ascii=False, indent=1, default=str) + "\n"
 
 
@@ -92,35 +92,38 @@ def standing(text: str | bytes) -> AnnotationSet:
     `AnnotationError` lists all problems.
     """
     root = read_json(text)
-    drawn = from_json(text)
+    annotation_set = from_json(text)
     consensus = root["consensus"].value
-    stated = {str(it) for it in consensus} if isinstance(consensus, list) else None
+    consensus_ids = {str(it) for it in consensus} if isinstance(consensus, list) else None
     is_record = any(it["sha256"].value for it in root["images"].items())
-    kept: set[str] = set()
-    unsettled: set[int] = set()
+    included_ids: set[str] = set()
+    contested_images: set[int] = set()
     contested = disputed = unreviewed = 0
-    for found in objects_of(root, drawn):
-        holding = found.holding(stated)
-        candidates = [it for it in found.members if it.review is not Review.REJECTED]
-        if stated is not None and not is_record:
+    for scan_object in objects_of(root, annotation_set):
+        accepted = scan_object.holding(consensus_ids)
+        candidates = [it for it in scan_object.members if it.review is not Review.REJECTED]
+        if consensus_ids is not None and not is_record:
             # `compare` writes one agreed shape for each object, so overlapping shapes are distinct objects.
-            holding = [it for it in candidates if it.id in stated] or holding
-        elif holding is None and stated is None and found.annotators == 1:
-            holding = candidates
+            accepted = [it for it in candidates if it.id in consensus_ids] or accepted
+        elif accepted is None and consensus_ids is None and scan_object.annotators == 1:
+            accepted = candidates
             unreviewed += 1
-        kept.update(it.id for it in holding or [])
-        if holding or not candidates:
+        included_ids.update(it.id for it in accepted or [])
+        if accepted or not candidates:
             continue
-        image = drawn.images[candidates[0].image].name
-        listed = ", ".join(f"{it.id} ({it.label})" for it in candidates)
-        if holding is None:
+        image = annotation_set.images[candidates[0].image].name
+        candidate_list = ", ".join(f"{it.id} ({it.label})" for it in candidates)
+        if accepted is None:
             contested += 1
-            unsettled.add(candidates[0].image)
-            disputed += not found.is_unanimous
-            LOG.warning("%s: no consensus on %s", image, listed)
+            contested_images.add(candidates[0].image)
+            disputed += not scan_object.is_unanimous
+            LOG.warning("%s: no consensus on %s", image, candidate_list)
         else:
             LOG.warning(
-                "%s: left out %s: most of %d annotators saw nothing", image, listed, found.annotators
+                "%s: left out %s: most of %d annotators saw nothing",
+                image,
+                candidate_list,
+                scan_object.annotators,
             )
     if contested:
         # The record's `consensus` can also omit an object on which all annotators agree.
@@ -128,18 +131,22 @@ def standing(text: str | bytes) -> AnnotationSet:
         LOG.warning("contested objects left out: %d; %s", contested, remedy)
     if unreviewed and is_record:
         LOG.warning("objects that no second person has reviewed are included: %d", unreviewed)
-    holding_only = replace(drawn, annotations=tuple(it for it in drawn.annotations if it.id in kept))
+    accepted_set = replace(
+        annotation_set, annotations=tuple(it for it in annotation_set.annotations if it.id in included_ids)
+    )
     if not is_record:
-        return holding_only
-    return without_doubtful_images(root, holding_only, unsettled, annotators_of(root, drawn))
+        return accepted_set
+    return without_doubtful_images(
+        root, accepted_set, contested_images, annotators_of(root, annotation_set)
+    )
 
 
-def _unknown_id_errors(drawn: AnnotationSet, ids: Iterable[str]) -> list[str]:
-    known = {it.id for it in drawn.annotations}
+def _unknown_id_errors(annotation_set: AnnotationSet, ids: Iterable[str]) -> list[str]:
+    known = {it.id for it in annotation_set.annotations}
     return [f"{it}: the record has no such annotation" for it in sorted(set(ids) - known)]
 
 
 def _self_review_errors(contested: Iterable[ScanObject], pseudonym: str) -> list[str]:
     """Returns an error for each contested annotation that the adjudicator drew."""
-    own = [it.id for finding in contested for it in finding.members if it.author == pseudonym]
-    return [f"{it}: is the adjudicator's own annotation: another person must decide" for it in own]
+    own_ids = [it.id for finding in contested for it in finding.members if it.author == pseudonym]
+    return [f"{it}: is the adjudicator's own annotation: another person must decide" for it in own_ids]

@@ -24,26 +24,26 @@ HALF = Fraction(1, 2)
 
 
 def cohen_kappa(first: Sequence[str], second: Sequence[str]) -> Fraction | None:
-    """Returns Cohen's kappa: the agreement beyond chance of two annotators, with one label per image.
+    """Returns Cohen's kappa for two annotators who each gave one label per image.
 
-    (p - e) / (1 - e), where p is the share of images with equal labels, and e the sum over all labels of
-    the product of both annotators' shares of it. 1 is full agreement, 0 that of chance. `None` without
-    images, or if both gave only one and the same label: then chance explains everything.
+    Kappa is (p - e) / (1 - e). Here p is the share of images with equal labels. To get e, multiply the two
+    annotators' shares of each label, and add up the products. A kappa of 1 means full agreement, and 0 no
+    more than chance. Returns `None` if there are no images, or if all labels are identical.
     """
     images = len(first)
     if not images:
         return None
-    equal = Fraction(sum(a == b for a, b in zip(first, second, strict=True)), images)
+    observed = Fraction(sum(a == b for a, b in zip(first, second, strict=True)), images)
     counts = Counter(first), Counter(second)
     by_chance = sum((Fraction(counts[0][it] * counts[1][it], images**2) for it in counts[0]), Fraction(0))
-    return _kappa(equal, by_chance)
+    return _kappa(observed, by_chance)
 
 
 def fleiss_kappa(images: Sequence[Sequence[str]]) -> Fraction | None:
-    """Returns Fleiss' kappa for two or more annotators. `images` has all labels of each image.
+    """Returns Fleiss' kappa for two or more annotators. `images` lists all labels of each image.
 
-    (p - e) / (1 - e), where p is the mean over the images of the share of pairs of annotators that gave the
-    same label, and e the sum of the squares of all labels' shares.
+    Kappa is (p - e) / (1 - e). Here p is the share of annotator pairs that gave the same label, averaged
+    over the images. To get e, square each label's share, and add up the squares.
     """
     if not images:
         return None
@@ -51,14 +51,14 @@ def fleiss_kappa(images: Sequence[Sequence[str]]) -> Fraction | None:
     if annotators < 2 or any(len(it) != annotators for it in images):  # noqa: PLR2004
         message = "every image needs the labels of the same two or more annotators"
         raise ValueError(message)
-    pairs = sum(times * (times - 1) for it in images for times in Counter(it).values())
-    equal = Fraction(pairs, len(images) * annotators * (annotators - 1))
+    pairs = sum(count * (count - 1) for it in images for count in Counter(it).values())
+    observed = Fraction(pairs, len(images) * annotators * (annotators - 1))
     totals = Counter(label for it in images for label in it).values()
-    return _kappa(equal, Fraction(sum(it**2 for it in totals), (len(images) * annotators) ** 2))
+    return _kappa(observed, Fraction(sum(it**2 for it in totals), (len(images) * annotators) ** 2))
 
 
-def _kappa(equal: Fraction, by_chance: Fraction) -> Fraction | None:
-    return None if by_chance == 1 else (equal - by_chance) / (1 - by_chance)
+def _kappa(observed: Fraction, by_chance: Fraction) -> Fraction | None:
+    return None if by_chance == 1 else (observed - by_chance) / (1 - by_chance)
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,8 +95,8 @@ class Comparison:
     @property
     def overlap(self) -> Fraction | None:
         """The mean overlap of all findings; `None` if there are none."""
-        found = [it.overlap for it in self.findings]
-        return sum(found, Fraction(0)) / len(found) if found else None
+        overlaps = [it.overlap for it in self.findings]
+        return sum(overlaps, Fraction(0)) / len(overlaps) if overlaps else None
 
     def consensus(self) -> AnnotationSet:
         """Returns the proposed annotations, renumbered from 1."""
@@ -108,49 +108,54 @@ class Comparison:
 
 
 def aligned(sets: Sequence[AnnotationSet]) -> list[AnnotationSet]:
-    """Gives an image one name in all sets, if only directories, case or Unicode form differ.
+    """Renames images so that each has the same name in all sets.
 
-    An image is renamed only if the match is unique in both directions.
+    Names match if they differ only in directories, case or Unicode form. An image is renamed only if the
+    match is unique in both directions.
     """
-    known: list[str] = []
+    known_names: list[str] = []
     result = []
-    for drawn in sets:
-        theirs = NameIndex(known)
-        ours = NameIndex(it.name for it in drawn.images)
+    for annotation_set in sets:
+        known_index = NameIndex(known_names)
+        set_index = NameIndex(image.name for image in annotation_set.images)
         images = []
-        for position, it in enumerate(drawn.images):
-            match = theirs.find(it.name)
-            if match is not None and ours.find(known[match]) == position:
-                images.append(replace(it, name=known[match]))
+        for position, image in enumerate(annotation_set.images):
+            match = known_index.find(image.name)
+            if match is not None and set_index.find(known_names[match]) == position:
+                images.append(replace(image, name=known_names[match]))
             else:
-                images.append(it)
-                known.append(it.name)
-        result.append(replace(drawn, images=tuple(images)))
+                images.append(image)
+                known_names.append(image.name)
+        result.append(replace(annotation_set, images=tuple(images)))
     return result
 
 
 def compare(sets: Sequence[AnnotationSet], least: Fraction = HALF) -> Comparison:
     """Compares the sets of two or more annotators; images match by size and by name (see `aligned`).
 
-    Shapes that overlap by at least `least` form one finding, whatever their labels. The best overlaps are
-    matched first. A finding has at most one shape per annotator, and each pair of them reaches `least`.
+    Shapes form one finding, whatever their labels, if every pair of them reaches the minimum overlap
+    `least`. The best overlaps are matched first. A finding has at most one shape per annotator.
     """
-    work = [dict(zip(it.images, it.by_image(), strict=True)) for it in aligned(sets)]
-    images = tuple(it for it in work[0] if all(it in other for other in work))
+    by_annotator = [dict(zip(it.images, it.by_image(), strict=True)) for it in aligned(sets)]
+    images = tuple(it for it in by_annotator[0] if all(it in other for other in by_annotator))
     findings = []
     for position, image in enumerate(images):
-        drawn = [(annotator, it) for annotator, images in enumerate(work) for it in images[image]]
+        drawn = [(annotator, it) for annotator, images in enumerate(by_annotator) for it in images[image]]
         findings += _findings(position, drawn, len(sets), least)
-    return Comparison(images, tuple(findings), _kappas([[it[image] for it in work] for image in images]))
+    return Comparison(
+        images, tuple(findings), _kappas([[it[image] for it in by_annotator] for image in images])
+    )
 
 
 def _kappas(images: Sequence[Sequence[Sequence[Annotation]]]) -> dict[str, Fraction | None]:
-    shown = [[{it.label for it in drawn} for drawn in image] for image in images]
+    label_sets = [[{it.label for it in drawn} for drawn in image] for image in images]
     kappas = {}
-    for label in sorted({label for image in shown for labels in image for label in labels}):
-        answers = [[str(label in labels) for labels in image] for image in shown]
-        two = len(answers[0]) == 2  # noqa: PLR2004
-        kappas[label] = cohen_kappa(*zip(*answers, strict=True)) if two else fleiss_kappa(answers)
+    for label in sorted({label for image in label_sets for labels in image for label in labels}):
+        answers = [[str(label in labels) for labels in image] for image in label_sets]
+        has_two_annotators = len(answers[0]) == 2  # noqa: PLR2004
+        kappas[label] = (
+            cohen_kappa(*zip(*answers, strict=True)) if has_two_annotators else fleiss_kappa(answers)
+        )
     return kappas
 
 
@@ -191,13 +196,13 @@ def majority(
     overlaps: Mapping[tuple[int, int], Fraction],
 ) -> Annotation | None:
     """Returns an object's best-overlapping annotation among those with the majority's label."""
-    label, times = Counter(drawn[it][1].label for it in group).most_common(1)[0]
+    label, count = Counter(drawn[it][1].label for it in group).most_common(1)[0]
 
     def closeness(position: int) -> Fraction:
         return sum((overlaps[pair] for pair in combinations(group, 2) if position in pair), Fraction(0))
 
     with_label = [it for it in group if drawn[it][1].label == label]
-    return drawn[max(with_label, key=closeness)][1] if times * 2 > annotators else None
+    return drawn[max(with_label, key=closeness)][1] if count * 2 > annotators else None
 
 
 def _finding(

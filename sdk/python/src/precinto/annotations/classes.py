@@ -18,7 +18,7 @@ CLASS_FILES = (
     "classes.names",
     "_darknet.labels",
 )
-"""The names that LabelImg, Label Studio, Ultralytics, Roboflow, CVAT and Darknet give to the file."""
+"""Names of the class file in LabelImg, Label Studio, Ultralytics, Roboflow, CVAT and Darknet."""
 
 _MAX_CLASS = 1_000_000
 
@@ -45,20 +45,20 @@ def read_classes(path: Path) -> Classes:
 
 
 def find_classes(labels: Path) -> Classes:
-    """Reads the class file in the labels' directory, or in the nearest of the two directories above."""
+    """Reads the nearest class file, searching the directory `labels`, its parent and its grandparent."""
     for folder in (labels, *labels.resolve().parents[:2]):
         paths = [folder / it for it in CLASS_FILES if (folder / it).is_file()]
         if not paths:
             continue
         if paths[0] == labels / CLASS_FILES[0]:
             return read_classes(paths[0])
-        found = [read_classes(it) for it in paths]
-        if any(it.names != found[0].names for it in found):
-            listed = " and ".join(map(str, paths))
-            raise AnnotationError([f"{listed} list different classes; choose one with --classes"])
+        class_lists = [read_classes(it) for it in paths]
+        if any(it.names != class_lists[0].names for it in class_lists):
+            path_list = " and ".join(map(str, paths))
+            raise AnnotationError([f"{path_list} list different classes; choose one with --classes"])
         if folder != labels:
             LOG.warning("class names were read from %s; --classes selects another file", paths[0])
-        return Classes(found[0].names, any(it.keypoints for it in found))
+        return Classes(class_lists[0].names, any(it.keypoints for it in class_lists))
     raise AnnotationError(
         [f"{labels}: no classes.txt, data.yaml or obj.names here or above; name the file with --classes"]
     )
@@ -83,13 +83,14 @@ def _from_yaml(text: str) -> Classes:
         raise AnnotationError([f"invalid YAML: {' '.join(str(error).split())}"]) from None
     pairs = document.value if isinstance(document, yaml.MappingNode) else []
     fields = {key.value: it for key, it in pairs if isinstance(key, yaml.ScalarNode)}
-    listed = fields.get("names")
+    names_node = fields.get("names")
     entries: list[tuple[object, object]] = []
-    if isinstance(listed, yaml.SequenceNode):
-        entries = [(number, it.value) for number, it in enumerate(listed.value)]
-    elif isinstance(listed, yaml.MappingNode):
+    if isinstance(names_node, yaml.SequenceNode):
+        entries = [(number, it.value) for number, it in enumerate(names_node.value)]
+    elif isinstance(names_node, yaml.MappingNode):
         entries = [
-            (key.value if isinstance(key, yaml.ScalarNode) else None, it.value) for key, it in listed.value
+            (key.value if isinstance(key, yaml.ScalarNode) else None, it.value)
+            for key, it in names_node.value
         ]
     problems = [] if entries else ["names: expected a list of class names, or names by class number"]
     names: dict[int, str] = {}

@@ -31,11 +31,11 @@ def to_coco(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) 
     """
     annotations = as_displayed(annotations)
     classes = annotations.class_numbers(labels)
-    outlines = any(isinstance(it.shape, Polygon) for it in annotations.annotations)
+    has_polygons = any(isinstance(it.shape, Polygon) for it in annotations.annotations)
     document = {
         **coco_head(annotations.images, classes),
         "annotations": [
-            coco_annotation(number, it, classes, outline=outlines)
+            coco_annotation(number, it, classes, outline=has_polygons)
             for number, it in enumerate(annotations.annotations, 1)
         ],
     }
@@ -64,14 +64,14 @@ def coco_annotation(
     With `outline`, a box also gets a `segmentation`, because pycocotools fails if that field is empty.
     """
     bounds = it.shape.bounds
-    corners = [_json(number) for point in it.shape.points for number in (point.x, point.y)]
+    corners = [_json_number(number) for point in it.shape.points for number in (point.x, point.y)]
     return {
         "id": id,
         "category_id": classes[it.label] + 1,
         "image_id": it.image + 1,
-        "bbox": [_json(number) for number in (bounds.x, bounds.y, bounds.width, bounds.height)],
+        "bbox": [_json_number(number) for number in (bounds.x, bounds.y, bounds.width, bounds.height)],
         "segmentation": [corners] if outline else [],
-        "area": _json(area(it.shape)),
+        "area": _json_number(area(it.shape)),
         "iscrowd": 0,
         "record": told_json(it) | ({"shape": "box"} if outline and isinstance(it.shape, Box) else {}),
     }
@@ -84,8 +84,11 @@ def area(shape: Shape) -> Decimal:
     return abs(sum((a.x * b.y - b.x * a.y for a, b in pairs), Decimal(0))) / 2
 
 
-def _json(number: Decimal) -> int | float:
-    """Converts a decimal to a JSON number. A float holds 15 digits, and a coordinate has at most 13."""
+def _json_number(number: Decimal) -> int | float:
+    """Converts a decimal to a JSON number.
+
+    Nothing is lost: a float holds 15 digits, and a coordinate has at most 13.
+    """
     return int(number) if number == number.to_integral_value() else float(number)
 
 
@@ -111,11 +114,11 @@ def from_coco(
     image_sources = root["images"].items()
     categories = root["categories"].items()
     importer.keep_problems()
-    read: list[Image | None] = []
-    for it in image_sources:
-        image = importer.image(it, it["file_name"])
-        read.append(image if importer.accept(f"{it.place} and its annotations") else None)
-    labels = [it["name"].text() for it in categories]
+    parsed_images: list[Image | None] = []
+    for entry in image_sources:
+        image = importer.image(entry, entry["file_name"])
+        parsed_images.append(image if importer.accept(f"{entry.place} and its annotations") else None)
+    labels = [entry["name"].text() for entry in categories]
     image_ids = _index(image_sources)
     label_ids = _index(categories)
     sources = root["annotations"].items()
@@ -125,7 +128,7 @@ def from_coco(
         position = _find(source["image_id"], image_ids)
         category = _find(source["category_id"], label_ids)
         label = None if category is None else labels[category]
-        image = None if position is None else read[position]
+        image = None if position is None else parsed_images[position]
         shape = None if image is None else _read_shape(source, image, boxes=boxes, clip=clip)
         annotation = read_annotation(source["record"], annotation_id, position, label, shape)
         if annotation:
@@ -135,7 +138,7 @@ def from_coco(
             for name, effect in _DROPPED.items():
                 if _field(source, name).value not in (None, 0, "0", []):
                     LOG.warning("%s.%s: %s", source.place, name, effect)
-    return importer.finish(read, annotations)
+    return importer.finish(parsed_images, annotations)
 
 
 def _field(source: Value, name: str) -> Value:
@@ -217,9 +220,9 @@ def _extent(outline: Value, coordinates: list[Decimal]) -> list[Decimal] | None:
     if not coordinates or len(coordinates) % 2:
         outline.refuse("expected x and y of each point")
         return None
-    across = coordinates[::2]
-    down = coordinates[1::2]
-    return [min(across), min(down), max(across), max(down)]
+    xs = coordinates[::2]
+    ys = coordinates[1::2]
+    return [min(xs), min(ys), max(xs), max(ys)]
 
 
 def _is_rotated_rectangle(source: Value) -> bool:

@@ -72,10 +72,10 @@ def measure_image(path: Path) -> Image | None:
     """Returns an image's stored size and orientation, or `None` if its header cannot be read."""
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # Pillow warns of damaged metadata that the size does not need.
-        found = _measure_with_pillow(path) or _measure_from_header(path)
-    if found is None or not all(0 < it <= MAX_SIDE for it in found[:2]):
+        measurement = _measure_with_pillow(path) or _measure_from_header(path)
+    if measurement is None or not all(0 < it <= MAX_SIDE for it in measurement[:2]):
         return None
-    width, height, orientation = found
+    width, height, orientation = measurement
     return Image(path.name, width, height, int(orientation) if orientation in range(1, 9) else 1)
 
 
@@ -102,7 +102,8 @@ def _measure_with_pillow(path: Path) -> tuple[int, int, int] | None:
         WebPImagePlugin,
     )
 
-    # `PIL.Image.open` refuses images as large as the scan of a train, although no pixel is decoded here.
+    # Call the format readers directly. `PIL.Image.open` refuses very large images, such as the scan of a
+    # train, although no pixel is decoded here.
     readers: tuple[Callable[[BinaryIO], ImageFile.ImageFile], ...] = (
         PngImagePlugin.PngImageFile,
         JpegImagePlugin.JpegImageFile,
@@ -116,14 +117,14 @@ def _measure_with_pillow(path: Path) -> tuple[int, int, int] | None:
         with path.open("rb") as file:
             try:
                 image = reader(file)
-                # The PNG reader's own `getexif` decodes the whole image.
+                # Call the base class, because the PNG reader's `getexif` decodes the whole image.
                 orientation = PIL.Image.Image.getexif(image).get(_ORIENTATION, 1)
             except _UNREADABLE:
                 continue
             if isinstance(image, TiffImagePlugin.TiffImageFile):
                 if image.is_animated:
                     LOG.warning("%s: has several pages; the first one was measured", path)
-                # A TIFF image's `size` is the displayed one.
+                # Read the stored size from the tags: a TIFF image's `size` has the orientation applied.
                 return image.tag_v2[_WIDTH], image.tag_v2[_HEIGHT], orientation
             return image.width, image.height, orientation
     return None
@@ -139,14 +140,14 @@ def _measure_from_header(path: Path) -> tuple[int, int, int] | None:
     if head.startswith(_PNG):
         sides = head[16:20], head[20:24]
     elif head.startswith(_JPEG):
-        at = len(_JPEG)
-        while head[at + 1 : at + 2] and head[at + 1] not in _FRAME_MARKERS:
-            start = at + 4
-            at = at + 2 + int.from_bytes(head[at + 2 : at + 4])
+        offset = len(_JPEG)
+        while head[offset + 1 : offset + 2] and head[offset + 1] not in _FRAME_MARKERS:
+            start = offset + 4
+            offset = offset + 2 + int.from_bytes(head[offset + 2 : offset + 4])
             if head.startswith(b"Exif\0\0", start):
                 with suppress(*_UNREADABLE):
-                    exif.load(head[start:at])
-        sides = head[at + 7 : at + 9], head[at + 5 : at + 7]
+                    exif.load(head[start:offset])
+        sides = head[offset + 7 : offset + 9], head[offset + 5 : offset + 7]
     else:
         return None
     return int.from_bytes(sides[0]), int.from_bytes(sides[1]), exif.get(_ORIENTATION, 1)

@@ -19,36 +19,42 @@ _CONFIDENCE_STEP = Decimal("0.000001")
 
 
 class Importer:
-    """The state of one import. Readers work on the displayed images; `finish` converts the result."""
+    """The state of one import.
+
+    The format readers use the coordinates of the image as displayed, after its EXIF orientation. `finish`
+    converts them to the coordinates of the stored pixels.
+    """
 
     def __init__(
         self, problems: list[str], images: Sequence[Image], tool: str | None, *, skip_invalid: bool
     ) -> None:
         self.problems = problems
-        self._measured = images
+        self._measured_images = images
         self._index = NameIndex(it.name for it in images)
         self._tool = tool
         self._skip_invalid = skip_invalid
-        self._checked = 0
-        self._skipped = 0
-        self._detections = 0
+        self._checked_problems = 0
+        self._skipped_items = 0
+        self._detections_without_tool = 0
 
     def accept(self, item: str) -> bool:
         """Whether an item is valid: no problem was found since the last call.
 
         With `skip_invalid`, the item's problems are logged as a warning and then discarded.
         """
-        found = self.problems[self._checked :]
-        if found and self._skip_invalid:
-            LOG.warning("skipped %s: %s", item, "; ".join(it.removeprefix(f"{item}: ") for it in found))
-            del self.problems[self._checked :]
-            self._skipped += 1
-        self._checked = len(self.problems)
-        return not found
+        new_problems = self.problems[self._checked_problems :]
+        if new_problems and self._skip_invalid:
+            LOG.warning(
+                "skipped %s: %s", item, "; ".join(it.removeprefix(f"{item}: ") for it in new_problems)
+            )
+            del self.problems[self._checked_problems :]
+            self._skipped_items += 1
+        self._checked_problems = len(self.problems)
+        return not new_problems
 
     def keep_problems(self) -> None:
         """Makes the problems found so far fatal, even with `skip_invalid`."""
-        self._checked = len(self.problems)
+        self._checked_problems = len(self.problems)
 
     def image(self, size: Value, name: Value) -> Image | None:
         """Reads an image's name and size, and checks the size against the measured file, if any."""
@@ -56,10 +62,10 @@ class Importer:
         unsized = any(str(size[it].value or 0) in ("0", "0.0") for it in ("width", "height"))
         if position is None:
             declared = read_image(size, name)
-            if declared and self._measured:
+            if declared and self._measured_images:
                 LOG.warning("%s: no single image file has this name; its size is unchecked", declared.name)
             return declared
-        stored = self._measured[position]
+        stored = self._measured_images[position]
         displayed = turned(stored)
         if unsized:
             text = name.text()
@@ -93,22 +99,28 @@ class Importer:
                 LOG.warning("%s: %s, and was not imported; --tool marks detections", score.place, reason)
             return annotation
         tool = self._tool or annotation.tool
-        self._detections += tool is None
+        self._detections_without_tool += tool is None
         return replace(
             annotation, confidence=confidence.quantize(_CONFIDENCE_STEP), tool=tool or UNKNOWN_TOOL
         )
 
     def finish(self, images: Iterable[Image | None], annotations: Iterable[Annotation]) -> AnnotationSet:
-        """Returns what was read, in stored pixels; `AnnotationError` lists the problems."""
-        read = finish(Value(None, "", self.problems), images, annotations)
-        if self._skipped:
-            LOG.warning("invalid items skipped: %d", self._skipped)
-        if self._detections:
+        """Returns the annotations in the coordinates of the stored pixels.
+
+        Raises `AnnotationError` if there were problems.
+        """
+        annotation_set = finish(Value(None, "", self.problems), images, annotations)
+        if self._skipped_items:
+            LOG.warning("invalid items skipped: %d", self._skipped_items)
+        if self._detections_without_tool:
             LOG.warning(
                 "annotations with a confidence: %d; their tool is stored as %r: name it with --tool",
-                self._detections,
+                self._detections_without_tool,
                 UNKNOWN_TOOL,
             )
         if self._tool:
-            read = replace(read, annotations=tuple(replace(it, tool=self._tool) for it in read.annotations))
-        return as_stored(read)
+            annotation_set = replace(
+                annotation_set,
+                annotations=tuple(replace(it, tool=self._tool) for it in annotation_set.annotations),
+            )
+        return as_stored(annotation_set)

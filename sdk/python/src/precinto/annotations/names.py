@@ -1,4 +1,4 @@
-"""Matches the names of images across tools, which differ in directories, case and Unicode form."""
+"""Matches image names that different tools write with different directories, case or Unicode form."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _FORMS: tuple[Callable[[str], str], ...] = (str, folded, file_name, lambda it: f
 
 
 class NameIndex:
-    """A list of names in which other spellings can be looked up."""
+    """An index that finds a name even if it is spelled differently."""
 
     def __init__(self, names: Iterable[str]) -> None:
         self._positions: list[dict[str, list[int]]] = [{} for _ in _FORMS]
@@ -33,6 +33,6 @@ class NameIndex:
     def find(self, name: str) -> int | None:
         """Returns the position of the closest match, or `None` if there is none or several."""
         for form, positions in zip(_FORMS, self._positions, strict=True):
-            if found := positions.get(form(name)):
-                return found[0] if len(found) == 1 else None
+            if matches := positions.get(form(name)):
+                return matches[0] if len(matches) == 1 else None
         return None

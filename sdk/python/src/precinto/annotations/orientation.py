@@ -32,20 +32,22 @@ def as_displayed(stored: AnnotationSet) -> AnnotationSet:
 
 def _convert(source: AnnotationSet, inverse: Mapping[int, int]) -> AnnotationSet:
     annotations = []
-    for it in source.annotations:
-        image = source.images[it.image]
+    for annotation in source.annotations:
+        image = source.images[annotation.image]
         orientation = inverse.get(image.orientation, image.orientation)
         annotations.append(
-            it if orientation == 1 else replace(it, shape=_turn(it.shape, image, orientation))
+            annotation
+            if orientation == 1
+            else replace(annotation, shape=_turn(annotation.shape, image, orientation))
         )
     return AnnotationSet(tuple(map(turned, source.images)), tuple(annotations))
 
 
 def _turn(shape: Shape, image: Image, orientation: int) -> Shape:
     points = []
-    for it in shape.points:
-        x = image.width - it.x if orientation in (2, 3, 6, 7) else it.x
-        y = image.height - it.y if orientation in (3, 4, 7, 8) else it.y
+    for point in shape.points:
+        x = image.width - point.x if orientation in (2, 3, 6, 7) else point.x
+        y = image.height - point.y if orientation in (3, 4, 7, 8) else point.y
         points.append(Point(y, x) if orientation in _TRANSPOSED else Point(x, y))
     polygon = Polygon(tuple(points))
     return polygon.bounds if isinstance(shape, Box) else polygon

@@ -37,25 +37,25 @@ def iou(first: Shape, second: Shape) -> Fraction:
     common = Fraction(0)
     covered = Fraction(0)
     for top, bottom in strips:
-        both, either = _widths(edges, top, bottom)
-        common += both * (bottom - top)
-        covered += either * (bottom - top)
+        intersection, union = _widths(edges, top, bottom)
+        common += intersection * (bottom - top)
+        covered += union * (bottom - top)
     return common / covered if covered else Fraction(0)
 
 
 def _bounds_overlap(first: Shape, second: Shape) -> bool:
     a = first.bounds
     b = second.bounds
-    across = a.x < b.x + b.width and b.x < a.x + a.width
-    return across and a.y < b.y + b.height and b.y < a.y + a.height
+    overlaps_in_x = a.x < b.x + b.width and b.x < a.x + a.width
+    return overlaps_in_x and a.y < b.y + b.height and b.y < a.y + a.height
 
 
-def _edges(shape: Shape, number: int) -> Iterator[_Edge]:
+def _edges(shape: Shape, shape_index: int) -> Iterator[_Edge]:
     corners = [(int(it.x / MICROPIXEL), int(it.y / MICROPIXEL)) for it in shape.points]
     for start, end in zip(corners, corners[1:] + corners[:1], strict=True):
-        (x, top), (to, bottom) = sorted((start, end), key=lambda corner: corner[1])
+        (x, top), (bottom_x, bottom) = sorted((start, end), key=lambda corner: corner[1])
         if top != bottom:
-            yield _Edge(x, top, bottom, to - x, number)
+            yield _Edge(x, top, bottom, bottom_x - x, shape_index)
 
 
 def _crossings(edges: list[_Edge]) -> Iterator[Fraction]:
@@ -87,10 +87,10 @@ def _widths(edges: list[_Edge], top: int | Fraction, bottom: int | Fraction) -> 
         if it.top <= top and bottom <= it.bottom
     )
     inside = [False, False]
-    both = Fraction(0)
-    either = Fraction(0)
-    for (x, shape), (following, _) in pairwise(sides):
+    intersection = Fraction(0)
+    union = Fraction(0)
+    for (x, shape), (next_x, _) in pairwise(sides):
         inside[shape] = not inside[shape]
-        both += (following - x) * all(inside)
-        either += (following - x) * any(inside)
-    return both, either
+        intersection += (next_x - x) * all(inside)
+        union += (next_x - x) * any(inside)
+    return intersection, union

@@ -17,7 +17,7 @@ LOG = logging.getLogger("precinto.annotations")
 T = TypeVar("T")
 
 MAX_TEXT = 255
-"""Maximum number of characters in a name or label. File systems accept no longer names."""
+"""Maximum number of characters in a name or label. This is also the limit of file systems."""
 
 _NUMBER = re.compile(r"[+-]?(\d{1,30}(\.\d{0,60})?|\.\d{1,60})([eE][+-]?\d{1,3})?", re.ASCII)
 
@@ -44,8 +44,8 @@ class Value:
 
     def __getitem__(self, name: str) -> Value:
         """Returns a field of an object. The `value` of a missing field is `None`."""
-        found = self.value.get(name) if isinstance(self.value, dict) else None
-        return Value(found, f"{self.place}.{name}" if self.place else name, self.problems)
+        child = self.value.get(name) if isinstance(self.value, dict) else None
+        return Value(child, f"{self.place}.{name}" if self.place else name, self.problems)
 
     def items(self) -> list[Value]:
         """Returns the items of a list. Some data sets (DvXray) write the text "None" for an empty list."""
@@ -72,9 +72,11 @@ class Value:
         """Reads an identifier, which is a string or an integer."""
         if isinstance(self.value, int) and not isinstance(self.value, bool):
             return str(self.value)
-        # Data frames write the id 1 as 1.0.
-        if isinstance(self.value, Decimal) and (whole := re.fullmatch(r"(-?\d+)\.0+", str(self.value))):
-            return whole[1]
+        # Accept `1.0` as the id 1, because data frames write integers that way.
+        if isinstance(self.value, Decimal) and (
+            integer_match := re.fullmatch(r"(-?\d+)\.0+", str(self.value))
+        ):
+            return integer_match[1]
         return self.text()
 
     def number(self) -> Decimal | None:
@@ -100,9 +102,9 @@ class Value:
 
 def numbers(values: Iterable[Value]) -> list[Decimal] | None:
     """Reads all values as numbers; returns `None` if any value is not a number."""
-    read = [it.number() for it in values]
-    found = [it for it in read if it is not None]
-    return found if len(found) == len(read) else None
+    parsed = [it.number() for it in values]
+    valid = [it for it in parsed if it is not None]
+    return valid if len(valid) == len(parsed) else None
 
 
 def decode(data: bytes, encoding: str = "UTF-8") -> str:

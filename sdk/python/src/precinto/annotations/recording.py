@@ -19,7 +19,7 @@ from precinto.annotations.shapes import Image, plain
 
 _LABEL = re.compile(r"[A-Za-z0-9./_:-]{1,64}")
 _PSEUDONYM = re.compile(r"[0-9a-f]{32}")
-_REPLACED = ("annotations", "answers", "agreement", "consensus", "adjudication")
+_REPLACED_FIELDS = ("annotations", "answers", "agreement", "consensus", "adjudication")
 _AGREEMENT_STEP = Decimal("0.0001")
 
 
@@ -28,34 +28,41 @@ def annotate(
 ) -> str:
     """Returns the record (JSON) with its annotations replaced by `sets`, one set for each annotator.
 
-    Images are found by `digests` (SHA-256 by file name); without one, an image's name is its digest.
-    Names match regardless of directories, case and Unicode form. Annotations on other images are left out
-    and logged; if an image of the record is unmatched too, that is an error unless `partial` is set.
-    Several annotators' agreement (mean overlap) and consensus are computed again. `AnnotationError` names
-    everything that is invalid in a record.
+    `digests` maps file names to the SHA-256 by which the record identifies an image. An image that is not
+    in `digests` must be named after its digest. Names match regardless of directories, case and Unicode
+    form.
+
+    Annotations on images outside the record are left out and logged. If the record also has an unmatched
+    image, that is an error unless `partial` is set. With several annotators, their agreement (mean overlap)
+    and consensus are recomputed. `AnnotationError` lists all problems.
     """
     root = read_json(record)
     if root["taxonomy"].value is None:
         root["taxonomy"].refuse("is missing: the record must name the table of its labels")
     images = [it for it in read_images(root) if it]
-    placed = [_map_to_record_images(it, images, digests, root.problems, partial=partial) for it in sets]
-    root.problems.extend(_duplicate_author_errors(placed))
+    mapped_sets = [
+        _map_to_record_images(it, images, digests, root.problems, partial=partial) for it in sets
+    ]
+    root.problems.extend(_duplicate_author_errors(mapped_sets))
     if root.problems:
         raise AnnotationError(root.problems)
     numbered: list[AnnotationSet] = []
     annotations: list[dict[str, Any]] = []
-    for drawn in placed:
-        own = [replace(it, id=str(n)) for n, it in enumerate(drawn.annotations, len(annotations) + 1)]
-        numbered.append(replace(drawn, annotations=tuple(own)))
+    for annotation_set in mapped_sets:
+        renumbered = [
+            replace(it, id=str(n)) for n, it in enumerate(annotation_set.annotations, len(annotations) + 1)
+        ]
+        numbered.append(replace(annotation_set, annotations=tuple(renumbered)))
         annotations += (
-            {**annotation_json(it), "image": images.index(drawn.images[it.image])} for it in own
+            {**annotation_json(it), "image": images.index(annotation_set.images[it.image])}
+            for it in renumbered
         )
-    document = {name: it for name, it in root.value.items() if name not in _REPLACED}
+    document = {name: it for name, it in root.value.items() if name not in _REPLACED_FIELDS}
     if annotations:
         document["annotations"] = annotations
         if len(sets) > 1:
             document |= _agreement(numbered)
-    # Records have decimals as text.
+    # `default=str` writes decimals as strings, which is how records store them.
     return json.dumps(document, ensure_ascii=False, indent=1, default=str) + "\n"
 
 
@@ -69,47 +76,55 @@ def _map_to_record_images(
 ) -> AnnotationSet:
     """Returns the annotations that are on the record's images, mapped to those images."""
     by_digest = {PureWindowsPath(it.name).stem: it for it in images}
-    found: dict[Image, int] = {}
+    source_positions: dict[Image, int] = {}
     files = NameIndex(digests)
     file_digests = list(digests.values())
     left_out = []
-    for position, (it, own) in enumerate(zip(annotations.images, annotations.by_image(), strict=True)):
+    for position, (it, image_annotations) in enumerate(
+        zip(annotations.images, annotations.by_image(), strict=True)
+    ):
         file = files.find(it.name)
         image = by_digest.get(PureWindowsPath(it.name).stem.lower() if file is None else file_digests[file])
         if image is None:
-            if own:
+            if image_annotations:
                 reason = (
                     "no single image file has this name"
                     if file is None
                     else "the file is not in the record"
                 )
-                left_out.append(f"{it.name}: {reason}; annotations not in the record: {len(own)}")
+                left_out.append(
+                    f"{it.name}: {reason}; annotations not in the record: {len(image_annotations)}"
+                )
             continue
         if (image.width, image.height) != (it.width, it.height):
             sizes = f"{it.width} x {it.height} pixels, but {image.width} x {image.height} in the record"
             problems.append(f"{it.name}: was annotated with {sizes}")
-        elif image in found:
-            problems.append(f"{it.name}: {annotations.images[found[image]].name} is the same image")
-        found[image] = position
-    if not found:
+        elif image in source_positions:
+            problems.append(
+                f"{it.name}: {annotations.images[source_positions[image]].name} is the same image"
+            )
+        source_positions[image] = position
+    if not source_positions:
         problems.append(
             "none of the annotated images is in the record: are the files the same, byte for byte?"
         )
     else:
-        _report_unmatched([it for it in images if it not in found], left_out, problems, partial=partial)
-    positions = {position: number for number, position in enumerate(found.values())}
-    drawn = [
+        _report_unmatched(
+            [it for it in images if it not in source_positions], left_out, problems, partial=partial
+        )
+    positions = {position: number for number, position in enumerate(source_positions.values())}
+    mapped = [
         replace(it, image=positions[it.image]) for it in annotations.annotations if it.image in positions
     ]
-    for label in sorted({it.label for it in drawn if not _LABEL.fullmatch(it.label)}):
+    for label in sorted({it.label for it in mapped if not _LABEL.fullmatch(it.label)}):
         problems.append(
             f"label {label}: a record's labels must have at most 64 letters, digits and . / _ : -"
         )
-    for author in sorted({it.author or "" for it in drawn if not _PSEUDONYM.fullmatch(it.author or "")}):
+    for author in sorted({it.author or "" for it in mapped if not _PSEUDONYM.fullmatch(it.author or "")}):
         problems.append(
             f"author {author or '(none)'}: a record requires a pseudonym of 32 hexadecimal characters"
         )
-    return AnnotationSet(tuple(found), tuple(drawn))
+    return AnnotationSet(tuple(source_positions), tuple(mapped))
 
 
 def _report_unmatched(
@@ -129,12 +144,15 @@ def _report_unmatched(
 
 def _duplicate_author_errors(sets: Sequence[AnnotationSet]) -> list[str]:
     """Returns an error for each pseudonym that is in several sets, and would be counted twice."""
-    times = Counter(
-        author for drawn in sets for author in {it.author for it in drawn.annotations} if author
+    set_counts = Counter(
+        author
+        for annotation_set in sets
+        for author in {it.author for it in annotation_set.annotations}
+        if author
     )
     return [
         f"author {author}: would count as {count} annotators; import each with a different --author"
-        for author, count in sorted(times.items())
+        for author, count in sorted(set_counts.items())
         if count > 1
     ]
 

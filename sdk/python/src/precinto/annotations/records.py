@@ -1,4 +1,4 @@
-"""Annotations in the format of records, to and from which every other format is converted."""
+"""Annotations in the format that records use. Every other format is converted to and from this one."""
 
 from __future__ import annotations
 
@@ -58,10 +58,10 @@ class AnnotationSet:
 
     def by_image(self) -> list[list[Annotation]]:
         """Returns the annotations of each image."""
-        found: list[list[Annotation]] = [[] for _ in self.images]
+        per_image: list[list[Annotation]] = [[] for _ in self.images]
         for it in self.annotations:
-            found[it.image].append(it)
-        return found
+            per_image[it.image].append(it)
+        return per_image
 
     def by_author(self) -> list[AnnotationSet]:
         """Returns one set for each author. An annotator who drew nothing has no set."""
@@ -78,7 +78,7 @@ class AnnotationSet:
         )
 
     def class_numbers(self, labels: Sequence[str] | None = None) -> dict[str, int]:
-        """Numbers `labels` from 0, in their order; by default, the labels that occur here, sorted."""
+        """Maps each of `labels` to its index. The default is the labels of this set, sorted."""
         used = sorted({it.label for it in self.annotations})
         classes = {it: n for n, it in enumerate(used if labels is None else dict.fromkeys(labels))}
         if unknown := [it for it in used if it not in classes]:
@@ -88,10 +88,10 @@ class AnnotationSet:
     def stems(self) -> list[str]:
         """Returns the images' names without directory and suffix, for formats with one file per image."""
         stems = [PureWindowsPath(it.name).stem for it in self.images]
-        twice = [stem for stem, times in Counter(stems).items() if times > 1]
-        if twice:
+        duplicates = [stem for stem, count in Counter(stems).items() if count > 1]
+        if duplicates:
             raise AnnotationError(
-                [f"{it}: several images have this name in different directories" for it in twice]
+                [f"{it}: several images have this name in different directories" for it in duplicates]
             )
         return stems
 
@@ -110,9 +110,9 @@ def to_json(annotations: AnnotationSet, *, consensus: bool = False) -> str:
     return json.dumps(document, ensure_ascii=False, indent=1) + "\n"
 
 
-def _image_json(it: Image) -> dict[str, Any]:
-    orientation = {} if it.orientation == 1 else {"orientation": it.orientation}
-    return {"name": it.name, "width": it.width, "height": it.height, **orientation}
+def _image_json(image: Image) -> dict[str, Any]:
+    orientation = {} if image.orientation == 1 else {"orientation": image.orientation}
+    return {"name": image.name, "width": image.width, "height": image.height, **orientation}
 
 
 def annotation_json(it: Annotation) -> dict[str, Any]:
@@ -147,8 +147,8 @@ def from_json(text: str | bytes) -> AnnotationSet:
     root = read_json(text)
     images = read_images(root)
     annotations = []
-    drawn = root["annotations"]
-    for source in drawn.items() if drawn.value is not None else []:
+    annotation_list = root["annotations"]
+    for source in annotation_list.items() if annotation_list.value is not None else []:
         position = source["image"].whole(0, max(len(images) - 1, 0))
         image = None if position is None or not images else images[position]
         shape = None if image is None else _read_shape(source["shape"], image)
@@ -160,12 +160,14 @@ def from_json(text: str | bytes) -> AnnotationSet:
 def read_images(root: Value) -> list[Image | None]:
     """Reads the images of an annotation file or a record."""
     images = []
-    for it in root["images"].items():
-        digest = it["sha256"].value
-        digest_name = f"{digest}.{it['format'].value}"
-        image = read_image(it, it["name"] if digest is None else Value(digest_name, it.place, it.problems))
-        if image and digest is None and it["orientation"].value is not None:
-            image = replace(image, orientation=it["orientation"].whole(1, 8) or 1)
+    for entry in root["images"].items():
+        digest = entry["sha256"].value
+        digest_name = f"{digest}.{entry['format'].value}"
+        image = read_image(
+            entry, entry["name"] if digest is None else Value(digest_name, entry.place, entry.problems)
+        )
+        if image and digest is None and entry["orientation"].value is not None:
+            image = replace(image, orientation=entry["orientation"].whole(1, 8) or 1)
         images.append(image)
     return images
 
@@ -184,8 +186,8 @@ def _read_shape(source: Value, image: Image) -> Shape | None:
 
 def read_image(source: Value, name: Value) -> Image | None:
     """Reads an image's name, and its size from `source`."""
-    found = name.text(), source["width"].whole(1, MAX_SIDE), source["height"].whole(1, MAX_SIDE)
-    text, width, height = found
+    fields = name.text(), source["width"].whole(1, MAX_SIDE), source["height"].whole(1, MAX_SIDE)
+    text, width, height = fields
     return None if text is None or width is None or height is None else Image(text, width, height)
 
 
@@ -215,15 +217,17 @@ def finish(
     """Returns the set that was read; raises `AnnotationError` if there were problems."""
     valid = {position: it for position, it in enumerate(images) if it}
     positions = {position: number for number, position in enumerate(valid)}
-    kept = (replace(it, image=positions[it.image]) for it in annotations if it and it.image in positions)
-    read = AnnotationSet(tuple(valid.values()), tuple(kept))
-    for what, names in (
-        ("image", [it.name for it in read.images]),
-        ("annotation", [it.id for it in read.annotations]),
+    remapped = (
+        replace(it, image=positions[it.image]) for it in annotations if it and it.image in positions
+    )
+    annotation_set = AnnotationSet(tuple(valid.values()), tuple(remapped))
+    for kind, names in (
+        ("image", [it.name for it in annotation_set.images]),
+        ("annotation", [it.id for it in annotation_set.annotations]),
     ):
-        for name, times in Counter(names).items():
-            if times > 1:
-                source.refuse(f"{times} {what}s are named {name}")
+        for name, count in Counter(names).items():
+            if count > 1:
+                source.refuse(f"{count} {kind}s are named {name}")
     if source.problems:
         raise AnnotationError(source.problems)
-    return read
+    return annotation_set

@@ -29,14 +29,14 @@ def report(comparison: Comparison, annotators: Mapping[str, AnnotationSet]) -> s
 
 
 def omitted(comparison: Comparison, annotators: Mapping[str, AnnotationSet]) -> dict[Image, list[str]]:
-    """Returns the images that were not compared, each with the annotators who have it."""
+    """Maps each image that was not compared to the annotators whose sets contain it."""
     compared = set(comparison.images)
-    found: dict[Image, list[str]] = {}
-    for name, drawn in zip(annotators, aligned(list(annotators.values())), strict=True):
-        for it in drawn.images:
-            if it not in compared:
-                found.setdefault(it, []).append(name)
-    return found
+    annotators_by_image: dict[Image, list[str]] = {}
+    for name, annotation_set in zip(annotators, aligned(list(annotators.values())), strict=True):
+        for image in annotation_set.images:
+            if image not in compared:
+                annotators_by_image.setdefault(image, []).append(name)
+    return annotators_by_image
 
 
 def _rounded(share: Fraction | None) -> str:

@@ -65,11 +65,11 @@ class Polygon:
     @property
     def bounds(self) -> Box:
         """The polygon's bounding box."""
-        across = [it.x for it in self.points]
-        down = [it.y for it in self.points]
-        left = min(across)
-        top = min(down)
-        return Box(left, top, max(across) - left, max(down) - top)
+        xs = [it.x for it in self.points]
+        ys = [it.y for it in self.points]
+        left = min(xs)
+        top = min(ys)
+        return Box(left, top, max(xs) - left, max(ys) - top)
 
 
 Shape = Box | Polygon
@@ -100,10 +100,10 @@ def read_box(source: Value, image: Image, corners: Sequence[Decimal], *, clip: b
     """Reads a box from left, top, right, bottom. Reports a problem at `source` if the box is invalid."""
     if clip and _exceeds_image(image, corners):
         sides = (image.width, image.height) * 2
-        cut = [min(max(it, Decimal(0)), Decimal(side)) for it, side in zip(corners, sides, strict=True)]
-        if cut[0] < cut[2] and cut[1] < cut[3]:
+        clipped = [min(max(it, Decimal(0)), Decimal(side)) for it, side in zip(corners, sides, strict=True)]
+        if clipped[0] < clipped[2] and clipped[1] < clipped[3]:
             LOG.warning("%s: clipped to the image", source.place)
-            corners = cut
+            corners = clipped
     edges = _round_and_clip(source, image, corners)
     if edges is None:
         return None
@@ -129,10 +129,10 @@ def read_polygon(
         if _MIN_CORNERS <= len(inside) // 2 <= MAX_POINTS:
             LOG.warning("%s: clipped to the image", source.place)
             coordinates = inside
-    cut = _round_and_clip(source, image, coordinates)
-    if cut is None:
+    clipped = _round_and_clip(source, image, coordinates)
+    if clipped is None:
         return None
-    polygon = Polygon(tuple(Point(x, y) for x, y in zip(cut[::2], cut[1::2], strict=True)))
+    polygon = Polygon(tuple(Point(x, y) for x, y in zip(clipped[::2], clipped[1::2], strict=True)))
     if not polygon.bounds.width or not polygon.bounds.height:
         source.refuse("the polygon has no area")
         return None
@@ -171,29 +171,32 @@ def _clip(image: Image, coordinates: Sequence[Decimal]) -> list[Decimal]:
     """Returns the part of a polygon that is on the image (Sutherland-Hodgman)."""
     points = list(zip(coordinates[::2], coordinates[1::2], strict=True))
     for axis, limit, sign in ((0, 0, 1), (1, 0, 1), (0, image.width, -1), (1, image.height, -1)):
-        kept = []
+        clipped = []
         for start, end in zip(points, points[1:] + points[:1], strict=True):
             before, after = ((it[axis] - limit) * sign for it in (start, end))
             if before >= 0:
-                kept.append(start)
+                clipped.append(start)
             if before * after < 0:
                 share = before / (before - after)
-                kept.append(
+                clipped.append(
                     (start[0] + (end[0] - start[0]) * share, start[1] + (end[1] - start[1]) * share)
                 )
-        points = kept
+        points = clipped
     return [number for it in points for number in it]
 
 
 def _round_and_clip(source: Value, image: Image, coordinates: Sequence[Decimal]) -> list[Decimal] | None:
-    """Rounds the coordinates (x, y, ...) and clips them to the image; `None` if one exceeds `SLACK`."""
-    cut = []
-    for index, it in enumerate(coordinates):
+    """Rounds the coordinates (x, y, ...) and clips them to the image.
+
+    Returns `None` if a coordinate is more than `SLACK` pixels outside the image.
+    """
+    clipped = []
+    for index, coordinate in enumerate(coordinates):
         side = image.height if index % 2 else image.width
-        if not -SLACK <= it <= side + SLACK:
+        if not -SLACK <= coordinate <= side + SLACK:
             axis = "y" if index % 2 else "x"
             size = f"{image.width} x {image.height}"
-            source.refuse(f"{axis} = {it:.12g} is outside {image.name}, which has {size} pixels")
+            source.refuse(f"{axis} = {coordinate:.12g} is outside {image.name}, which has {size} pixels")
             return None
-        cut.append(min(max(it, Decimal(0)), Decimal(side)).quantize(MICROPIXEL))
-    return cut
+        clipped.append(min(max(coordinate, Decimal(0)), Decimal(side)).quantize(MICROPIXEL))
+    return clipped

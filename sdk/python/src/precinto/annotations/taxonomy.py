@@ -26,7 +26,7 @@ _COLUMN = "code"
 
 
 def read_taxonomy(text: str) -> Taxonomy:
-    """Reads the CSV file; `AnnotationError` names spellings that stand for two labels."""
+    """Reads the CSV file. Raises `AnnotationError` if two labels share a spelling."""
     labels: dict[str, str] = {}
     problems = []
     try:
@@ -34,15 +34,15 @@ def read_taxonomy(text: str) -> Taxonomy:
     except csv.Error as error:
         raise AnnotationError([f"invalid CSV: {error}"]) from None
     if rows and _COLUMN in rows[0]:
-        at = rows[0].index(_COLUMN)
+        column = rows[0].index(_COLUMN)
         # An empty row replaces the headings, so that line numbers still match the file.
-        rows = [[], *(row[at : at + 1] for row in rows[1:])]
+        rows = [[], *(row[column : column + 1] for row in rows[1:])]
     for number, row in enumerate(rows, 1):
-        spellings = [it.strip() for it in row if it.strip()]
-        for it in spellings:
-            known = labels.setdefault(label_form(it), spellings[0])
-            if known != spellings[0]:
-                problems.append(f"line {number}: {it} is already a spelling of {known}")
+        spellings = [spelling.strip() for spelling in row if spelling.strip()]
+        for spelling in spellings:
+            existing_label = labels.setdefault(label_form(spelling), spellings[0])
+            if existing_label != spellings[0]:
+                problems.append(f"line {number}: {spelling} is already a spelling of {existing_label}")
     if problems or not labels:
         raise AnnotationError(problems or ["the taxonomy is empty"])
     return labels
@@ -61,11 +61,11 @@ def label_form(spelling: str) -> str:
 def with_labels_of(taxonomy: Taxonomy, annotations: AnnotationSet) -> AnnotationSet:
     """Returns a copy with the agreed labels; `AnnotationError` lists the labels that the taxonomy lacks."""
     problems = []
-    for label, times in sorted(Counter(it.label for it in annotations.annotations).items()):
+    for label, count in sorted(Counter(it.label for it in annotations.annotations).items()):
         if label_form(label) not in taxonomy:
-            near = get_close_matches(label_form(label), taxonomy, n=1)
-            hint = f"; did you mean {taxonomy[near[0]]}?" if near else ""
-            problems.append(f"label {label} ({times} times) is not in the taxonomy{hint}")
+            close_matches = get_close_matches(label_form(label), taxonomy, n=1)
+            hint = f"; did you mean {taxonomy[close_matches[0]]}?" if close_matches else ""
+            problems.append(f"label {label} ({count} times) is not in the taxonomy{hint}")
     if problems:
         raise AnnotationError(problems)
     agreed = (replace(it, label=taxonomy[label_form(it.label)]) for it in annotations.annotations)

@@ -1,8 +1,8 @@
 """Pascal VOC: an XML file per image, with boxes only.
 
-The original format counts pixels from 1 and names the first and last pixel inside the box: the box of the
-top left pixel is 1, 1, 1, 1. Many tools write distances from the edge instead (0, 0, 1, 1). The file does
-not show which convention it uses, so pass `edges` for the second.
+The original format counts pixels from 1, and states the first and last pixel inside the box: the box of the
+top left pixel is 1, 1, 1, 1. Many tools write distances from the edge instead (0, 0, 1, 1). A file does not
+show which convention it uses, so set `edges` for files with distances.
 """
 
 from __future__ import annotations
@@ -48,13 +48,13 @@ def _image_xml(image: Image, annotations: list[Annotation], *, edges: bool) -> s
     size = ET.SubElement(root, "size")
     ET.SubElement(size, "width").text = str(image.width)
     ET.SubElement(size, "height").text = str(image.height)
-    for it in annotations:
+    for annotation in annotations:
         element = ET.SubElement(root, "object")
-        ET.SubElement(element, "name").text = it.label
+        ET.SubElement(element, "name").text = annotation.label
         corners = ET.SubElement(element, "bndbox")
-        box = it.shape.bounds
-        first = 0 if edges else 1
-        sides = (box.x + first, box.y + first, box.x + box.width, box.y + box.height)
+        box = annotation.shape.bounds
+        origin = 0 if edges else 1
+        sides = (box.x + origin, box.y + origin, box.x + box.width, box.y + box.height)
         for name, number in zip(_SIDES, sides, strict=True):
             ET.SubElement(corners, name).text = plain(number)
     ET.indent(root)
@@ -71,15 +71,17 @@ def from_voc(
     clip: bool = False,
     skip_invalid: bool = False,
 ) -> AnnotationSet:
-    """Reads the files of a data set, by name; bytes are decoded as the file declares.
+    """Reads a data set from `files`, which maps file names to contents.
 
-    `xml_names` names each image after its XML file instead of `<filename>`. The other options are those
-    of `from_coco`.
+    Bytes are decoded with the encoding that the file declares.
+
+    With `xml_names`, each image is named after its XML file instead of `<filename>`. The other options are
+    those of `from_coco`.
     """
     problems: list[str] = []
     importer = Importer(problems, images, tool, skip_invalid=skip_invalid)
     stems = NameIndex(PureWindowsPath(it.name).stem for it in images)
-    read: list[Image | None] = []
+    parsed_images: list[Image | None] = []
     annotations: list[Annotation] = []
     for name, text in sorted(files.items()):
         root = _parse(Value(text, name, problems))
@@ -88,15 +90,15 @@ def from_voc(
             continue
         filename = Value(_fields(root), name, problems)["filename"]
         stem = PureWindowsPath(name).stem
-        written = PureWindowsPath(filename.value or "")
-        if folded(stem) not in (folded(written.stem), folded(written.name)):
+        declared_path = PureWindowsPath(filename.value or "")
+        if folded(stem) not in (folded(declared_path.stem), folded(declared_path.name)):
             if xml_names:
-                filename.value = stem + written.suffix
+                filename.value = stem + declared_path.suffix
             elif filename.value:
                 LOG.warning(
                     "%s: <filename> is %s; --xml-names uses the XML file's name", name, filename.value
                 )
-        # Some tools write the name without a suffix, or with the suffix of an earlier format.
+        # Match the image by its stem: some tools omit the suffix, or write that of an earlier format.
         same_stem = stems.find(stem)
         if same_stem is not None and (xml_names or folded(file_name(filename.value or "")) == folded(stem)):
             filename.value = images[same_stem].name
@@ -107,17 +109,17 @@ def from_voc(
             source = Value(_fields(element), f"{name}: object {number}", problems)
             shape = None if image is None else _read_shape(source, element, image, edges=edges, clip=clip)
             label = source["name"].text()
-            found = None
+            annotation = None
             if label and shape:
                 score = source["confidence"] if source["score"].value is None else source["score"]
-                found = importer.scored(
-                    Annotation(str(len(annotations) + 1), len(read), label, shape), score
+                annotation = importer.scored(
+                    Annotation(str(len(annotations) + 1), len(parsed_images), label, shape), score
                 )
-            if importer.accept(source.place) and found:
-                annotations.append(found)
+            if importer.accept(source.place) and annotation:
+                annotations.append(annotation)
                 _log_dropped(source)
-        read.append(image)
-    return importer.finish(read, annotations)
+        parsed_images.append(image)
+    return importer.finish(parsed_images, annotations)
 
 
 def _parse(source: Value) -> ET.Element | None:
@@ -126,7 +128,8 @@ def _parse(source: Value) -> ET.Element | None:
         declared = _ENCODING_DECLARATION.match(text)
         encoding = declared[1].decode() if declared else "UTF-8"
         try:
-            # A declaration that is readable as ASCII is not in UTF-16; .NET writes such files.
+            # .NET can declare UTF-16 in a UTF-8 file. Ignore that declaration: in a real UTF-16 file, it
+            # would not have been readable as ASCII.
             text = decode(text, "UTF-8" if encoding.upper() == "UTF-16" else encoding)
         except AnnotationError as error:
             source.refuse(str(error))
@@ -194,9 +197,9 @@ def _read_shape(
 
 def _read_robndbox(source: Value, image: Image, *, clip: bool) -> Shape | None:
     """Reads the rotated box of roLabelImg: centre, size, and a clockwise angle in radians."""
-    read = numbers(source[name] for name in ("cx", "cy", "w", "h", "angle"))
-    if read is None:
+    values = numbers(source[name] for name in ("cx", "cy", "w", "h", "angle"))
+    if values is None:
         return None
-    x, y, width, height, angle = read
+    x, y, width, height, angle = values
     corners = (x - width / 2, y - height / 2, x + width / 2, y + height / 2)
     return read_rotated(source, image, corners, Decimal(math.degrees(angle)), clip=clip)

@@ -41,14 +41,14 @@ def to_yolo(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) 
     """
     annotations = as_displayed(annotations)
     classes = annotations.class_numbers(labels)
-    outlines = any(isinstance(it.shape, Polygon) for it in annotations.annotations)
+    has_polygons = any(isinstance(it.shape, Polygon) for it in annotations.annotations)
     files = {CLASSES: "".join(f"{label}\n" for label in classes)}
     for stem, image, drawn in zip(
         annotations.stems(), annotations.images, annotations.by_image(), strict=True
     ):
         if f"{stem}.txt" == CLASSES:
             raise AnnotationError([f"{image.name}: its file would be {CLASSES}, which holds the labels"])
-        files[f"{stem}.txt"] = "".join(yolo_line(it, image, classes, outline=outlines) for it in drawn)
+        files[f"{stem}.txt"] = "".join(yolo_line(it, image, classes, outline=has_polygons) for it in drawn)
     return files
 
 
@@ -77,10 +77,12 @@ def from_yolo(
     clip: bool = False,
     skip_invalid: bool = False,
 ) -> AnnotationSet:
-    """Reads a data set's files, by name; an image without a file shows nothing.
+    """Reads a data set from `files`, which maps file names to contents.
 
-    `classes` replaces `classes.txt`. `columns` is one of `COLUMNS`; by default, the number of columns
-    decides. The other options are those of `from_coco`.
+    An image without a label file has no objects.
+
+    `classes` replaces `classes.txt`. `columns` is one of `COLUMNS`; by default, it is inferred from the
+    number of columns. The other options are those of `from_coco`.
     """
     if columns not in (None, *COLUMNS):
         raise AnnotationError([f"columns: expected one of {'; '.join(COLUMNS)}"])
@@ -104,26 +106,26 @@ def from_yolo(
     importer.keep_problems()
     displayed = [turned(it) for it in _without_copies(images)]
     stems = NameIndex(AnnotationSet(tuple(displayed), ()).stems())
-    labelled: dict[int, str] = {}
+    label_files: dict[int, str] = {}
     annotations: list[Annotation] = []
     for name, file in lines.items():
         position = stems.find(PureWindowsPath(name).stem)
         if position is None:
             problems.append(f"{name}: no image with this name found")
-        elif labelled.setdefault(position, name) != name:
-            problems.append(f"{name}: {labelled[position]} has the labels of the same image")
+        elif label_files.setdefault(position, name) != name:
+            problems.append(f"{name}: {label_files[position]} has the labels of the same image")
         if not importer.accept(name) or position is None:
             continue
         for source in file:
             label = _read_class(source, classes)
             shape, score = _read_columns(source, displayed[position], columns, clip=clip)
-            found = None
+            annotation = None
             if label and shape:
-                found = importer.scored(
+                annotation = importer.scored(
                     Annotation(str(len(annotations) + 1), position, label, shape), score, strict=True
                 )
-            if importer.accept(source.place) and found:
-                annotations.append(found)
+            if importer.accept(source.place) and annotation:
+                annotations.append(annotation)
     return importer.finish(displayed, _with_boxes(annotations))
 
 
@@ -131,17 +133,17 @@ def _without_copies(images: Sequence[Image]) -> list[Image]:
     """Omits a scanner's original, such as `a.tif`, if the PNG or JPEG copy for the tool is there too."""
     paths = [PureWindowsPath(it.name) for it in images]
     copies = {it.stem: it.name for it in paths if it.suffix.lower() in PNG_AND_JPEG}
-    kept = []
+    remaining = []
     for image, path in zip(images, paths, strict=True):
         if path.suffix.lower() not in PNG_AND_JPEG and path.stem in copies:
             LOG.warning("passed over %s: the labels are applied to %s", image.name, copies[path.stem])
         else:
-            kept.append(image)
-    return kept
+            remaining.append(image)
+    return remaining
 
 
 def _check_columns(lines: Sequence[Value]) -> None:
-    """Refuses a data set whose every line could be a box with a track id or with keypoints."""
+    """Refuses a data set if every line could be a polygon, or a box with a track id or keypoints."""
     rows = [numbers(Value(it, "", []) for it in line.value[1:]) or [] for line in lines]
     if len({len(it) for it in rows}) != 1 or len(rows[0]) < _TRIANGLE_NUMBERS:
         return
@@ -151,12 +153,12 @@ def _check_columns(lines: Sequence[Value]) -> None:
     ):
         return
     count = len(rows[0])
-    tracks = count == _TRIANGLE_NUMBERS and all(it[-1] >= 1 for it in rows)
-    keypoints = (count - _BOX_NUMBERS) % 3 == 0 and all(
+    has_track_ids = count == _TRIANGLE_NUMBERS and all(it[-1] >= 1 for it in rows)
+    has_keypoints = (count - _BOX_NUMBERS) % 3 == 0 and all(
         flag in (0, 1, 2) for it in rows for flag in it[6::3]
     )
-    if tracks or keypoints:
-        extra = "a confidence and a track id" if tracks else "keypoints"
+    if has_track_ids or has_keypoints:
+        extra = "a confidence and a track id" if has_track_ids else "keypoints"
         lines[0].refuse(f"could be a polygon, or a box with {extra}; specify --columns")
     elif count == _TRIANGLE_NUMBERS:
         LOG.warning("every line was read as a triangle; for boxes with further columns, specify --columns")

@@ -1,9 +1,12 @@
 """Trains one image classifier among members that share no scans (extra `precinto[federation]`).
 
-The interface is the command `python -m precinto.federation`. Supervisors approve a `plan` on the `ledger`.
-Each `participant` divides its scans into fixed groups (`hiding`), and the coordinator fits the classifier
-from the total of these `sums`. `rounds` is the order of the messages. Flower carries them (`server`,
-`connection`) and adds the sums (`aggregation`).
+Run it with `python -m precinto.federation`. The main modules are:
+
+* `plan`, `ledger`: the plan of a run, which supervisors approve on the ledger.
+* `participant`, `hiding`: each participant divides its scans into fixed groups.
+* `sums`: each participant sums its image features. The coordinator fits the classifier from the total.
+* `rounds`: the order of the messages.
+* `server`, `connection`, `aggregation`: the Flower framework carries the messages and adds the sums.
 """
 
 import os

@@ -42,11 +42,11 @@ def _parser() -> argparse.ArgumentParser:
     commands = parser.add_subparsers(required=True, dest="command", metavar="COMMAND")
 
     def command(name: str, summary: str, *, of_plan: bool = True) -> Callable[..., object]:
-        added = commands.add_parser(name, help=summary, description=f"{summary.capitalize()}.")
+        subparser = commands.add_parser(name, help=summary, description=f"{summary.capitalize()}.")
         if of_plan:
-            added.add_argument("plan", type=Path, metavar="PLAN", help="the plan of the run")
-            add_node(added)
-        return added.add_argument
+            subparser.add_argument("plan", type=Path, metavar="PLAN", help="the plan of the run")
+            add_node(subparser)
+        return subparser.add_argument
 
     add = command("key", "create your member's key directory", of_plan=False)
     add("directory", type=Path, metavar="DIR", help="new directory, which will also list your groups")
@@ -54,9 +54,9 @@ def _parser() -> argparse.ArgumentParser:
 
     plan = add = command("plan", "write the plan of a run that your member coordinates", of_plan=False)
     add("name", metavar="NAME", help="name of the run, and id of its agreement")
-    several = partial(add, required=True, nargs="+", action="extend")
-    several("--participants", type=Path, metavar="FILE", help="public.json of each partner")
-    several("--labels", metavar="LABEL", help="codes of the label table")
+    add_list = partial(add, required=True, nargs="+", action="extend")
+    add_list("--participants", type=Path, metavar="FILE", help="public.json of each partner")
+    add_list("--labels", metavar="LABEL", help="codes of the label table")
     add("--address", required=True, metavar="HOST:PORT", help="where participants reach the coordinator")
     add("--output", required=True, type=Path, metavar="FILE", help="new file for the plan")
     add(
@@ -99,6 +99,6 @@ def _parser() -> argparse.ArgumentParser:
 if __name__ == "__main__":
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")
-    # A node that is cut off refuses the check of the agreement, with a clearer message.
+    # Suppress the warning: if the node is cut off, the agreement check fails with a clearer error.
     warnings.simplefilter("ignore", CutOffWarning)
     sys.exit(main(sys.argv[1:]))

@@ -24,7 +24,7 @@ def declared_meanings(found: TrainingSet, plan: Plan) -> tuple[str, ...]:
 
 
 def check_meanings(plan: Plan, totals: Totals) -> None:
-    """Refuses unless any two participants have the same table file, or describe each label equally."""
+    """Checks that each pair of participants has the same label table, or equal label descriptions."""
     for one, other in combinations(totals.counts, 2):
         if totals.counts[one].table != totals.counts[other].table:
             _compare(plan, {it: totals.counts[it] for it in (one, other)})

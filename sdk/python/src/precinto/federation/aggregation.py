@@ -54,8 +54,8 @@ def _context() -> Context:
     return Context(run_id=0, node_id=0, node_config={}, state=RecordDict(), run_config={})
 
 
-def _is_agreed(config: Mapping[str, Any], plan: Plan) -> bool:
-    """Whether a message keeps all masks, and gives every participant the same weight."""
+def _matches_plan(config: Mapping[str, Any], plan: Plan) -> bool:
+    """Whether the coordinator's settings leave all masks in place, and weight all participants equally."""
     count = len(plan.members)
     match config.get(Key.STAGE):
         case Stage.SETUP:
@@ -63,7 +63,8 @@ def _is_agreed(config: Mapping[str, Any], plan: Plan) -> bool:
             ranges = {Key.TARGET_RANGE: _STEPS, Key.MOD_RANGE: _MODULUS, Key.CLIPPING_RANGE: 1.0}
             return dict(config) == {Key.STAGE: Stage.SETUP, Key.MAX_WEIGHT: 1.0, **counts, **ranges}
         case Stage.COLLECT_MASKED_VECTORS:
-            # Flower checks only the list's length, so a duplicate could replace another partner's mask.
+            # Reject duplicates. Flower checks only the list's length, so a duplicate could replace another
+            # partner's mask.
             partners = config.get(Key.SOURCE_LIST, ())
             return len(set(partners)) == len(partners) == count - 1
     # Refuse to treat any participant as dropped out: revealing its key shares would remove its masks.
@@ -83,7 +84,7 @@ class Addend:
         if not self._plan.is_secure:
             return self._result(message, self._context)
         config = message.content.config_records.get(RECORD_KEY_CONFIGS, {})
-        if message.metadata.message_type != MessageType.TRAIN or not _is_agreed(config, self._plan):
+        if message.metadata.message_type != MessageType.TRAIN or not _matches_plan(config, self._plan):
             raise TrainingError("the coordinator asked for sums without secure aggregation as planned")
         return secaggplus_mod(message, self._context, self._result)
 
@@ -101,10 +102,10 @@ def add(fleet: Fleet, plan: Plan) -> Vector:
     for node in fleet.members:
         context.client_manager.register(GridClientProxy(node, fleet, fleet.run_id))
     # Every participant shares keys with all others, and all are needed to unmask the total.
-    secure = SecAggPlusWorkflow(
+    secure_workflow = SecAggPlusWorkflow(
         1.0, 1.0, max_weight=1.0, clipping_range=1.0, quantization_range=_STEPS, modulus_range=_MODULUS
     )
-    workflow = secure if plan.is_secure else default_fit_workflow
+    workflow = secure_workflow if plan.is_secure else default_fit_workflow
     context.state[constant.MAIN_CONFIGS_RECORD] = ConfigRecord({constant.Key.CURRENT_ROUND: 1})
     context.state[constant.MAIN_PARAMS_RECORD] = ArrayRecord()
     workflow(fleet, context)

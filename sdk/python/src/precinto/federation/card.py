@@ -1,4 +1,8 @@
-"""A participant's card: every contribution, and a comparison on the participant's own validation images."""
+"""Builds a participant's model card.
+
+The card lists every contribution, and compares the model with baselines on the participant's validation
+images.
+"""
 
 from __future__ import annotations
 
@@ -60,26 +64,27 @@ def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
     scores |= {method: it[:, columns] for method, it in own.baselines.items()}
     comparisons = compare(validation, member, labels, scores)
     local = list(compress(labels, learnable(truth_of(training, labels))))
-    declared = counts.values()
+    declared_counts = counts.values()
     warnings = [
         *cautions.of_baseline(comparisons),
         *cautions.of_pooling(comparisons, has_partners=True, labels=labels, local=local),
         *cautions.of_counts(
-            labels, [(learnt, sum(it.images for it in declared)), cautions.tally(validation)]
+            labels, [(learnt, sum(it.images for it in declared_counts)), cautions.tally(validation)]
         ),
         *cautions.of_natures(
-            validation, trained_on_real=any(it.natures[NATURES.index("real")] for it in declared)
+            validation, trained_on_real=any(it.natures[NATURES.index("real")] for it in declared_counts)
         ),
         *cautions.of_terms(
-            unreviewed=any(it.unreviewed for it in declared), research=any(it.research for it in declared)
+            unreviewed=any(it.unreviewed for it in declared_counts),
+            research=any(it.research for it in declared_counts),
         ),
         *cautions.of_meanings(own.found),
         *own.images.warnings,
     ]
     positives = dict(zip(plan.labels, outcome.totals.sizes[1:], strict=True))
-    for which, is_shown in (("No", False), ("Every", True)):
+    for quantifier, is_shown in (("No", False), ("Every", True)):
         if missing := [it for it in plan.labels if it not in labels and (positives[it] > 0) == is_shown]:
-            cause = f"{which} contributed image shows {cautions.listed(missing)}"
+            cause = f"{quantifier} contributed image shows {cautions.listed(missing)}"
             warnings.append(("labels-not-learnt", f"{cause}, so the classifier does not predict that."))
     partners = [
         {"member": name, "agreement": plan.name, **dict(zip(NATURES, it.natures, strict=True))}
@@ -113,6 +118,7 @@ def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
             {"label": it, "train": n, "validation": count(validation, it)} for it, n in learnt.items()
         ],
     }
-    # All validation images are the member's own, so the results of `all` would only repeat these.
+    # Omit the results of `all`: they equal those of `own`, because all validation images belong to the
+    # member.
     results = [it for it in comparisons if it.owner == "own"]
     return card_of(f"precinto.federation, flwr {version('flwr')}", classifier, results, warnings)

@@ -1,6 +1,7 @@
 """A participant's connection to Flower's Fleet API.
 
-The command `flower-supernode` is not used: it runs whatever code the coordinator sends, beside the scans.
+The command `flower-supernode` is not used: it would run any code that the coordinator sends, on the machine
+that holds the scans.
 """
 
 from __future__ import annotations
@@ -50,10 +51,10 @@ class Connection:
         client = self._client
         node = self._node
         for _ in _attempts(seconds):
-            if (found := client.PullMessages(fleet_pb2.PullMessagesRequest(node=node))).messages_list:
-                metadata = found.messages_list[0].metadata
+            if (response := client.PullMessages(fleet_pb2.PullMessagesRequest(node=node))).messages_list:
+                metadata = response.messages_list[0].metadata
                 message = pull_and_inflate_object_from_tree(
-                    found.message_object_trees[0],
+                    response.message_object_trees[0],
                     calls.make_pull_object_fn_protobuf(client.PullObject, node, metadata.run_id),
                     calls.make_confirm_message_received_fn_protobuf(
                         client.ConfirmMessageReceived, node, metadata.run_id
@@ -76,12 +77,12 @@ class Connection:
                 messages_list=[message_to_proto(remove_content_from_message(reply))],
                 message_object_trees=[get_object_tree(reply)],
             )
-            accepted = self._client.PushMessages(request)
+            response = self._client.PushMessages(request)
             push = calls.make_push_object_fn_protobuf(
-                self._client.PushObject, self._node, reply.metadata.run_id, accepted.session_id
+                self._client.PushObject, self._node, reply.metadata.run_id, response.session_id
             )
             push_objects(
-                get_all_nested_objects(reply), push, object_ids_to_push=set(accepted.objects_to_push)
+                get_all_nested_objects(reply), push, object_ids_to_push=set(response.objects_to_push)
             )
 
     def beat(self) -> bool:
@@ -148,10 +149,10 @@ def _activate(client: FleetHttpClient, plan: Plan, key: Key, seconds: float) -> 
 
 def _attempts(seconds: float) -> Iterator[None]:
     """Yields at least once, and then with growing pauses until the time is over."""
-    until = time.monotonic() + seconds
+    deadline = time.monotonic() + seconds
     pause = 0.1
     yield
-    while time.monotonic() < until:
+    while time.monotonic() < deadline:
         time.sleep(pause)
         pause = min(1.5 * pause, _LONGEST_PAUSE)
         yield

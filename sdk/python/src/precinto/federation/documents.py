@@ -20,7 +20,10 @@ def encode(document: Any) -> bytes:
 
 
 def decode(shape: type[T], content: bytes, refusal: str) -> T:
-    """Returns a data class, which may validate itself with a `ValueError`."""
+    """Parses JSON into the data class `shape`.
+
+    If parsing or validation fails, raises a `TrainingError` that starts with `refusal`.
+    """
     try:
         return read(shape, json.loads(content))
     except (ValueError, RecursionError, PrecintoError) as error:

@@ -1,8 +1,9 @@
-"""Divides a member's scans into fixed groups, which hide each scan in all runs.
+"""Divides a member's scans into fixed groups, so that no single scan can be isolated from the sums.
 
 A receiver can add and subtract the sums of all labels and of all runs. An image therefore belongs to one
 group permanently, and a group is contributed completely or not at all. The scans of a group have the same
-labels, so every combination of sums weighs them equally. A withdrawal removes only the scan's group.
+labels, so every combination of sums weighs them equally. Withdrawing a scan removes its group, and affects
+no other group.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ from precinto.training.fitting import Flags
 
 MAX_EARLIER = 10_000
 """Largest number of contributions in a key directory."""
-_GROUP = "group:"
+_GROUP_PREFIX = "group:"
 
 Summed = dict[str, tuple[str, ...]]
 """The labels of each contributed image.
@@ -53,41 +54,51 @@ def grouped(
     """Returns the files to contribute, the new groups, and the scans that wait for a group."""
     groups: dict[str, Summed] = defaultdict(dict)
     first_file = {}
-    for name, kind in (it for part in earlier for it in part.items() if it[0].startswith(_GROUP)):
+    for name, label_set in (
+        it for part in earlier for it in part.items() if it[0].startswith(_GROUP_PREFIX)
+    ):
         group, content, sha256 = name.split("/")
         first_file[content] = sha256
-        groups[group][content] = kind
+        groups[group][content] = label_set
     # If several files have the same pixels, use the file that was contributed first.
     ordered = sorted(cases, key=lambda it: it.sha256 == first_file.get(contents[it.sha256]))
     images = {contents[it.sha256]: it for it in ordered}
     intact_groups = [
-        it for it in groups.values() if it.keys() <= images.keys() and _hides(it, images, labels, size)
+        it
+        for it in groups.values()
+        if it.keys() <= images.keys() and _still_hides_scans(it, images, labels, size)
     ]
     files = {images[content].sha256 for it in intact_groups for content in it}
 
-    reserved = _reserved(earlier, size)
-    used = {it.scan for content, it in images.items() if content in first_file or it.sha256 in reserved}
-    free = [it for _, it in sorted(images.items()) if it.scan not in used and not it.scan.is_validation]
-    new: Summed = {}
-    for added in _divide(free, labels, size):
-        files.update(it.sha256 for it in added)
-        group = _GROUP + contents[added[0].sha256]
-        new |= {f"{group}/{contents[it.sha256]}/{it.sha256}": _planned_labels(it, labels) for it in added}
-    return files, new, {it.scan for it in free if it.sha256 not in files}
+    reserved = _reserved_files(earlier, size)
+    used_scans = {
+        it.scan for content, it in images.items() if content in first_file or it.sha256 in reserved
+    }
+    ungrouped = [
+        it for _, it in sorted(images.items()) if it.scan not in used_scans and not it.scan.is_validation
+    ]
+    new_groups: Summed = {}
+    for group_cases in _divide(ungrouped, labels, size):
+        files.update(it.sha256 for it in group_cases)
+        group = _GROUP_PREFIX + contents[group_cases[0].sha256]
+        new_groups |= {
+            f"{group}/{contents[it.sha256]}/{it.sha256}": _planned_labels(it, labels) for it in group_cases
+        }
+    return files, new_groups, {it.scan for it in ungrouped if it.sha256 not in files}
 
 
 def _planned_labels(case: Case, labels: Sequence[str]) -> tuple[str, ...]:
     return tuple(sorted(case.labels.intersection(labels)))
 
 
-def _hides(group: Summed, images: dict[str, Case], labels: Sequence[str], size: int) -> bool:
+def _still_hides_scans(group: Summed, images: dict[str, Case], labels: Sequence[str], size: int) -> bool:
     """Whether an earlier group still hides its scans.
 
     Images that had equal labels must still have equal labels, and each such subset must span `size` scans.
     """
     scans: dict[object, set[Scan]] = defaultdict(set)
-    for content, kind in group.items():
-        scans[kind, _planned_labels(images[content], labels)].add(images[content].scan)
+    for content, label_set in group.items():
+        scans[label_set, _planned_labels(images[content], labels)].add(images[content].scan)
     return len(scans) == len(set(group.values())) and min(map(len, scans.values())) >= size
 
 
@@ -96,28 +107,28 @@ def _divide(cases: Sequence[Case], labels: Sequence[str], size: int) -> Iterator
     views: dict[Scan, list[Case]] = defaultdict(list)
     for it in cases:
         views[it.scan].append(it)
-    alike: dict[object, list[list[Case]]] = defaultdict(list)
-    # In this order, most groups also suit a later plan with further labels.
+    scans_by_labels: dict[object, list[list[Case]]] = defaultdict(list)
+    # Sort by all labels, not only the plan's, so that most groups also suit a later plan with more labels.
     for scan in sorted(views.values(), key=lambda scan: sorted(sorted(it.labels) for it in scan)):
-        alike[frozenset(_planned_labels(it, labels) for it in scan)].append(scan)
-    for scans in alike.values():
+        scans_by_labels[frozenset(_planned_labels(it, labels) for it in scan)].append(scan)
+    for scans in scans_by_labels.values():
         count = len(scans) // size
         for n in range(count):
             part = scans[n * len(scans) // count : (n + 1) * len(scans) // count]
             yield [it for scan in part for it in scan]
 
 
-def _reserved(earlier: Sequence[Summed], size: int) -> set[str]:
+def _reserved_files(earlier: Sequence[Summed], size: int) -> set[str]:
     """Returns the files that must stay out of all groups.
 
     A receiver can subtract the groups from an earlier contribution that had no groups. The reserved files
     leave enough scans in that difference to hide each of them.
     """
-    alike: dict[object, dict[str, str]] = defaultdict(dict)
-    for name in sorted({name for it in earlier for name in it if not name.startswith(_GROUP)}):
+    files_by_history: dict[object, dict[str, str]] = defaultdict(dict)
+    for name in sorted({name for it in earlier for name in it if not name.startswith(_GROUP_PREFIX)}):
         scan, _, sha256 = name.partition("/")
-        alike[tuple(it.get(name) for it in earlier)].setdefault(scan, sha256)
-    return {sha256 for it in alike.values() for sha256 in islice(it.values(), size)}
+        files_by_history[tuple(it.get(name) for it in earlier)].setdefault(scan, sha256)
+    return {sha256 for it in files_by_history.values() for sha256 in islice(it.values(), size)}
 
 
 @dataclass(frozen=True, slots=True)

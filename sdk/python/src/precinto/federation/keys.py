@@ -111,9 +111,9 @@ class Key:
         Only the agreement limits the run's period.
         """
         try:
-            alternative: x509.GeneralName = x509.IPAddress(ipaddress.ip_address(host))
+            alternative_name: x509.GeneralName = x509.IPAddress(ipaddress.ip_address(host))
         except ValueError:
-            alternative = x509.DNSName(host)
+            alternative_name = x509.DNSName(host)
         name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, self.public.member)])
         now = datetime.now(UTC)
         builder = x509.CertificateBuilder(
@@ -125,5 +125,5 @@ class Key:
         builder = builder.not_valid_before(now - timedelta(days=1)).not_valid_after(
             now + timedelta(days=3650)
         )
-        builder = builder.add_extension(x509.SubjectAlternativeName([alternative]), critical=False)
+        builder = builder.add_extension(x509.SubjectAlternativeName([alternative_name]), critical=False)
         return builder.sign(self.private, hashes.SHA384()).public_bytes(Encoding.PEM).decode()

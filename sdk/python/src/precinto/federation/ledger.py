@@ -16,7 +16,7 @@ from precinto.training.cautions import listed
 from precinto.training.dataset import Case
 from precinto.verify import MAX_BYTES, ProofError, Trust, verify
 
-_RUN = "/classifier/federation/"
+_RUN_POINTER = "/classifier/federation/"
 
 
 def proposal(plan: Plan) -> str:
@@ -51,7 +51,7 @@ def agreement_of(client: Client, plan: Plan) -> Agreement | None:
 
 
 def obstacle(agreement: Agreement | None) -> str | None:
-    """Returns why the node does not count the agreement as in force among all parties."""
+    """Returns the reason why the agreement is not in force among all parties; `None` if it is in force."""
     if agreement is None:
         return "no supervisor has proposed its agreement"
     if agreement.among_all == "in-force":
@@ -59,13 +59,13 @@ def obstacle(agreement: Agreement | None) -> str | None:
     parties = agreement.parties
     unsigned = ", ".join(it.member for it in parties if not it.signed)
     suspended = ", ".join(it.member for it in parties if it.suspended)
-    left = ", ".join(it.member for it in parties if it.left)
+    departed = ", ".join(it.member for it in parties if it.left)
     return {
         "not-signed": f"its agreement lacks the signature of {unsigned}",
         "not-yet-valid": "the first day of its agreement has not come",
         "agreement-suspended": f"{suspended} suspended its agreement",
-        "agreement-ended": f"{left} left its agreement"
-        if left
+        "agreement-ended": f"{departed} left its agreement"
+        if departed
         else "its agreement has expired or was replaced",
     }.get(agreement.among_all or "", f"its agreement is not in force ({agreement.among_all})")
 
@@ -78,8 +78,8 @@ def check_approved(client: Client, plan: Plan) -> None:
 
 def check_scans(client: Client, member: str, cases: Sequence[Case]) -> None:
     """Refuses a set with withdrawn or corrected scans, because sums cannot be withdrawn once sent."""
-    found = client.reference_data.find(outline=True, member=member, purpose="risk-model-training")
-    current = {(it.id, it.commitment) for it in found if not it.withdrawn}
+    records = client.reference_data.find(outline=True, member=member, purpose="risk-model-training")
+    current = {(it.id, it.commitment) for it in records if not it.withdrawn}
     if stale := sorted({it.scan.id for it in cases if (it.scan.id, it.scan.commitment) not in current}):
         raise TrainingError(
             f"scans of the set are withdrawn, corrected or not on the ledger: {listed(stale, limit=3)};"
@@ -102,28 +102,32 @@ class Registration:
 def registrations(client: Client, plan: Plan, proofs: Sequence[Path]) -> dict[str, Registration]:
     """Verifies proofs of `precinto model show --proof`, and returns their models by member."""
     trust = Trust.from_json(client.trust_file())
-    found = {}
+    by_member = {}
     for path in proofs:
         try:
             disclosed = verify(read_file(path, MAX_BYTES), trust).disclosed
         except ProofError as error:
             raise TrainingError(f"{path}: {error}") from None
         fields = disclosed.disclosure.fields if disclosed else {}
-        if not disclosed or fields.get(f"{_RUN}plan") != plan.digest or "/file/sha256" not in fields:
+        if (
+            not disclosed
+            or fields.get(f"{_RUN_POINTER}plan") != plan.digest
+            or "/file/sha256" not in fields
+        ):
             raise TrainingError(f"{path}: is not the proof of a model of the run {plan.name}")
         version = disclosed.version
-        if version.member in found or version.member not in plan.members:
+        if version.member in by_member or version.member not in plan.members:
             raise TrainingError(f"{path}: is of {version.member}; specify one proof for each participant")
         newest = client.analytics.models.records.show(version.id, member=version.member)
         if newest.commitment != version.commitment:
             raise TrainingError(f"{path}: the ledger has another card for this model")
-        found[version.member] = Registration(
+        by_member[version.member] = Registration(
             name="".join(filter(str.isprintable, str(fields.get("/reference", version.id)))),
             sha256=str(fields["/file/sha256"]),
             status="withdrawn" if newest.withdrawn else str(newest.status),
-            run={name: it for name, it in fields.items() if name.startswith(_RUN)},
+            run={name: it for name, it in fields.items() if name.startswith(_RUN_POINTER)},
         )
-    return found
+    return by_member
 
 
 def check_same(plan: Plan, found: dict[str, Registration]) -> None:
@@ -131,11 +135,11 @@ def check_same(plan: Plan, found: dict[str, Registration]) -> None:
     if missing := [it for it in plan.members if it not in found]:
         raise TrainingError(f"there is no proof of {', '.join(missing)}")
     first = found[plan.coordinator]
-    if others := [
+    if differing := [
         member for member, it in found.items() if (it.sha256, it.run) != (first.sha256, first.run)
     ]:
         raise TrainingError(
-            f"{', '.join(others)} registered other weights or counts than {plan.coordinator}"
+            f"{', '.join(differing)} registered other weights or counts than {plan.coordinator}"
         )
     if withdrawn := [member for member, it in found.items() if it.status == "withdrawn"]:
         raise TrainingError(

@@ -31,16 +31,16 @@ if TYPE_CHECKING:
 def join(
     client: Client, plan: Plan, key: Key, *, root: Path, out: Path, source: str | None, wait: float
 ) -> dict[str, Any]:
-    """Contributes the own scans of the set `root`, writes the model, and returns its card."""
-    found = _own_part(read_set(root), plan, key.public.member)
+    """Contributes the member's scans from the set at `root`, writes the model, and returns its card."""
+    training_set = _without_partner_scans(read_set(root), plan, key.public.member)
 
     def check() -> None:
         ledger.check_approved(client, plan)
-        ledger.check_scans(client, found.member, found.cases)
+        ledger.check_scans(client, training_set.member, training_set.cases)
         check_empty(out)
 
     check()
-    images = check_images(found.cases, plan.pixels)
+    images = check_images(training_set.cases, plan.pixels)
     contents = {it.sha256: content_of(it) for it in images.histograms}
     history = History.read(key.directory)
     cases = images.histograms
@@ -48,7 +48,7 @@ def join(
     images = _with_training(images, files)
     training, validation = images.split()
     if not training:
-        raise TrainingError(f"the set has no usable training images of {found.member}")
+        raise TrainingError(f"the set has no usable training images of {training_set.member}")
     contributed = [it for it in training if it.sha256 in files]
     if left_out := {it.scan for it in training if it.sha256 not in files}:
         message = _describe_left_out(plan, [it for it in training if it.scan in waiting], len(left_out))
@@ -61,13 +61,21 @@ def join(
     out.mkdir(parents=True, exist_ok=True)
     if not os.access(out, os.W_OK):
         raise TrainingError(f"{out}: is not writable")
-    named = [(contents[it.sha256], it) for it in (*training, *validation)]
-    features = stored_features(key.directory / "features.npz", named, backbone, plan.pixels)
-    known = features[: len(training)]
-    unseen = features[len(training) :]
-    sums = Sums.of(known[[it.sha256 in files for it in training]], truth_of(contributed, plan.labels))
+    keyed_cases = [(contents[it.sha256], it) for it in (*training, *validation)]
+    features = stored_features(key.directory / "features.npz", keyed_cases, backbone, plan.pixels)
+    training_features = features[: len(training)]
+    validation_features = features[len(training) :]
+    sums = Sums.of(
+        training_features[[it.sha256 in files for it in training]], truth_of(contributed, plan.labels)
+    )
     say("Fitting the local classifier and the baseline")
-    own = OwnData(found, images, contributed, unseen, baselines(images, plan.labels, known, unseen))
+    own_data = OwnData(
+        training_set,
+        images,
+        contributed,
+        validation_features,
+        baselines(images, plan.labels, training_features, validation_features),
+    )
     card: dict[str, Any] = {}
 
     def record() -> None:
@@ -75,7 +83,7 @@ def join(
         history.record(new_groups)
 
     def evaluate(outcome: Outcome) -> None:
-        card.update(card_of_run(plan, own, outcome))
+        card.update(card_of_run(plan, own_data, outcome))
         check()
 
     counts = Counts(
@@ -83,10 +91,10 @@ def join(
         natures=tuple(sum(it.scan.nature == nature for it in contributed) for nature in NATURES),
         positives=tuple(count(contributed, it) for it in plan.labels),
         bit_depths=tuple(depths_of(contributed)),
-        unreviewed=found.unreviewed,
-        research=found.research,
-        table=found.table_sha256,
-        meanings=declared_meanings(found, plan),
+        unreviewed=training_set.unreviewed,
+        research=training_set.research,
+        table=training_set.table_sha256,
+        meanings=declared_meanings(training_set, plan),
     )
     contributor = Contributor(
         plan=plan, counts=counts, sums=sums, before_sending=record, before_accepting=evaluate
@@ -95,28 +103,35 @@ def join(
     return card
 
 
-def _own_part(found: TrainingSet, plan: Plan, member: str) -> TrainingSet:
+def _without_partner_scans(training_set: TrainingSet, plan: Plan, member: str) -> TrainingSet:
     """Returns the set without the partners' scans. Only a scan's owner may contribute it."""
-    if found.member != member:
-        raise TrainingError(f"the set is of {found.member}, but the key is of {member}")
-    if unknown := [it for it in plan.labels if it not in found.classes]:
+    if training_set.member != member:
+        raise TrainingError(f"the set is of {training_set.member}, but the key is of {member}")
+    if unknown := [it for it in plan.labels if it not in training_set.classes]:
         raise TrainingError(
-            f"the set's label table {found.taxonomy['table']} lacks the plan's {cautions.listed(unknown)}"
+            f"the set's label table {training_set.taxonomy['table']}"
+            f" lacks the plan's {cautions.listed(unknown)}"
         )
-    if not found.table_sha256:
+    if not training_set.table_sha256:
         raise TrainingError(f"the set does not state the SHA-256 digest of its label table; {REBUILD}")
-    own = [it for it in found.cases if it.scan.member == member]
-    if len(own) < len(found.cases):
-        say(f"Ignoring {len(found.cases) - len(own)} images of partners: a member contributes only its own")
-    return replace(found, cases=own)
+    own_cases = [it for it in training_set.cases if it.scan.member == member]
+    if len(own_cases) < len(training_set.cases):
+        say(
+            f"Ignoring {len(training_set.cases) - len(own_cases)} images of partners:"
+            " a member contributes only its own"
+        )
+    return replace(training_set, cases=own_cases)
 
 
 def _with_training(images: CheckedImages, files: set[str]) -> CheckedImages:
-    """Keeps the scans of a group for training, even if a later set has them for validation."""
+    """Moves the scans of the contributed `files` from the validation split to the training split."""
     rows = images.histograms
     moved = {it.scan: replace(it.scan, is_validation=False) for it in rows if it.sha256 in files}
-    if kept := sum(it.is_validation for it in moved):
-        say(f"warning: {kept} validation scans stay in training, because an earlier run contributed them")
+    if moved_count := sum(it.is_validation for it in moved):
+        say(
+            f"warning: {moved_count} validation scans stay in training,"
+            " because an earlier run contributed them"
+        )
     cases = [replace(it, scan=moved.get(it.scan, it.scan)) for it in rows]
     return replace(images, histograms=dict(zip(cases, rows.values(), strict=True)))
 

@@ -32,7 +32,7 @@ _MAX_PORT = 65535
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlannedBackbone:
-    """The network with which every participant computes features."""
+    """The neural network with which every participant computes image features."""
 
     name: str
     is_from_hub: bool
@@ -52,7 +52,7 @@ class Plan:
     """Sorted by member."""
     labels: tuple[str, ...]
     min_scans: int
-    """Number of scans among which each contributed scan is hidden."""
+    """Minimum size of a group. Scans are contributed only in groups, so that none can be singled out."""
     backbone: PlannedBackbone
     pixels: int
     coordinator: str
@@ -99,7 +99,10 @@ class Plan:
 
     @property
     def digest(self) -> str:
-        """SHA-256 of the file as it was written. Other line endings or spacing do not change it."""
+        """SHA-256 of the plan's canonical JSON.
+
+        Changing the file's line endings or spacing does not affect it.
+        """
         return hashlib.sha256(encode(self)).hexdigest()
 
     @property
@@ -141,7 +144,7 @@ class Plan:
 
 def split_address(address: str) -> tuple[str, int]:
     """Returns the host and the port."""
-    found = re.fullmatch(r"([A-Za-z0-9.-]{1,253}|\[[0-9A-Fa-f:]+\]):([0-9]{1,5})", address)
-    if not found or not 0 < int(found[2]) <= _MAX_PORT:
+    match = re.fullmatch(r"([A-Za-z0-9.-]{1,253}|\[[0-9A-Fa-f:]+\]):([0-9]{1,5})", address)
+    if not match or not 0 < int(match[2]) <= _MAX_PORT:
         raise ValueError(f"the address {address!r} is not of the form HOST:PORT")
-    return found[1].strip("[]"), int(found[2])
+    return match[1].strip("[]"), int(match[2])

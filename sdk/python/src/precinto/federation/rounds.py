@@ -99,9 +99,9 @@ def _lead(fleet: Fleet, plan: Plan) -> Outcome:
         replies = fleet.send_and_receive(_messages(fleet.members, step, body))
         return dict(sorted((fleet.members[it.metadata.src_node_id], _body(it)) for it in replies))
 
-    declared = request_all("counts", (plan.digest + _DIGEST_SUFFIX).encode()).items()
+    count_replies = request_all("counts", (plan.digest + _DIGEST_SUFFIX).encode()).items()
     totals = Totals(
-        counts={member: decode(Counts, it, f"{member} sent invalid counts") for member, it in declared}
+        counts={member: decode(Counts, it, f"{member} sent invalid counts") for member, it in count_replies}
     )
     _check_totals(plan, totals)
     request_all("totals", encode(totals))
@@ -109,18 +109,18 @@ def _lead(fleet: Fleet, plan: Plan) -> Outcome:
     head = fit(add(fleet, plan), totals, plan.backbone.features)
     heads = np.column_stack([head.weight, head.bias]).astype("<f4").tobytes()
     outcome = Outcome.of(plan, totals, heads)
-    if others := [
+    if differing := [
         member for member, it in request_all("model", heads).items() if it != outcome.digest.encode()
     ]:
-        raise TrainingError(f"{', '.join(others)} would write another model file; use the same releases")
+        raise TrainingError(f"{', '.join(differing)} would write another model file; use the same releases")
     return outcome
 
 
 def _check_totals(plan: Plan, totals: Totals) -> None:
     if list(totals.counts) != plan.members:
         raise TrainingError("the counts are not those of the plan's participants")
-    if wrong := [member for member, it in totals.counts.items() if not it.fits(plan)]:
-        raise TrainingError(f"the counts of {', '.join(wrong)} do not fit the plan")
+    if invalid_members := [member for member, it in totals.counts.items() if not it.fits(plan)]:
+        raise TrainingError(f"the counts of {', '.join(invalid_members)} do not fit the plan")
     check_meanings(plan, totals)
     if not totals.learnt(plan.labels):
         raise TrainingError(

@@ -83,10 +83,10 @@ class Fleet:
 
     def await_all(self, seconds: float) -> None:
         """Waits until every participant is connected."""
-        until = time.monotonic() + seconds
+        deadline = time.monotonic() + seconds
         reported = ""
         while absent := self._names(self.members.keys() - self.online()):
-            if time.monotonic() > until:
+            if time.monotonic() > deadline:
                 raise TrainingError(f"{absent} did not join within {seconds:g} seconds")
             if absent != reported:
                 say(f"Waiting for {(reported := absent)}")
@@ -98,21 +98,23 @@ class Fleet:
         """Returns a reply to every message, or raises an error that names the participant that failed."""
         timeout = timeout or STEP_SECONDS
         waiting = {self._push(it): it.metadata.dst_node_id for it in messages}
-        until = time.monotonic() + timeout
+        deadline = time.monotonic() + timeout
         replies = []
         announced: dict[str, Message] = {}
         while waiting:
             time.sleep(_POLL_SECONDS)
-            found = self._state.get_message_res(set(waiting), self.run_id)
-            announced |= {it.metadata.reply_to_message_id: it for it in found}
-            if gone := self._names(set(waiting.values()) - self.online()):
-                raise TrainingError(f"{gone} failed, or lost the connection; its own output has the cause")
+            new_replies = self._state.get_message_res(set(waiting), self.run_id)
+            announced |= {it.metadata.reply_to_message_id: it for it in new_replies}
+            if disconnected := self._names(set(waiting.values()) - self.online()):
+                raise TrainingError(
+                    f"{disconnected} failed, or lost the connection; its own output has the cause"
+                )
             for request in announced.keys() & waiting.keys():
                 if reply := self._inflate(announced[request], waiting[request]):
                     replies.append(reply)
                     del waiting[request]
                     self._state.delete_messages({request})
-            if waiting and time.monotonic() > until:
+            if waiting and time.monotonic() > deadline:
                 raise TrainingError(
                     f"{self._names(waiting.values())} did not reply within {timeout:g} seconds"
                 )
@@ -122,8 +124,8 @@ class Fleet:
         """Sends last messages, and waits a limited time for the participants to disconnect."""
         for message in messages:
             self._push(message)
-        until = time.monotonic() + seconds
-        while self.online() and time.monotonic() < until:
+        deadline = time.monotonic() + seconds
+        while self.online() and time.monotonic() < deadline:
             time.sleep(_POLL_SECONDS)
 
     def _push(self, message: Message) -> str:
@@ -132,9 +134,9 @@ class Fleet:
         store.preregister(self.run_id, get_object_tree(message))
         for name, it in get_all_nested_objects(message).items():
             store.put(name, it.deflate())
-        if not (stored := self._state.store_message_ins(remove_content_from_message(message))):
+        if not (message_id := self._state.store_message_ins(remove_content_from_message(message))):
             raise TrainingError("Flower has ended the run, because the coordinator's process was paused")
-        return str(stored)
+        return str(message_id)
 
     def _inflate(self, reply: Message, node: int) -> Message | None:
         """Returns the reply with its content; `None` until the whole content has arrived."""

@@ -1,7 +1,8 @@
-"""The sums that leave a member, and the classifier that follows from their total.
+"""The feature sums that a member sends, and the classifier that is fitted from their total.
 
-The heads are diagonal linear discriminants, which need only the features' sums and sums of squares.
-Sums of products are never computed: over fewer images than features, they determine each image.
+Each label's classifier (head) is a diagonal linear discriminant, which needs only the features' sums and
+sums of squares. Sums of products are never computed: with fewer images than features, they would reveal
+each image.
 """
 
 from __future__ import annotations
@@ -124,12 +125,15 @@ class Sums:
 
 
 def length(plan: Plan) -> int:
-    """Returns the number of values in a share."""
+    """Returns the length of the vector that `Sums.share` returns."""
     return len(_PLACE_VALUES) * (2 + len(plan.labels)) * plan.backbone.features
 
 
 def fit(total: Vector, totals: Totals, width: int) -> Head:
-    """Fits the `learnt` labels from the total of all shares. An image has `width` features."""
+    """Fits a classifier for the labels of `Totals.learnt`.
+
+    `total` is the sum of all participants' vectors, and `width` is the number of features per image.
+    """
     digits = np.round(total / _STEP).reshape(len(_PLACE_VALUES), -1)
     sums = (digits * _PLACE_VALUES).sum(axis=0).reshape(-1, width)
     means = sums[:-1] / np.maximum(totals.sizes, 1)[:, None]

@@ -63,8 +63,8 @@ class Governance:
     ) -> ProposalPreview:
         """Checks a proposal and returns its effect, without making the proposal."""
         form = _form(actions, reason, expires, not_before, not_before_height)
-        answer = self._transport.post("v1", "proposals", "preview", form=form, repeatable=True)
-        return read(ProposalPreview, answer)
+        response = self._transport.post("v1", "proposals", "preview", form=form, repeatable=True)
+        return read(ProposalPreview, response)
 
     def propose(
         self,
@@ -84,7 +84,10 @@ class Governance:
         return _proposal(self._transport.write("v1", "proposals", form=form))
 
     def vote(self, id: int, *, approve: bool, force: bool = False) -> Proposal:
-        """Casts the member's ballot, which is final. A yes despite a warning needs `force`."""
+        """Casts the member's ballot, which is final.
+
+        To approve a proposal that has a warning, set `force`.
+        """
         form = {"approve": approve, "force": force}
         return _proposal(self._transport.write("v1", "proposals", str(id), "ballot", form=form))
 
@@ -111,8 +114,8 @@ class Governance:
         return read(RootResult, self._transport.write("v1", "governance", route, form=form))
 
 
-def _proposal(answer: Any) -> Proposal:
-    return read(Proposal, answer.get("proposal"))
+def _proposal(response: Any) -> Proposal:
+    return read(Proposal, response.get("proposal"))
 
 
 def _form(

@@ -22,7 +22,7 @@ class ProposalStatus(StrEnum):
     FAILED = "failed"
     """The proposal was accepted, but could not be enacted because of another change."""
     WITHDRAWN = "withdrawn"
-    """Withdrawn by its proposer, or cancelled by the proposal that `Proposal.failure` names."""
+    """Withdrawn by its proposer, or cancelled by another proposal (see `Proposal.failure`)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -55,7 +55,7 @@ class Parameter:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RootStatement:
-    """A decision that members signed with their root keys, and the state of the log that it names."""
+    """A decision that members signed with their root keys. `size` and `root` identify the log state."""
 
     action: str
     """`enable`, `recover`, `repair` or `replace-root`."""
@@ -65,7 +65,7 @@ class RootStatement:
     root: str
     members: tuple[str, ...]
     cut_off: int
-    """Number of transactions that a recovery is known to have cut off."""
+    """Number of transactions that are known to have been discarded by a recovery."""
     height: int
     time: datetime
 
@@ -144,7 +144,7 @@ class ProposedModule:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NewKey:
-    """A key that a proposal registers. Compare its id with the owner before you vote."""
+    """A key that a proposal registers. Confirm its id with the key's owner before you vote."""
 
     member: str
     node: int | None

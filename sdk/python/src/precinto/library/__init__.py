@@ -1,7 +1,7 @@
 """The X-ray library: the scans of a member and its partners, their review, and training sets.
 
 A scan is one reference data record, and its images are the views. `Client.library` lists, annotates and
-adjudicates scans. `python -m precinto.library file` files a directory of images, and `build` writes a
+adjudicates scans. `python -m precinto.library file` imports a directory of images, and `build` writes a
 training set (docs/using/XRAY.md).
 """
 

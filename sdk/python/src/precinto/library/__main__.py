@@ -1,4 +1,4 @@
-"""Files a directory of X-ray images, and builds a training set from the library.
+"""Imports a directory of X-ray images, or builds a training set from the library.
 
 The exit status is 0 on success, 1 if the result is incomplete, empty or failed, 2 for a usage error, and
 130 after an interruption.
@@ -73,7 +73,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--table-version", metavar="LABEL", help="version of that table (default: the one in force today)")
     add(
         "--validation",
-        type=_share,
+        type=_parse_share,
         default="0.2",
         metavar="SHARE",
         help="expected share of the scans in the validation split (default: 0.2)",
@@ -114,7 +114,7 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _share(text: str) -> Decimal:
+def _parse_share(text: str) -> Decimal:
     if not re.fullmatch(r"0|0?\.[0-9]{1,9}", text):
         raise argparse.ArgumentTypeError(f"{text}: expected a share from 0 to below 1, such as 0.2")
     return Decimal(text)
@@ -122,6 +122,6 @@ def _share(text: str) -> Decimal:
 
 if __name__ == "__main__":
     if isinstance(sys.stdout, io.TextIOWrapper):
-        # A path may have characters that the terminal's encoding lacks.
+        # Escape the characters of a path that the terminal's encoding lacks.
         sys.stdout.reconfigure(errors="backslashreplace")
     sys.exit(main(sys.argv[1:]))

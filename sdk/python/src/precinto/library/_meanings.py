@@ -1,4 +1,7 @@
-"""Decides whether a scan's labels are classes of a table. The node reports the meanings of both."""
+"""Checks that a scan's labels have the same meanings in another label table.
+
+The node reports the meanings.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,7 @@ from precinto.decode import read
 from precinto.library.types import ScanLabels, ScanTable
 
 REMEDY = ". To include the scan, "
-"""Separates the cause from the remedy in the detail of an omission."""
+"""Separates the cause from the remedy in the message that explains why a scan was left out."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -19,7 +22,7 @@ class HeldTable:
     """A version of a label table whose file the node holds."""
 
     table: str
-    """The name that a record of this node's member writes in `taxonomy`."""
+    """The name by which this member's records refer to the table in their field `taxonomy`."""
     version: str
     owner: str
     sha256: str
@@ -68,13 +71,15 @@ class HeldTable:
 
 
 def remedy(table: ScanTable | None) -> str:
-    """Returns how a scan of another table can become part of a set."""
-    move = "have its owner move it to the set's table if that has the same objects"
+    """Returns advice on how to include a scan that uses a different label table than the training set."""
+    move_advice = "have its owner move it to the set's table if that has the same objects"
     if table is None:
-        return f"{REMEDY}have its `taxonomy` shared, and {move}"
+        return f"{REMEDY}have its `taxonomy` shared, and {move_advice}"
     if not table.held:
-        return f"{REMEDY}have {table.owner} share `reference-table` under an agreement, or {move}"
-    return f"{REMEDY}{move}, or use --table {table.owner}/{table.name} --table-version {table.version}"
+        return f"{REMEDY}have {table.owner} share `reference-table` under an agreement, or {move_advice}"
+    return (
+        f"{REMEDY}{move_advice}, or use --table {table.owner}/{table.name} --table-version {table.version}"
+    )
 
 
 def _quoted_description(descriptions: Mapping[str, str], code: str) -> str:
@@ -85,8 +90,8 @@ def _quoted_description(descriptions: Mapping[str, str], code: str) -> str:
 
 def find_held(client: Client, owner: str, name: str, version: str) -> HeldTable | None:
     """Returns a table; `None` if the node lacks its file, or is too old to report meanings."""
-    listed = client.library._label_tables()
-    tables = (read(HeldTable, it) for it in listed if "meanings" in it)
+    entries = client.library._label_tables()
+    tables = (read(HeldTable, it) for it in entries if "meanings" in it)
     return next((it for it in tables if (it.owner, it.name, it.version) == (owner, name, version)), None)
 
 
@@ -95,27 +100,29 @@ class TableFetcher:
 
     def __init__(self, client: Client) -> None:
         self._client = client
-        self._tried: dict[ScanTable, HeldTable | None] = {}
+        self._fetch_results: dict[ScanTable, HeldTable | None] = {}
 
     def completed(self, labels: ScanLabels) -> ScanLabels:
         """Returns a scan's labels with their meanings, after fetching their table if the node lacks it."""
         table = labels.table
         if table is None or table.held:
             return labels
-        if table not in self._tried:
-            self._tried[table] = self._fetch(table)
-        if (held := self._tried[table]) is None:
+        if table not in self._fetch_results:
+            self._fetch_results[table] = self._fetch(table)
+        if (held_table := self._fetch_results[table]) is None:
             return labels
         return ScanLabels(
-            table=replace(table, held=True), meanings=held.meanings, descriptions=held.descriptions
+            table=replace(table, held=True),
+            meanings=held_table.meanings,
+            descriptions=held_table.descriptions,
         )
 
     def _fetch(self, table: ScanTable) -> HeldTable | None:
         tables = self._client.tables
-        # Without an agreement on reference tables, the owner does not deliver the file.
+        # Ignore a failure: the owner delivers the file only under an agreement on reference tables.
         with suppress(PrecintoError):
             versions = tables.versions(table.owner, table.name)
             if version := next((it for it in versions if it.digest == table.sha256), None):
                 tables.rows(table.owner, table.name, version)
-        held = find_held(self._client, table.owner, table.name, table.version)
-        return held if held and held.sha256 == table.sha256 else None
+        held_table = find_held(self._client, table.owner, table.name, table.version)
+        return held_table if held_table and held_table.sha256 == table.sha256 else None

@@ -38,7 +38,7 @@ def build(client: Client, asked: Namespace) -> Summary:
     directory.check_target(root)
     member = client.status().member
     table = find_labels(client, member, asked.table, asked.table_version, prefer_common=True)
-    if (held := table.held) is None:
+    if (held_table := table.held) is None:
         detail = "the node does not report what labels mean, so a set could merge different labels"
         raise PrecintoError("node-outdated", detail, "Upgrade the node to 0.6 or later.")
     summary = Summary(directory=str(root), output=asked.format, table=table)
@@ -55,10 +55,12 @@ def build(client: Client, asked: Namespace) -> Summary:
             completed=TableFetcher(client).completed,
         )
         default_wait = 0 if asked.allow_incomplete else ARRIVAL_WAIT
-        wait_for_arrival(lambda: _missing(client), default_wait if asked.wait is None else asked.wait)
-        listed = datetime.now(UTC)
+        wait_for_arrival(
+            lambda: _missing_counts(client), default_wait if asked.wait is None else asked.wait
+        )
+        listed_at = datetime.now(UTC)
         with watching() as outage:
-            entries = _list(client, selection, summary)
+            entries = _list_entries(client, selection, summary)
         split_by_consignment(entries, asked.validation)
         directory.remove_labels(root)
         _update_images(client, asked, entries, summary)
@@ -69,17 +71,19 @@ def build(client: Client, asked: Namespace) -> Summary:
                 root=root, entries=entries, classes=table.classes, spool=spool, boxes=asked.boxes
             )
             (writer.coco if asked.format == "coco" else writer.yolo)()
-            header = _header(asked, member, listed, table, entries) | {"meanings": _meanings(table, held)}
+            header = _header(asked, member, listed_at, table, entries) | {
+                "meanings": _meanings(table, held_table)
+            }
             write_manifest(root, header | outage.fields(), entries)
             summary.written = True
     return summary
 
 
-def _missing(client: Client) -> dict[str, int]:
+def _missing_counts(client: Client) -> dict[str, int]:
     return client.reference_data.coverage(purpose=Purpose.RISK_MODEL_TRAINING).missing()
 
 
-def _list(client: Client, selection: Selection, summary: Summary) -> list[Entry]:
+def _list_entries(client: Client, selection: Selection, summary: Summary) -> list[Entry]:
     """Returns the newest version of each record, sorted by member and id."""
 
     def scans() -> Iterator[Scan]:
@@ -87,53 +91,54 @@ def _list(client: Client, selection: Selection, summary: Summary) -> list[Entry]
             summary.not_shared += page.excluded
             yield from page.scans
 
-    before = client.reference_data.coverage(purpose=Purpose.RISK_MODEL_TRAINING)
+    initial_coverage = client.reference_data.coverage(purpose=Purpose.RISK_MODEL_TRAINING)
     entries: dict[tuple[str, str], Entry] = {}
-    for scan in shown("records", scans(), sum(it.held for it in before.sources)):
+    for scan in shown("records", scans(), sum(it.held for it in initial_coverage.sources)):
         key = scan.record.member, scan.record.id
         if key not in entries or entries[key].version < scan.record.version:
             entries[key] = selection.entry(scan)
-    # The listing may have missed a record that arrived meanwhile, so the earlier count applies too.
-    summary.not_arrived = before.missing() | _missing(client)
-    if before.lost:
-        summary.warnings.append(f"the set omits {lost_for_good(before.lost)}")
+    # Also count the records that were missing at the start: the listing may have skipped one that arrived
+    # meanwhile.
+    summary.not_arrived = initial_coverage.missing() | _missing_counts(client)
+    if initial_coverage.lost:
+        summary.warnings.append(f"the set omits {lost_for_good(initial_coverage.lost)}")
     return [entries[it] for it in sorted(entries)]
 
 
-def _update_images(client: Client, asked: Namespace, entries: Sequence[Entry], summary: Summary) -> None:
+def _update_images(client: Client, args: Namespace, entries: Sequence[Entry], summary: Summary) -> None:
     """Downloads and removes images, so that the directory and the entries' views match the set."""
     wanted: dict[str, list[tuple[Entry, View]]] = defaultdict(list)
     for entry in entries:
         for view in entry.views:
             wanted[view.sha256].append((entry, view))
-    present, summary.removed = directory.keep_images(asked.directory, wanted)
-    files = Fetcher(client.library, asked.directory, present).fetch_all(wanted)
-    place(asked.directory, entries, files, convert=getattr(asked, "convert", False))
+    present, summary.removed = directory.keep_images(args.directory, wanted)
+    files = Fetcher(client.library, args.directory, present).fetch_all(wanted)
+    place(args.directory, entries, files, convert=getattr(args, "convert", False))
     used = {view.sha256 for entry in entries for view in entry.views}
-    directory.keep_images(asked.directory, used)
+    directory.keep_images(args.directory, used)
     summary.removed += len(present.keys() - used)
     summary.downloaded = sum(isinstance(it := files[digest], Fetched) and it.downloaded for digest in used)
 
 
-def _meanings(table: LabelTable, held: HeldTable) -> dict[str, str | None]:
+def _meanings(table: LabelTable, held_table: HeldTable) -> dict[str, str | None]:
     """Returns the meaning of each class.
 
     A class without a description gets `None`, because its opaque meaning is valid only at this node.
     """
-    return {it: held.meanings[it] if it in held.descriptions else None for it in table.classes}
+    return {it: held_table.meanings[it] if it in held_table.descriptions else None for it in table.classes}
 
 
 def _header(
-    asked: Namespace, member: str, listed: datetime, table: LabelTable, entries: Sequence[Entry]
+    args: Namespace, member: str, listed_at: datetime, table: LabelTable, entries: Sequence[Entry]
 ) -> dict[str, Any]:
     return {
         "format": FORMAT,
         "member": member,
-        "built": f"{listed:%Y-%m-%dT%H:%M:%SZ}",
-        "output": asked.format,
+        "built": f"{listed_at:%Y-%m-%dT%H:%M:%SZ}",
+        "output": args.format,
         "taxonomy": table.citation(),
         "classes": list(table.classes),
-        "validation": plain(asked.validation),
+        "validation": plain(args.validation),
         "unreviewed": any(it.unreviewed for it in entries if it.views),
         "research": any(it.licence == Licence.RESEARCH for it in entries if it.views),
     }

@@ -66,7 +66,10 @@ class Library:
             yield TrainingPage(scans=tuple(map(_read_scan, page["scans"])), excluded=page["excluded"])
 
     def terms(self, agreement: str) -> AgreedTerms:
-        """Returns the purposes and withheld fields of an agreement that `Record.sharing` names."""
+        """Returns an agreement's purposes and withheld fields.
+
+        Take the agreement's id from `Record.sharing`.
+        """
         return read(AgreedTerms, self._transport.get("v1", "agreements", agreement)["terms"])
 
     def agreement(self, id: str) -> Agreement:
@@ -121,12 +124,15 @@ class Library:
         taxonomy: tuple[str, str] | None = None,
         wait: float | None = WAIT,
     ) -> Filing:
-        """Replaces the caller's annotations of an own scan; raises `not-newest` if `version` is outdated.
+        """Replaces the caller's annotations on one of the member's scans.
 
-        Only image, label and shape of each annotation are used. An empty list is the answer that the caller
-        sees nothing. `taxonomy` is the label table's name (`OWNER/NAME` for a partner's) and version,
-        required for shapes if the record names none. Another table than the record's moves the scan, and
-        raises `invalid-field` if a label of another person has another meaning there.
+        Only image, label and shape of each annotation are used. An empty list means that the caller sees no
+        object. Raises `not-newest` if `version` is outdated.
+
+        `taxonomy` is the label table's name (`OWNER/NAME` for a partner's table) and version. It is
+        required if there are shapes and the record has no table yet. Passing a different table moves the
+        scan to that table. The move raises `invalid-field` if it would change the meaning of another
+        person's label.
         """
         form = {
             "version": version,
@@ -147,11 +153,11 @@ class Library:
         reason: str | None = None,
         wait: float | None = WAIT,
     ) -> Filing:
-        """Decides what an own scan shows, after at least two other people have answered.
+        """Decides what one of the member's scans shows, after at least two other people have examined it.
 
-        `annotations` are all final shapes of the scan, and an empty list means that nothing is there.
-        They and `taxonomy` are used as in `annotate`. Alternatively, for each object that is not unanimous,
-        name one annotation in `accept`, or one in `reject` if nothing is there.
+        `annotations` lists all final shapes; an empty list means that the scan shows no object.
+        `annotations` and `taxonomy` work as in `annotate`. Alternatively, decide each contested object by
+        the id of one of its annotations: put the id in `accept`, or in `reject` if there is no such object.
         """
         if isinstance(accept, str) or isinstance(reject, str):
             message = "accept and reject are lists of annotation ids, not single ids"
@@ -171,10 +177,10 @@ class Library:
         return list(self._transport.get(*_LIBRARY, "labels")["tables"])
 
     def _file(self, method: str, path: tuple[str, str], form: object, wait: float | None) -> Filing:
-        answer = self._transport.write(
+        response = self._transport.write(
             *_SCANS, *path, method=method, query=wait_query(wait), form=to_form(form)
         )
-        return read(Filing, answer)
+        return read(Filing, response)
 
     def _pages(self, path: tuple[str, ...], query: Query) -> Iterator[Any]:
         while True:
@@ -194,9 +200,9 @@ def _annotations_json(annotations: Iterable[Annotation]) -> list[dict[str, Any]]
     return [{name: it[name] for name in ("image", "label", "shape")} for it in entries]
 
 
-def _read_scan(answer: Any) -> Scan:
+def _read_scan(response: Any) -> Scan:
     return Scan(
-        record=read_record(ReferenceData, answer["record"]),
-        review=read(ScanReview, answer["review"]),
-        labels=read(ScanLabels, answer["labels"]) if "labels" in answer else None,
+        record=read_record(ReferenceData, response["record"]),
+        review=read(ScanReview, response["review"]),
+        labels=read(ScanLabels, response["labels"]) if "labels" in response else None,
     )

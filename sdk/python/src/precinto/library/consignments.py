@@ -9,10 +9,10 @@ from precinto.library.plan import Entry, split_of
 
 
 def split_by_consignment(entries: Sequence[Entry], validation: Decimal) -> None:
-    """Gives one split to the records that share a consignment identifier, directly or through others.
+    """Assigns one split to all records that consignment identifiers link, directly or indirectly.
 
-    The ledger's lookup tags stand for the identifiers: they are normalized, and cannot be withheld. The
-    split depends on the group's lowest tag, so further scans of a consignment do not move it.
+    Identifiers are compared by their lookup tags, which are normalized and cannot be withheld. The split
+    depends on the group's lowest tag, so further scans of a consignment do not change the split.
     """
     parents: dict[str, str] = {}
 
@@ -23,12 +23,12 @@ def split_by_consignment(entries: Sequence[Entry], validation: Decimal) -> None:
         return tag
 
     tag_of_file: dict[str, str] = {}
-    identified = [it for it in entries if it.tags]
-    for entry in identified:
+    tagged_entries = [it for it in entries if it.tags]
+    for entry in tagged_entries:
         # Two records with the same file show the same cargo, even if their identifiers differ.
-        copies = [tag_of_file.setdefault(it.sha256, entry.tags[0]) for it in entry.views]
-        lowest, *others = sorted({root(it) for it in (*entry.tags, *copies)})
+        linked_tags = [tag_of_file.setdefault(it.sha256, entry.tags[0]) for it in entry.views]
+        lowest, *others = sorted({root(it) for it in (*entry.tags, *linked_tags)})
         parents.update(dict.fromkeys(others, lowest))
-    for entry in identified:
+    for entry in tagged_entries:
         entry.consignment = root(entry.tags[0])
         entry.split = split_of("consignment", entry.consignment, validation)

@@ -23,7 +23,7 @@ _DERIVED = re.compile(rf"[0-9a-f]{{64}}(\.(txt|npy)|{COPY}\.(png|txt|npy))|\.pre
 
 
 def check_target(root: Path) -> None:
-    """Refuses a path that is neither absent, nor an empty directory, nor a training set."""
+    """Raises `BuildError` unless the path is absent, an empty directory or a training set."""
     if root.exists() and not (root / MARKER).is_file() and (not root.is_dir() or any(root.iterdir())):
         raise BuildError(f"{root}: exists and is not a training set; specify a new or empty directory")
 
@@ -69,7 +69,7 @@ def keep_images(root: Path, digests: Container[str]) -> tuple[dict[str, Path], i
 
     Returns the remaining files by digest, and the number of removed files.
     """
-    kept: dict[str, Path] = {}
+    remaining: dict[str, Path] = {}
     removed = 0
     for folder in _image_folders(root):
         folder.mkdir(parents=True, exist_ok=True)
@@ -77,16 +77,16 @@ def keep_images(root: Path, digests: Container[str]) -> tuple[dict[str, Path], i
         for path in _files(folder):
             if not (image := _IMAGE.fullmatch(path.name)):
                 continue
-            if image[1] in digests and image[1] not in kept:
-                kept[image[1]] = path
+            if image[1] in digests and image[1] not in remaining:
+                remaining[image[1]] = path
             else:
                 path.unlink()
                 removed += 1
-    return kept, removed
+    return remaining, removed
 
 
 def foreign_files(root: Path) -> list[Path]:
-    """Returns the files among the images that no build wrote."""
+    """Returns the files in the image directories that were not written by a build."""
     paths = (it for folder in _image_folders(root) for it in _files(folder))
     visible = (it for it in paths if not it.name.startswith("."))
     return [it for it in visible if not _IMAGE.fullmatch(it.name.replace(f"{COPY}.png", ".png"))]

@@ -22,15 +22,15 @@ DOWNLOADS = 4
 SLOW = 10.0
 """A failed download counts as a timeout if it took at least this many seconds."""
 MAX_TIMEOUTS = 8
-"""Number of timeouts without a delivery, after which an owner's other files are not requested."""
+"""After this many timeouts with no delivery in between, no more files are requested from that owner."""
 PAUSE = 1.0
 """Seconds before the second and last attempt at the files that were not delivered."""
 
-_QUEUED = 8 * DOWNLOADS
-_FATAL = ("unreachable", "unexpected-answer", "disk-full", "audit-unavailable")
-"""Errors of the own node, with which every other download would fail too."""
+_MAX_QUEUED = 8 * DOWNLOADS
+_FATAL_CODES = ("unreachable", "unexpected-answer", "disk-full", "audit-unavailable")
+"""Error codes of the local node that stop the build, because every other download would fail too."""
 _FATAL_STATUSES = (401, 403)
-"""HTTP statuses with which the own node refuses the account."""
+"""HTTP statuses with which the local node refuses the account."""
 
 Sources = Sequence[tuple[Entry, View]]
 """The records that list one file."""
@@ -45,7 +45,7 @@ class Fetched:
 
 
 class Fetcher:
-    """Brings files into the directory of a set."""
+    """Downloads files into the directory of a training set."""
 
     def __init__(self, library: Library, root: Path, present: Mapping[str, Path]) -> None:
         self._library = library
@@ -57,14 +57,14 @@ class Fetcher:
     def fetch_all(self, wanted: Mapping[str, Sources]) -> dict[str, Fetched | LeftOutError]:
         """Returns the file of each digest, or the reason for its absence."""
         results = dict(shown("images", self._fetch_each(wanted), len(wanted)))
-        again = {
+        to_retry = {
             digest: wanted[digest]
             for digest, it in results.items()
             if isinstance(it, LeftOutError) and it.reason is Reason.NOT_DELIVERED
         }
-        if again:
+        if to_retry:
             time.sleep(PAUSE)
-            results.update(shown("images, second attempt", self._fetch_each(again), len(again)))
+            results.update(shown("images, second attempt", self._fetch_each(to_retry), len(to_retry)))
         return results
 
     def _fetch_each(self, wanted: Mapping[str, Sources]) -> Iterator[tuple[str, Fetched | LeftOutError]]:
@@ -73,11 +73,11 @@ class Fetcher:
         try:
             for digest, sources in wanted.items():
                 queue.append((digest, pool.submit(self._fetch, digest, sources)))
-                if len(queue) == _QUEUED:
-                    oldest, result = queue.popleft()
-                    yield oldest, result.result()
-            for digest, result in queue:
-                yield digest, result.result()
+                if len(queue) == _MAX_QUEUED:
+                    oldest, future = queue.popleft()
+                    yield oldest, future.result()
+            for digest, future in queue:
+                yield digest, future.result()
         except BaseException:
             self._stop.set()
             raise
@@ -104,19 +104,19 @@ class Fetcher:
     def _download(self, entry: Entry, view: View) -> Path:
         if self._timeouts[entry.member] >= MAX_TIMEOUTS:
             raise LeftOutError(Reason.NOT_DELIVERED, f"{MAX_TIMEOUTS} requests to {entry.member} timed out")
-        began = time.monotonic()
+        started_at = time.monotonic()
         path = self._root / "images" / entry.split / view.original
         try:
             with staged(path) as temporary:
                 self._copy(entry, view, temporary)
         except PrecintoError as error:
-            if error.code in _FATAL or error.status in _FATAL_STATUSES:
+            if error.code in _FATAL_CODES or error.status in _FATAL_STATUSES:
                 raise
             if error.code == "file-lost":
                 raise LeftOutError(Reason.FILE_LOST, error.detail) from None
             if error.code == "wrong-digest":
                 raise LeftOutError(Reason.FILE_MISMATCH, error.detail) from None
-            self._timeouts[entry.member] += time.monotonic() - began >= SLOW
+            self._timeouts[entry.member] += time.monotonic() - started_at >= SLOW
             raise LeftOutError(Reason.NOT_DELIVERED, f"{error.detail} [{error.code}]") from None
         self._timeouts[entry.member] = 0
         return path

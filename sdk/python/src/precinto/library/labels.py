@@ -27,7 +27,7 @@ class LabelTable:
 
     @property
     def written_name(self) -> str:
-        """The name that denotes the table in a record that is filed at this node."""
+        """The name by which new records at this node refer to the table."""
         return self.held.table if self.held else self.name
 
     @property
@@ -48,36 +48,42 @@ def find_labels(
 ) -> LabelTable:
     """Reads a version of the label table `OWNER/NAME`.
 
-    The defaults are the only published label table, and its version in force today. With `prefer_common`,
-    the only common table is the default even if the member has its own tables.
+    `table` can be omitted if there is only one label table to choose from. `version` defaults to the one in
+    force today. With `prefer_common`, a single common table is chosen even if the member has its own
+    tables.
     """
     owner, name = _choose_table(client, member, table, prefer_common=prefer_common).split("/", 1)
     if version is None:
-        found = client.tables.in_force(owner, name)
+        table_version = client.tables.in_force(owner, name)
     else:
         versions = [it for it in client.tables.versions(owner, name) if not it.withdrawn]
         matching = [it for it in versions if it.label == version]
         if not matching:
-            known = ", ".join(it.label for it in versions) or "none"
-            raise BuildError(f"{owner}/{name} has no version {version}; its versions: {known}")
-        found = matching[0]
-    content = client.tables.rows(owner, name, found)
+            available = ", ".join(it.label for it in versions) or "none"
+            raise BuildError(f"{owner}/{name} has no version {version}; its versions: {available}")
+        table_version = matching[0]
+    content = client.tables.rows(owner, name, table_version)
     try:
         if len(content.code_columns) != 1:
             raise AnnotationError(["the table has no column `code`"])
-        rows = (row for at, row in enumerate(content.rows) if at not in content.remarks)
+        rows = (row for index, row in enumerate(content.rows) if index not in content.remarks)
         text = io.StringIO()
         csv.writer(text).writerows([["code"], *([row[content.code_columns[0]]] for row in rows)])
         labels = labels_of(read_taxonomy(text.getvalue()))
     except AnnotationError as error:
-        raise BuildError(f"failed to read the labels of {owner}/{name} {found.label}: {error}") from None
+        raise BuildError(
+            f"failed to read the labels of {owner}/{name} {table_version.label}: {error}"
+        ) from None
     classes = {it: n for n, it in enumerate(labels)}
-    held = find_held(client, owner, name, found.label)
-    return LabelTable(owner=owner, name=name, version=found, classes=classes, held=held)
+    held = find_held(client, owner, name, table_version.label)
+    return LabelTable(owner=owner, name=name, version=table_version, classes=classes, held=held)
 
 
 def _choose_table(client: Client, member: str, table: str | None, *, prefer_common: bool) -> str:
-    """Returns `OWNER/NAME`. Partners' tables are a default only if no own or common table exists."""
+    """Returns the table to use, as `OWNER/NAME`.
+
+    A partner's table is the default only if there is no common table and the member has none.
+    """
     published = [f"{it.owner}/{it.name}" for it in client.tables.find() if it.kind is TableKind.LABELS]
     if not published:
         raise BuildError(
@@ -89,10 +95,12 @@ def _choose_table(client: Client, member: str, table: str | None, *, prefer_comm
                 f"--table {table} is not a table of labels; choose from: {', '.join(published)}"
             )
         return table
-    usual = [it for it in published if it.partition("/")[0] in (member, COMMON)] or published
-    common = [it for it in usual if it.partition("/")[0] == COMMON]
+    candidates = [it for it in published if it.partition("/")[0] in (member, COMMON)] or published
+    common = [it for it in candidates if it.partition("/")[0] == COMMON]
     if prefer_common and len(common) == 1:
         return common[0]
-    if len(usual) > 1:
-        raise BuildError(f"several tables of labels are published; choose with --table: {', '.join(usual)}")
-    return usual[0]
+    if len(candidates) > 1:
+        raise BuildError(
+            f"several tables of labels are published; choose with --table: {', '.join(candidates)}"
+        )
+    return candidates[0]

@@ -40,8 +40,8 @@ class Levels:
 
     def estimate(self) -> int:
         """Returns the smallest of `USUAL_DEPTHS` that holds all values except the outliers."""
-        allowed = OUTLIERS * sum(self.counts)
-        return next((it for it in USUAL_DEPTHS if sum(self.counts[it + 1 :]) <= allowed), WORD_BITS)
+        max_outliers = OUTLIERS * sum(self.counts)
+        return next((it for it in USUAL_DEPTHS if sum(self.counts[it + 1 :]) <= max_outliers), WORD_BITS)
 
     def depth(self, *stated: int) -> int:
         """Returns the smallest stated depth that fits, or else the estimate."""
@@ -50,7 +50,7 @@ class Levels:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Picture:
-    """The first page of an image file. Pillow applies the orientation tag of a TIFF file, and no other."""
+    """The first page of an image file. Pillow applies the orientation tag only in TIFF files."""
 
     image: Image.Image
     format: str
@@ -67,26 +67,28 @@ class Picture:
         return self.image.mode.startswith("I;16")
 
     def levels(self) -> Levels:
-        """Counts the values of a deep grey image."""
+        """Counts the pixels by bit length. Requires `is_deep_grey`."""
         return Levels(self.image.convert("I").point(_bit_lengths(), "L").histogram()[: WORD_BITS + 2])
 
     def grey_bytes(self, depth: int) -> Image.Image:
-        """Converts a deep grey image to 8 bits.
+        """Converts a grey image of more than 8 bits to 8 bits.
 
-        Values from the maximum of `depth` bits upwards are white.
+        The values are scaled to the range of `depth` bits, and larger values are clipped.
         """
-        return self.image.convert("I").point(_bytes_of(depth, self.inverted), "L")
+        return self.image.convert("I").point(_byte_lookup_table(depth, self.inverted), "L")
 
     def plain_bytes(self) -> Image.Image:
-        """Converts an image that is not deep grey to 8-bit grey or colour."""
+        """Converts the image to 8-bit grey or colour. If `is_deep_grey`, use `grey_bytes` instead."""
         colour = self.image.convert("L" if self.image.mode in ("1", "L", "LA") else "RGB")
         if self.bits > BYTE_BITS:
-            # Pillow keeps the upper byte of each colour sample, and misreads uncompressed separate planes.
+            # Refuse the 16-bit colour images that Pillow would spoil. It misreads uncompressed separate
+            # planes, and it keeps only the upper byte of each sample, which darkens images that use fewer
+            # bits.
             if self.planar:
                 raise ImageError("has 16-bit colour in separate planes, which is not supported")
             counts = colour.histogram()
-            bright = sum(it for value, it in enumerate(counts) if value % 256 >= _DARK)
-            if bright <= OUTLIERS * sum(counts):
+            bright_count = sum(it for value, it in enumerate(counts) if value % 256 >= _DARK)
+            if bright_count <= OUTLIERS * sum(counts):
                 raise ImageError("has 16-bit colour that uses at most 14 bits, which is not supported")
         return colour
 
@@ -135,6 +137,6 @@ def _bit_lengths() -> list[int]:
 
 
 @cache
-def _bytes_of(depth: int, inverted: bool) -> list[int]:
+def _byte_lookup_table(depth: int, inverted: bool) -> list[int]:
     values = (min((it << BYTE_BITS) >> depth, 255) for it in range(_SATURATED + 1))
     return [255 - it if inverted else it for it in values]

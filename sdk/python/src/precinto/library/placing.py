@@ -41,21 +41,21 @@ def place(
     for entry in shown("checked records", ordered, len(ordered)):
         views = entry.views
         entry.views = []
-        earlier = (owners[it.sha256] for it in views if it.sha256 in owners)
+        earlier_owners = (owners[it.sha256] for it in views if it.sha256 in owners)
         # If one view is already in the other split, omit all views, because they show the same cargo.
-        other_split_owner = next((it for it in earlier if it.split != entry.split), None)
+        other_split_owner = next((it for it in earlier_owners if it.split != entry.split), None)
         for view in views:
             file = files[view.sha256]
             if owner := owners.get(view.sha256, other_split_owner):
-                which = "the file" if view.sha256 in owners else "another view of the scan"
-                detail = f"{which} is in the set as part of {owner.member} {owner.reference or owner.id}"
+                subject = "the file" if view.sha256 in owners else "another view of the scan"
+                detail = f"{subject} is in the set as part of {owner.member} {owner.reference or owner.id}"
                 entry.leave_out(LeftOutError(Reason.DUPLICATE, detail), view.position)
             elif isinstance(file, LeftOutError):
                 entry.leave_out(file, view.position)
             else:
                 try:
                     _check_file(file.path, view, convert=convert)
-                    _put(file.path, root, entry.split, view, convert=convert)
+                    _move_to_split(file.path, root, entry.split, view, convert=convert)
                 except LeftOutError as error:
                     entry.leave_out(error, view.position)
                     continue
@@ -63,7 +63,7 @@ def place(
                 entry.views.append(view)
 
 
-def _put(path: Path, root: Path, split: str, view: View, *, convert: bool) -> None:
+def _move_to_split(path: Path, root: Path, split: str, view: View, *, convert: bool) -> None:
     """Moves a file to its split, or writes an 8-bit copy without an orientation tag there."""
     folder = root / "images" / split
     is_ambiguous = view.orientation not in _UNAMBIGUOUS[view.format]

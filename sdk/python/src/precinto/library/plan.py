@@ -14,7 +14,7 @@ COPY = "-8bit"
 
 
 class BuildError(Exception):
-    """The cause for which a training set cannot be built, with the remedy."""
+    """A training set cannot be built. The message gives the cause and the remedy."""
 
 
 class Reason(StrEnum):
@@ -40,7 +40,7 @@ class Reason(StrEnum):
 
 
 class LeftOutError(Exception):
-    """The reason for which a record or an image is not in the set."""
+    """A record or an image must be left out of the training set."""
 
     def __init__(self, reason: Reason, detail: str) -> None:
         super().__init__(detail)
@@ -72,7 +72,7 @@ class View:
     is_deep: bool = False
     """Whether the original file has more than 8 bits in a sample."""
     copy: str | None = None
-    """SHA-256 of the 8-bit copy that stands for the file in the set."""
+    """SHA-256 of the 8-bit copy that replaces the original in the set."""
 
     @property
     def original(self) -> str:

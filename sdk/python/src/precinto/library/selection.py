@@ -40,7 +40,7 @@ class Selection:
     """Returns a scan's labels after an attempt to fetch their table."""
 
     def entry(self, scan: Scan) -> Entry:
-        """Returns a record with each of its images either as a view or as an omission."""
+        """Returns the entry for a scan. Usable images go into `views`, and the others into `omissions`."""
         record = scan.record
         document = scan.record.document or {}
         entry = Entry(
@@ -61,7 +61,7 @@ class Selection:
             self._check_record(scan, document)
             unsettled = _unsettled_images(scan)
             by_image = _consensus_by_image(scan, document, unsettled)
-            self._check_meanings(scan, {it["label"] for drawn in by_image.values() for it in drawn})
+            self._check_meanings(scan, {it["label"] for shapes in by_image.values() for it in shapes})
         except LeftOutError as error:
             entry.leave_out(error, images=record.images)
             return entry
@@ -69,7 +69,8 @@ class Selection:
         for position in range(record.images):
             try:
                 _check_image(images.get(position) or {})
-                # An empty view of a contested scan can show the disputed object too.
+                # Also omit the unannotated views of a contested scan, because they can show the disputed
+                # object.
                 if position in unsettled or (unsettled and position not in by_image):
                     raise LeftOutError(Reason.UNSETTLED, "the annotators disagree; adjudicate the scan")
                 if position not in by_image:
@@ -79,7 +80,7 @@ class Selection:
                 entry.leave_out(error, position)
         return entry
 
-    def _shares(self, record: ReferenceData) -> list[tuple[str, AgreedShare]]:
+    def _agreed_shares(self, record: ReferenceData) -> list[tuple[str, AgreedShare]]:
         """Returns each agreement that covers a partner's record, with its terms for reference data."""
         agreements = record.sharing.agreements if record.sharing else ()
         return [
@@ -90,16 +91,16 @@ class Selection:
         ]
 
     def _withheld(self, record: ReferenceData) -> list[str]:
-        return [it for _, share in self._shares(record) for it in share.withheld]
+        return [it for _, share in self._agreed_shares(record) for it in share.withheld]
 
     def _agreement(self, record: ReferenceData) -> str | None:
         """Returns the agreement that allows training. If there are several, the node applies the widest."""
-        allowing = (
+        candidates = (
             (bool(share.categories), len(share.withheld), name)
-            for name, share in self._shares(record)
+            for name, share in self._agreed_shares(record)
             if Purpose.RISK_MODEL_TRAINING in self.terms(name).purposes
         )
-        return min(allowing, default=(None,))[-1]
+        return min(candidates, default=(None,))[-1]
 
     def _check_record(self, scan: Scan, document: dict[str, Any]) -> None:
         record = scan.record
@@ -120,17 +121,17 @@ class Selection:
         """Refuses a scan unless the labels that the set would use are classes of the set's table."""
         if not codes:
             return
-        held = self.table.held
+        held_table = self.table.held
         labels = scan.labels
-        if held is None or labels is None:
+        if held_table is None or labels is None:
             detail = "the node does not report what labels mean; upgrade the node"
             raise LeftOutError(Reason.OTHER_TAXONOMY, detail)
         if self.completed:
             labels = self.completed(labels)
-        if held.is_table(labels.table):
+        if held_table.is_table(labels.table):
             # If this version lacks a label, only that image is left out later, as `unknown-label`.
             codes = codes & self.table.classes.keys()
-        if cause := held.difference(labels, codes):
+        if cause := held_table.difference(labels, codes):
             raise LeftOutError(Reason.OTHER_TAXONOMY, cause + remedy(labels.table))
 
     def _check_negative(self, scan: Scan, document: dict[str, Any], *, has_objects: bool) -> None:
@@ -147,7 +148,8 @@ class Selection:
         if not is_stated_clean and (has_objects or state is ReviewState.NONE):
             detail = "the image has no annotation, and goods.irregularities is absent or withheld"
             raise LeftOutError(Reason.NOT_ANNOTATED, detail)
-        # An image that is only stated clean can still show harmless objects with a label, such as pallets.
+        # Trust "no irregularity" only with `--unannotated`: the image can still show harmless objects that
+        # need a label, such as pallets.
         if is_stated_clean and self.unannotated:
             return
         if state is ReviewState.NONE:
@@ -156,7 +158,8 @@ class Selection:
             raise LeftOutError(Reason.UNREVIEWED, "only one person examined the scan; see --unreviewed")
 
     def _view(self, position: int, image: dict[str, Any], annotations: list[dict[str, Any]]) -> View:
-        # Pseudonyms stay at the node. Without `method`, a withheld tool name is not an error.
+        # Remove the authors' pseudonyms. Set `method` only if the tool is known, because the parser would
+        # refuse a tool's annotation whose tool name is withheld.
         anonymous = (
             {**it, "id": None, "image": 0, "author": None, "method": "tool" if it.get("tool") else None}
             for it in annotations
@@ -165,8 +168,8 @@ class Selection:
         ordered = sorted(
             anonymous, key=lambda it: json.dumps([it["label"], it["shape"], it], sort_keys=True)
         )
-        drawn = [{**it, "id": str(n)} for n, it in enumerate(ordered, 1)]
-        line = json.dumps({"images": [{it: image[it] for it in _IMAGE_FIELDS}], "annotations": drawn})
+        shapes = [{**it, "id": str(n)} for n, it in enumerate(ordered, 1)]
+        line = json.dumps({"images": [{it: image[it] for it in _IMAGE_FIELDS}], "annotations": shapes})
         try:
             parsed = from_json(line).annotations
         except AnnotationError as error:
@@ -193,13 +196,13 @@ def _consensus_by_image(
     scan: Scan, document: dict[str, Any], unsettled: set[int]
 ) -> dict[int, list[dict[str, Any]]]:
     """Returns the annotations that the set would use, for each image that has some."""
-    used = set(scan.review.consensus)
+    used_ids = set(scan.review.consensus)
     if scan.review.state is ReviewState.PROPOSED:
-        used.update(key for it in scan.review.objects if not it.settled for key in it.annotations)
+        used_ids.update(key for item in scan.review.objects if not item.settled for key in item.annotations)
     by_image = defaultdict(list)
-    for it in document.get("annotations") or ():
-        if it["id"] in used and it["image"] not in unsettled:
-            by_image[it["image"]].append(it)
+    for item in document.get("annotations") or ():
+        if item["id"] in used_ids and item["image"] not in unsettled:
+            by_image[item["image"]].append(item)
     return dict(by_image)
 
 
@@ -236,6 +239,6 @@ def _check_image(image: dict[str, Any]) -> None:
     if image["format"] not in ("png", "tiff", "jpeg"):
         detail = f"the format is {image['format']}, not png, tiff or jpeg"
         raise LeftOutError(Reason.UNSUPPORTED_FORMAT, detail)
-    # The digest becomes a file name, and a partner's node wrote the record.
+    # Validate the digest, because it becomes a file name and can come from a partner's node.
     if not re.fullmatch("[0-9a-f]{64}", str(image["sha256"])):
         raise LeftOutError(Reason.FILE_MISMATCH, "the record has no valid SHA-256 digest")

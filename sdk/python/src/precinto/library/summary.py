@@ -109,7 +109,7 @@ class Summary:
             self.warnings.append(f"{len(foreign)} files are not part of the set, such as {foreign[0]}")
 
     def failure(self) -> str | None:
-        """Returns the reason for which the manifest was not written."""
+        """Returns the reason why the manifest was not written; `None` on success."""
         if self.written:
             return None
         if self.is_incomplete:
@@ -153,9 +153,9 @@ class Summary:
         if self.images:
             yield "Members: " + ", ".join(f"{member} {n}" for member, n in self.members.items())
         classes = len(self.table.classes)
-        kept = self.images - self.downloaded
+        reused_count = self.images - self.downloaded
         yield f"Classes: {classes} from {self.table}; images without objects: {self.negatives}"
-        yield f"Files: {self.downloaded} downloaded, {kept} kept, {self.removed} removed"
+        yield f"Files: {self.downloaded} downloaded, {reused_count} kept, {self.removed} removed"
         if self.converted:
             yield f"Converted to 8-bit PNG: {self.converted} images"
         if self.left_out:
@@ -176,13 +176,16 @@ class Summary:
 def _cautions(entries: Sequence[Entry]) -> Iterator[str]:
     """Warns of images that would mislead a training or its evaluation."""
     views = [view for it in entries for view in it.views]
-    if deep := sum(it.is_deep and not it.copy for it in views):
+    if deep_count := sum(it.is_deep and not it.copy for it in views):
         yield (
-            f"{deep} images have more than 8 bits, which most loaders, also YOLO's, read too dark or"
+            f"{deep_count} images have more than 8 bits, which most loaders, also YOLO's, read too dark or"
             " clipped; --convert writes 8-bit copies. precinto.training needs none"
         )
-    if unlocated := sum(it.is_unlocated for it in views):
-        yield f"{unlocated} images have a label on the whole image, which teaches a detector no position"
+    if unlocated_count := sum(it.is_unlocated for it in views):
+        yield (
+            f"{unlocated_count} images have a label on the whole image,"
+            " which teaches a detector no position"
+        )
     largest = max(
         Counter(it.consignment for it in entries if it.consignment for _ in it.views).values(), default=0
     )

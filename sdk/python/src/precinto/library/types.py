@@ -14,13 +14,15 @@ class ReviewState(StrEnum):
     """The review state of a scan's annotations."""
 
     NONE = "none"
-    """Nobody has answered, or the owner withholds the annotations."""
+    """Nobody has examined the scan, or the owner withholds the annotations."""
     PROPOSED = "proposed"
-    """One person has answered, with or without shapes, and nobody has reviewed the answer."""
+    """One person has examined the scan, and may have drawn shapes. Nobody has reviewed that work."""
     CONTESTED = "contested"
     """An object has neither a majority nor a decision. This includes objects that only a minority drew."""
     REVIEWED = "reviewed"
-    """The annotators agree, possibly that the scan is empty, or a second person accepted the answer."""
+    """The annotators agree (possibly that the scan is empty), or a second person accepted one annotator's
+    work.
+    """
     ADJUDICATED = "adjudicated"
     """A third person decided what the scan shows."""
 
@@ -33,17 +35,18 @@ class ScanQuestion(TypedDict, total=False):
     threat: str
     """A `Category`, `none` for clean scans, or `unknown` for the other scans without a category."""
     label: str
-    """A label as `ScanOutline.labels` names it."""
+    """A label, written as in `ScanOutline.labels`."""
     scanner: str
     """Maker and model, as in `ScanOutline.scanner`."""
     review: str
     """A `ReviewState`."""
     reference: str
-    """Part of the reference, or of an own scan's file name, in any case."""
+    """Text to find in the reference, ignoring case. For the member's scans, the file name is searched too.
+    """
     answered: bool
-    """Whether the caller has answered the scan."""
+    """Whether the caller has annotated the scan, or marked it as empty."""
     control_result: str
-    """Id of the own control result to which the scan is linked."""
+    """Id of the member's control result to which the scan is linked."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,8 +63,11 @@ class ScanOutline:
     threats: tuple[str, ...]
     scanner: str | None
     labels: tuple[str, ...]
-    """Labels of the annotations that are not rejected. A label that is not a class of an own or common
-    table has its table's name, as in `T1 (pe-sunat/cargo-labels 1)`."""
+    """Labels of the annotations that are not rejected.
+
+    A label that is in neither the member's tables nor a common table is followed by its table's name, as in
+    `T1 (pe-sunat/cargo-labels 1)`.
+    """
     review: ReviewState
     agreed: bool
     """Whether a partner agreed to the annotations on the ledger."""
@@ -94,7 +100,9 @@ class ScanReview:
 
     state: ReviewState
     annotators: int
-    """Number of people who have answered, with or without shapes. The adjudicator is not counted."""
+    """Number of people who have examined the scan, even if they drew nothing. The adjudicator is not
+    counted.
+    """
     overlap: float | None
     """Mean overlap of all objects; `None` with fewer than two annotators."""
     consensus: tuple[str, ...]
@@ -105,12 +113,12 @@ class ScanReview:
     clean: bool = False
     """Whether the scan is known to show no threat."""
     authors: tuple[str, ...] = ()
-    """Pseudonyms of the people who are known to have answered, without the adjudicator."""
+    """Pseudonyms of the people who are known to have examined the scan, except the adjudicator."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ScanTable:
-    """The published version of a label table that a scan's record denoted when it was filed."""
+    """The version of a label table that a scan's record referred to when the record was stored."""
 
     owner: str
     """A member's id, or `common`."""
@@ -128,9 +136,11 @@ class ScanLabels:
     """The labels that a scan's annotations use."""
 
     table: ScanTable | None
-    """`None` if the record names no published table."""
+    """The label table; `None` if the record refers to no published table."""
     meanings: dict[str, str]
-    """A description or an opaque text, by code. Labels share a class if code and meaning are equal."""
+    """Maps each code to its meaning: a description, or else an opaque text. Two labels are the same class
+    if both code and meaning are equal.
+    """
     descriptions: dict[str, str]
     """The descriptions by code, for the labels that have one."""
 
@@ -151,12 +161,12 @@ class TrainingPage:
 
     scans: tuple[Scan, ...]
     excluded: int
-    """Number of this page's records at the node that are not shared for training."""
+    """Number of records that were omitted from this page because they are not shared for training."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LibraryCount:
-    """The size of one group of scans. All fields from `images` on count images."""
+    """The size of one group of scans. `own`, `real`, `staged` and `synthetic` count images."""
 
     name: str
     scans: int
@@ -169,7 +179,7 @@ class LibraryCount:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AnnotatorAgreement:
-    """Agreement in one member's scans that have two or more annotators."""
+    """Agreement between annotators, over those scans of one member that have two or more annotators."""
 
     member: str
     scans: int

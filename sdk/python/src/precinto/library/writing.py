@@ -38,14 +38,14 @@ class LabelWriter:
         for split in SPLITS:
             images = [Image(it.name, it.width, it.height) for it in self._views(split)]
             head = json.dumps(coco_head(images, self.classes)).removesuffix("}")
-            drawn = (
+            annotations = (
                 replace(it, image=position)
-                for position, (_, found) in enumerate(self._annotated(split))
-                for it in found.annotations
+                for position, (_, annotation_set) in enumerate(self._annotated(split))
+                for it in annotation_set.annotations
             )
             with staged(self.root / f"annotations/{split}.json") as path, path.open("w") as file:
                 file.write(f'{head}, "annotations": [')
-                for n, it in enumerate(drawn, 1):
+                for n, it in enumerate(annotations, 1):
                     fields = coco_annotation(n, replace(it, id=str(n)), self.classes, outline=outline)
                     file.write(f"{',' if n > 1 else ''}\n{json.dumps(fields)}")
                 file.write("\n]}\n")
@@ -56,11 +56,13 @@ class LabelWriter:
         for split in SPLITS:
             folder = self.root / "labels" / split
             folder.mkdir(parents=True, exist_ok=True)
-            for view, found in self._annotated(split):
-                (image,) = found.images
-                lines = (yolo_line(it, image, self.classes, outline=outline) for it in found.annotations)
+            for view, annotation_set in self._annotated(split):
+                (image,) = annotation_set.images
+                lines = (
+                    yolo_line(it, image, self.classes, outline=outline) for it in annotation_set.annotations
+                )
                 (folder / f"{view.stem}.txt").write_text("".join(lines), encoding="ascii")
-        # Without `path`, Ultralytics looks beside this file, so the set can be moved.
+        # Omit the key `path`, so that the set can be moved. Ultralytics then looks beside this file.
         data = {
             **{it: f"images/{it}" for it in SPLITS},
             "names": {number: label for label, number in self.classes.items()},
@@ -77,8 +79,8 @@ class LabelWriter:
     def _annotated(self, split: str) -> Iterator[tuple[View, AnnotationSet]]:
         views = self._views(split)
         for view in shown(f"labels of {split}", views, len(views)):
-            found = self.spool.displayed(view)
-            yield view, found.boxes() if self.boxes else found
+            annotation_set = self.spool.displayed(view)
+            yield view, annotation_set.boxes() if self.boxes else annotation_set
 
 
 def write_left_out(root: Path, entries: Iterable[Entry]) -> None:

@@ -1,9 +1,9 @@
 """An administration's own records (docs/using/RECORDS.md).
 
-`Client.control_results`, `Client.reference_data`, and the `records` of `Client.documents`, `Client.tables`
-and `Client.aeo` file, find and show records. `read_table` converts a table's rows to documents.
-`write_export` and `read_export` store and load tables of control results with their types. `python -m
-precinto.records` exports such tables, and imports Parquet files.
+To submit, find and show records, use `Client.control_results`, `Client.reference_data`, or the attribute
+`records` of `Client.documents`, `Client.tables` and `Client.aeo`. `read_table` converts a table's rows to
+documents. `write_export` and `read_export` store and load tables of control results with their types.
+`python -m precinto.records` exports such tables, and imports Parquet files.
 """
 
 from precinto.records.arrival import IncompleteError

@@ -38,7 +38,7 @@ def main(arguments: list[str]) -> int:
         print(f"Interrupted. {AGAIN}" if args.command == "import" else "Interrupted.", file=sys.stderr)
         return 130
     except OSError as error:
-        # pandas has errors of its own that name no file.
+        # An `OSError` from pandas can lack a file name.
         print(f"{error.filename}: {error.strerror}" if error.filename else error, file=sys.stderr)
     return 1
 
@@ -49,17 +49,17 @@ def _verify(args: Namespace) -> int:
         if args.trust
         else Trust.from_genesis(args.genesis.read_bytes())
     )
-    found = compare(args.file, trust)
-    show_problems(found.problems)
-    print(f"{args.file}: {found.rows} rows, {len(found.problems)} mismatches with the ledger")
-    if found.proofs:
-        oldest = min(found.proofs, key=lambda it: it.time)
-        signed = ", ".join(it.member for it in oldest.signed_by)
-        print(f"Signed by {signed}, as of {oldest.time:%Y-%m-%d %H:%M:%S} UTC")
-    epoch = max((it.epoch for it in found.proofs), default=0)
-    for line in (*epoch_lines(epoch), *replacement_lines(*found.proofs), *scope(found)):
+    comparison = compare(args.file, trust)
+    show_problems(comparison.problems)
+    print(f"{args.file}: {comparison.rows} rows, {len(comparison.problems)} mismatches with the ledger")
+    if comparison.proofs:
+        oldest = min(comparison.proofs, key=lambda it: it.time)
+        signers = ", ".join(it.member for it in oldest.signed_by)
+        print(f"Signed by {signers}, as of {oldest.time:%Y-%m-%d %H:%M:%S} UTC")
+    epoch = max((it.epoch for it in comparison.proofs), default=0)
+    for line in (*epoch_lines(epoch), *replacement_lines(*comparison.proofs), *scope(comparison)):
         print(line)
-    return 1 if found.problems else 0
+    return 1 if comparison.problems else 0
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ from precinto.records.progress import status_line
 ARRIVAL_WAIT = 60.0
 """Seconds to wait for missing records by default."""
 PAUSE = 0.25
-"""Shortest pause between two counts, in seconds."""
+"""Shortest pause between two checks for missing records, in seconds."""
 
 
 class IncompleteError(PrecintoError):
@@ -41,16 +41,17 @@ def lost_for_good(lost: Mapping[str, int]) -> str:
 def wait_for_arrival(count_missing: Callable[[], dict[str, int]], seconds: float) -> dict[str, int]:
     """Waits up to `seconds` until no record is missing, and returns the last count.
 
-    A terminal shows the progress; any other standard error gets one line when the wait begins.
+    If standard error is a terminal, it shows the progress. Otherwise one line is printed when the wait
+    begins.
     """
-    began = time.monotonic()
+    started_at = time.monotonic()
     missing = count_missing()
     # A count scans the ledger, so a node that counts slowly is asked less often.
-    pause = max(PAUSE, time.monotonic() - began)
+    pause = max(PAUSE, time.monotonic() - started_at)
     if missing and seconds > 0 and not sys.stderr.isatty():
         print(f"Waiting up to {seconds:g} s; {still_to_come(missing)}", file=sys.stderr)
-    while missing and (left := began + seconds - time.monotonic()) > 0:
-        with status_line(f"Waiting up to {left:.0f} s; {still_to_come(missing)}"):
-            time.sleep(min(pause, left))
+    while missing and (remaining := started_at + seconds - time.monotonic()) > 0:
+        with status_line(f"Waiting up to {remaining:.0f} s; {still_to_come(missing)}"):
+            time.sleep(min(pause, remaining))
             missing = count_missing()
     return missing

@@ -1,4 +1,4 @@
-"""Files, finds, shows and withdraws the records at a node."""
+"""Submits, finds, shows and withdraws the records at a node."""
 
 from __future__ import annotations
 
@@ -128,29 +128,31 @@ class Records(Generic[R]):
             return missing
 
         missing = await_records()
-        found: dict[tuple[str, str], R] = {}
+        by_key: dict[tuple[str, str], R] = {}
         pages = 0
         excluded = 0
         # Send `withdrawn` only where it has an effect. Older nodes and searches by purpose refuse it.
-        filters_findings = any(question.get(it) for it in _FINDING_FILTERS)
-        include = withdrawn and filters_findings and not incremental and not question.get("purpose")
-        for pages, page in enumerate(self._pages(question, withdrawn=include or None), 1):
+        filters_findings = any(question.get(item) for item in _FINDING_FILTERS)
+        include_withdrawn = (
+            withdrawn and filters_findings and not incremental and not question.get("purpose")
+        )
+        for pages, page in enumerate(self._pages(question, withdrawn=include_withdrawn or None), 1):
             if pages == 1:
                 resume = read(str, page.get("resume"))
             excluded += page.get("excluded", 0)
-            found |= {(it.member, it.id): it for it in map(self._read, page["records"])}
+            by_key |= {(item.member, item.id): item for item in map(self._read, page["records"])}
         if pages > 1 and not incremental:
-            # A corrected record can move to a page that was already read, and is not listed until the new
-            # version arrives.
+            # Fetch the changes since the first page. A corrected record can move to a page that was already
+            # read, and is not listed until its new version arrives.
             missing = await_records()
             question["changed_since"] = resume
-            for it in self.find(**question):
-                if it.document is None:
-                    found.pop((it.member, it.id), None)
+            for item in self.find(**question):
+                if item.document is None:
+                    by_key.pop((item.member, item.id), None)
                 else:
-                    found[it.member, it.id] = it
-        records = tuple(it for it in found.values() if withdrawn or incremental or not it.withdrawn)
-        left_out = len(found) - len(records)
+                    by_key[item.member, item.id] = item
+        records = tuple(item for item in by_key.values() if withdrawn or incremental or not item.withdrawn)
+        left_out = len(by_key) - len(records)
         return Listing(
             records=records,
             resume=resume,
@@ -165,7 +167,7 @@ class Records(Generic[R]):
         return read(Coverage, self._transport.get(*self._path, "coverage", query={"purpose": purpose}))
 
     def holders(self, id: str) -> list[Holder]:
-        """Lists the partners' nodes that received an own record, with the reads that they reported."""
+        """Lists the partners' nodes that received a record of this member, with their reported reads."""
         return [read(Holder, it) for it in self._transport.get(*self._path, id, "holders")["holders"]]
 
     def access_report(self, transaction: str) -> AccessReport:
@@ -186,12 +188,12 @@ class Records(Generic[R]):
     def document_of(self, outline: Record, *, purpose: str | None = None) -> dict[str, Any] | None:
         """Reads the document of an outline; returns `None` if the record has changed or gone meanwhile."""
         try:
-            shown = self.show(outline.id, member=outline.member, purpose=purpose)
+            current = self.show(outline.id, member=outline.member, purpose=purpose)
         except PrecintoError as error:
             if error.code != "unknown-record":
                 raise
             return None
-        return shown.document if shown.version == outline.version else None
+        return current.document if current.version == outline.version else None
 
     def history(self, id: str, *, member: str | None = None) -> Iterator[Version]:
         """Yields all versions of a record, the oldest first, with their authors and changes."""
@@ -218,14 +220,14 @@ class Records(Generic[R]):
         Each bundle has all versions of up to 1000 records: see `precinto.verify`. It proves the newest
         state that members have signed, which may lack a record that was just filed.
         """
-        named = ({"member": member, "id": record_id} for member, record_id in dict.fromkeys(records))
-        while batch := list(islice(named, MAX_OUTLINE)):
+        keys = ({"member": member, "id": record_id} for member, record_id in dict.fromkeys(records))
+        while batch := list(islice(keys, MAX_OUTLINE)):
             yield self._transport.ask_bytes(*self._path, "proof", form={"records": batch})
 
     def preview(self, content: bytes, *, mapping: Mapping[str, Any] | None = None) -> Preview:
-        """Validates a table of up to 32 MiB at the node, without filing it (docs/using/IMPORT.md).
+        """Validates a table of up to 32 MiB at the node, and stores nothing (docs/using/IMPORT.md).
 
-        `mapping` has the keys of a mapping file. File the documents of control results with
+        `mapping` has the keys of a mapping file. To submit the resulting control results, call
         `file_each(..., complete=True)`.
         """
         return request_preview(self._transport, self._path[-1], content, mapping=dict(mapping or {}))
@@ -238,16 +240,17 @@ class Records(Generic[R]):
         wait: float | None = WAIT,
         follows: Iterable[int | None] | None = None,
     ) -> list[Filing]:
-        """Files or only validates any number of documents, and returns the result of each, in order.
+        """Stores and notarizes any number of documents, and returns the result of each, in order.
 
-        A document with a known `reference` becomes a new version of that record. Filing the same document
-        again changes nothing, so file all documents again after an interruption. Different documents with
+        A document with a known `reference` becomes a new version of that record. Sending the same document
+        again changes nothing, so send all documents again after an interruption. Different documents with
         one reference are all refused. `BatchMode.STRICT` applies to each request of up to 250 documents
-        separately. To file nothing unless all are valid, run `BatchMode.CHECK` first.
+        separately. To store nothing unless all are valid, first run `BatchMode.CHECK`, which only
+        validates.
 
-        `follows` has, for each document, the version on which it is based: 0 if the record must be new,
-        `None` for any version. The node refuses a document with `not-newest` if the record has changed, and
-        with `earlier-version` if the document names no version and repeats a replaced one.
+        `follows` lists the version on which each document is based: 0 if the record must be new, `None` for
+        any version. The node refuses a document with `not-newest` if the record has changed. Without a
+        version, a document that repeats a replaced version is refused with `earlier-version`.
         """
         return list(self.file_each(list(documents), mode=mode, wait=wait, follows=follows))
 
@@ -260,7 +263,7 @@ class Records(Generic[R]):
         complete: bool = False,
         follows: Iterable[int | None] | None = None,
     ) -> Iterator[Filing]:
-        """Files documents like `file`, and yields the results as the responses arrive.
+        """Works like `file`, but yields the results as the responses arrive.
 
         With `complete`, the node fills in `entered` and `author.pseudonym` where a control result omits
         them. Prefer a list to an iterator. If an iterator has two different documents with the same
@@ -269,16 +272,16 @@ class Records(Generic[R]):
 
         def send(batch: bytes, versions: list[int | None]) -> list[Filing]:
             body = b'"mode":"%s","records":[%s]' % (mode.encode(), batch)
-            # Nodes of earlier releases refuse the field.
+            # Send `follows` only if needed, because nodes of earlier releases refuse the field.
             if any(it is not None for it in versions):
                 body += b',"follows":%s' % json.dumps(versions).encode()
             post = self._transport.check if mode is BatchMode.CHECK else self._transport.write
-            answer = post(
+            response = post(
                 *self._path,
                 query={**wait_query(wait), "complete": "true" if complete else None},
                 body=("application/json", b"{%s}" % body),
             )
-            return [read(Filing, it) for it in answer["results"]]
+            return [read(Filing, it) for it in response["results"]]
 
         def results() -> Iterator[Filing]:
             sent = without_rivals(self._path[-1], documents, rivals)
@@ -304,8 +307,8 @@ class Records(Generic[R]):
         `reason` is a `WithdrawalReason`. Raises `not-newest` if `follows` is not the newest version.
         """
         form = to_form({"reason": reason, "follows": follows})
-        answer = self._transport.write(*self._path, id, "withdraw", form=form, query=wait_query(wait))
-        return read(Filing, answer)
+        response = self._transport.write(*self._path, id, "withdraw", form=form, query=wait_query(wait))
+        return read(Filing, response)
 
     def pending(self) -> Iterator[Pending]:
         """Yields the proposals that await four-eyes approval (the node's setting `records.approval`)."""
@@ -320,14 +323,14 @@ class Records(Generic[R]):
     def approve(self, proposals: Iterable[Pending], *, wait: float | None = WAIT) -> list[Filing]:
         """Approves up to 1000 proposals of other people (role `supervisor`)."""
         form = {"proposals": [{"id": it.id, "proposal": it.proposal} for it in proposals]}
-        answer = self._transport.write(*self._path, "approve", form=form, query=wait_query(wait))
-        return [read(Filing, it) for it in answer["results"]]
+        response = self._transport.write(*self._path, "approve", form=form, query=wait_query(wait))
+        return [read(Filing, it) for it in response["results"]]
 
     def _pages(
         self, question: RecordQuestion, *, outline: bool = False, withdrawn: bool | None = None
     ) -> Iterator[Any]:
         page_options = {"limit": MAX_OUTLINE, "outline": "true"} if outline else {"limit": MAX_PAGE}
-        query = {**page_options, **_terms(question)}
+        query = {**page_options, **_query_parameters(question)}
         if withdrawn is not None:
             query["withdrawn"] = "true" if withdrawn else "false"
         while True:
@@ -337,8 +340,8 @@ class Records(Generic[R]):
                 return
             query["cursor"] = page["next"]
 
-    def _read(self, answer: Any) -> R:
-        return read_record(self._shape, answer)
+    def _read(self, response: Any) -> R:
+        return read_record(self._shape, response)
 
 
 def read_record(shape: type[R], answer: Any) -> R:
@@ -360,8 +363,9 @@ class ControlResults(Records[ControlResult]):
     def left_out_of_rates(self, *, wait: float = ARRIVAL_WAIT) -> dict[str, int]:
         """Counts, by partner, the results that must be excluded from hit rates.
 
-        An agreement with categories delivers findings without the clean controls, so their hit rate would
-        be 100 %. The call waits up to `wait` seconds for a node that is still counting after its start.
+        An agreement that is limited to certain categories of irregularities shares no clean controls, so
+        the hit rate of its results would be 100 %. The call waits up to `wait` seconds for a node that is
+        still counting after its start.
         """
         deadline = time.monotonic() + wait
         query = {"hit_rates": "false"}
@@ -403,7 +407,7 @@ class ControlResults(Records[ControlResult]):
         return frame
 
 
-def _terms(question: RecordQuestion) -> dict[str, Any]:
+def _query_parameters(question: RecordQuestion) -> dict[str, Any]:
     terms = to_form(question)
     if "identifier" in terms:
         terms["identifier"] = " ".join(terms["identifier"])

@@ -28,7 +28,9 @@ Kind = str | Choice
 Types are names, so that a CSV table can be verified without pandas.
 """
 Cell = Callable[[Callable[[], object]], object]
-"""A hook that receives the function that computes a cell, and returns the cell."""
+"""A hook around the computation of each cell. It is passed a function that computes the value, and returns
+the value to use.
+"""
 
 TIME = "datetime64[ms, UTC]"
 DATE = "datetime64[s]"
@@ -38,7 +40,7 @@ _SEVERITIES = ("minor", "major", "serious")
 _SEVERITY = Choice(_SEVERITIES, ordered=True)
 _VERDICT = Choice(["right", "wrong"])
 _ROLES = ("importer", "exporter", "declarant", "seller", "buyer", "carrier", "courier")
-_CHECKED = (
+_CHECKED_FIELDS = (
     "hs",
     "national_code",
     "description",
@@ -69,32 +71,32 @@ _Columns = dict[str, tuple[Kind, _Value]]
 """Type and value of each column, by name."""
 
 
-def _at(fields: Any, path: str) -> Any:
+def _value_at(fields: Any, path: str) -> Any:
     for name in path.split("/"):
         fields = None if fields is None else fields.get(name)
     return fields
 
 
-def _entries(row: _Source, path: str, **having: object) -> list[Any]:
+def _entries(row: _Source, path: str, **required: object) -> list[Any]:
     """Returns the entries of a list in the document whose fields have the specified values."""
-    entries: list[Any] = _at(row.document, path) or []
-    for name, value in having.items():
+    entries: list[Any] = _value_at(row.document, path) or []
+    for name, value in required.items():
         entries = [it for it in entries if it and it.get(name) == value]
     return entries
 
 
-def _of_line(row: _Source, path: str, field: str) -> list[Any]:
-    """Returns a field of the entries that name the row's line."""
-    number = _at(row.line, "line")
-    return [_at(it, field) for it in _entries(row, path, line=number)] if number else []
+def _values_for_line(row: _Source, path: str, field: str) -> list[Any]:
+    """Returns `field` of each entry at `path` that refers to the row's declaration line."""
+    number = _value_at(row.line, "line")
+    return [_value_at(it, field) for it in _entries(row, path, line=number)] if number else []
 
 
-def _commas(words: Iterable[str | None]) -> str | None:
+def _join_with_commas(words: Iterable[str | None]) -> str | None:
     return ",".join(word for word in words if word) or None
 
 
 def _distinct(words: Iterable[str | None]) -> str | None:
-    return _commas(dict.fromkeys(words))
+    return _join_with_commas(dict.fromkeys(words))
 
 
 def _highest(severities: Iterable[str | None]) -> str | None:
@@ -102,19 +104,19 @@ def _highest(severities: Iterable[str | None]) -> str | None:
 
 
 def _field(path: str, kind: Kind = TEXT) -> tuple[Kind, _Value]:
-    return kind, lambda row: _at(row.document, path)
+    return kind, lambda row: _value_at(row.document, path)
 
 
 def _line_field(path: str, kind: Kind = TEXT) -> tuple[Kind, _Value]:
-    return kind, lambda row: _at(row.line, path)
+    return kind, lambda row: _value_at(row.line, path)
 
 
 def _codes(path: str) -> tuple[Kind, _Value]:
-    return TEXT, lambda row: _commas(_entries(row, path))
+    return TEXT, lambda row: _join_with_commas(_entries(row, path))
 
 
 def _time(path: str) -> tuple[Kind, _Value]:
-    return TIME, lambda row: (it := _at(row.document, path)) and _parse_time(it).astimezone(UTC)
+    return TIME, lambda row: (it := _value_at(row.document, path)) and _parse_time(it).astimezone(UTC)
 
 
 def _parse_time(text: str) -> datetime:
@@ -128,11 +130,11 @@ def _identifiers(scheme: str) -> tuple[Kind, _Value]:
     )
 
 
-def _parallel(path: str, field: str, **having: object) -> tuple[Kind, _Value]:
+def _list_column(path: str, field: str, **required: object) -> tuple[Kind, _Value]:
     """A column with one item per list entry, so that the columns of a list match by position."""
 
     def value(row: _Source) -> str | None:
-        items = [str(_at(it, field) or "") for it in _entries(row, path, **having)]
+        items = [str(_value_at(it, field) or "") for it in _entries(row, path, **required)]
         if not any(items):
             return None
         return "|".join([it.replace("\\", "\\\\").replace("|", "\\|") for it in items])
@@ -142,7 +144,7 @@ def _parallel(path: str, field: str, **having: object) -> tuple[Kind, _Value]:
 
 def _verdict(field: str) -> tuple[Kind, _Value]:
     path = f"checked/{field}/verdict"
-    return _VERDICT, lambda row: None if (it := _at(row.line, path)) == "not-checked" else it
+    return _VERDICT, lambda row: None if (it := _value_at(row.line, path)) == "not-checked" else it
 
 
 def _is_labelled(row: _Source) -> bool:
@@ -172,7 +174,7 @@ _RESULT: _Columns = {
     **{f"category_{it.value}": _category(it) for it in Category},
     "irregularities": (
         TEXT,
-        lambda row: _distinct(_at(it, "type") for it in _entries(row, "irregularities")),
+        lambda row: _distinct(_value_at(it, "type") for it in _entries(row, "irregularities")),
     ),
     **{it: _identifiers(it) for it in ("container", "mrn", "ucr", "parcel")},
     "reference": _field("reference"),
@@ -208,51 +210,56 @@ _LINE: _Columns = {
     "net_mass": _line_field("net_mass"),
     "value": _line_field("value/amount"),
     "currency": _line_field("value/currency"),
-    **{f"{it}_verdict": _verdict(it) for it in _CHECKED},
-    **{f"{it}_found": _line_field(f"checked/{it}/found") for it in _CHECKED},
-    "line_irregularities": (TEXT, lambda row: _distinct(_of_line(row, "irregularities", "type"))),
+    **{f"{it}_verdict": _verdict(it) for it in _CHECKED_FIELDS},
+    **{f"{it}_found": _line_field(f"checked/{it}/found") for it in _CHECKED_FIELDS},
+    "line_irregularities": (TEXT, lambda row: _distinct(_values_for_line(row, "irregularities", "type"))),
 }
 
 _RESULT_DETAILS: _Columns = {
     "usable": ("bool", lambda row: row.result.document is not None and row.result.withdrawn is None),
-    "agreements": (TEXT, lambda row: row.result.sharing and _commas(row.result.sharing.agreements)),
-    "purposes": (TEXT, lambda row: row.result.sharing and _commas(row.result.sharing.purposes)),
+    "agreements": (
+        TEXT,
+        lambda row: row.result.sharing and _join_with_commas(row.result.sharing.agreements),
+    ),
+    "purposes": (TEXT, lambda row: row.result.sharing and _join_with_commas(row.result.sharing.purposes)),
     "keep_until": (TIME, lambda row: row.result.sharing and row.result.sharing.keep_until),
     "controlled_day": (DATE, lambda row: (it := row.document.get("controlled")) and _parse_time(it).date()),
     "controlled_local": _field("controlled"),
     "chapter": (TEXT, lambda row: f"{row.result.chapter:02}" if row.result.chapter else None),
     "via": _codes("route/via"),
     **{
-        name: _parallel("operators", field, role=role)
+        name: _list_column("operators", field, role=role)
         for role in _ROLES
         for name, field in ((role, "value"), (f"{role}_scheme", "scheme"))
     },
-    "suspicion_type": _parallel("selection/suspicions", "type"),
-    "suspicion_line": _parallel("selection/suspicions", "line"),
-    "suspicion_verdict": _parallel("selection/suspicions", "verdict"),
+    "suspicion_type": _list_column("selection/suspicions", "type"),
+    "suspicion_line": _list_column("selection/suspicions", "line"),
+    "suspicion_verdict": _list_column("selection/suspicions", "verdict"),
     "controls": _codes("controls"),
     "seals": _field("seals", Choice(["intact", "broken", "missing", "none-expected"])),
     "severity": (
         _SEVERITY,
-        lambda row: _highest(_at(it, "severity") for it in _entries(row, "irregularities")),
+        lambda row: _highest(_value_at(it, "severity") for it in _entries(row, "irregularities")),
     ),
     **{
-        f"irregularity_{it}": _parallel("irregularities", it)
+        f"irregularity_{it}": _list_column("irregularities", it)
         for it in ("type", "severity", "national_code", "line", "goods", "hs")
     },
-    "irregularity_quantity": _parallel("irregularities", "quantity/amount"),
-    "irregularity_unit": _parallel("irregularities", "quantity/unit"),
-    "drug": _parallel("irregularities", "drug/type"),
-    **{f"drug_{it}": _parallel("irregularities", f"drug/{it}") for it in ("form", "purity", "packaging")},
-    "concealment": _parallel("irregularities", "concealment"),
+    "irregularity_quantity": _list_column("irregularities", "quantity/amount"),
+    "irregularity_unit": _list_column("irregularities", "quantity/unit"),
+    "drug": _list_column("irregularities", "drug/type"),
+    **{
+        f"drug_{it}": _list_column("irregularities", f"drug/{it}") for it in ("form", "purity", "packaging")
+    },
+    "concealment": _list_column("irregularities", "concealment"),
     "measures": _codes("measures"),
     "author": _field("author/pseudonym"),
 }
-"""Columns of a result that follow `_LINE`."""
+"""Per-result columns that come after the columns of `_LINE`."""
 
 _LINE_DETAILS: _Columns = {
-    "line_severity": (_SEVERITY, lambda row: _highest(_of_line(row, "irregularities", "severity"))),
-    "line_suspicions": (TEXT, lambda row: _distinct(_of_line(row, "selection/suspicions", "type"))),
+    "line_severity": (_SEVERITY, lambda row: _highest(_values_for_line(row, "irregularities", "severity"))),
+    "line_suspicions": (TEXT, lambda row: _distinct(_values_for_line(row, "selection/suspicions", "type"))),
 }
 
 
@@ -270,7 +277,7 @@ LEDGER = (
     ),
     *(f"category_{it.value}" for it in Category),
 )
-"""Columns whose values follow from the ledger entry alone."""
+"""Columns whose values depend only on the ledger entry."""
 AMOUNTS = ("score", "recovered", "quantity", "net_mass", "value", "net_mass_found")
 """Columns whose text is one decimal number."""
 TERMS = ("partial", "usable", "agreements", "purposes", "keep_until")
@@ -302,14 +309,14 @@ def rows(result: ControlResult, *, lines: bool, cell: Cell | None = None) -> Ite
 
     document = {} if result.document is None else result.document
     if result.withdrawn:
-        # An allow-list, so that no present or future column can show a withdrawn label.
+        # Keep only the reference, so that no present or future column can show withdrawn data.
         document = {"reference": document.get("reference")}
     result_source = _Source(result, document)
-    first = values(_RESULT, result_source)
+    leading_cells = values(_RESULT, result_source)
     details = values(_RESULT_DETAILS, result_source)
     if not lines:
-        yield (*first, *details)
+        yield (*leading_cells, *details)
         return
     for line in document.get("lines") or [None]:
         row = _Source(result, document, line)
-        yield (*first, *values(_LINE, row), *details, *values(_LINE_DETAILS, row))
+        yield (*leading_cells, *values(_LINE, row), *details, *values(_LINE_DETAILS, row))

@@ -48,7 +48,7 @@ _Cells = Mapping[str, object]
 
 @dataclass(frozen=True, slots=True)
 class Notarized:
-    """The values of `COMPARED` for a version of a record. Kept for callers of earlier releases."""
+    """The commitment, transaction and finding of a record version. Kept for callers of earlier releases."""
 
     commitment: str
     transaction: str
@@ -71,7 +71,7 @@ class Compared:
 
     rows: int
     problems: tuple[str, ...]
-    """One for each row that differs, and one for each result with missing rows."""
+    """One message for each row that differs, and one for each result with missing rows."""
     proofs: tuple[Proof, ...]
     columns: tuple[str, ...] = ()
     """The table's columns."""
@@ -106,10 +106,10 @@ def compare(table: Path, trust: Trust) -> Compared:
         if name not in names:
             raise TableError(f"{table}: the column {name} is missing, and verification needs it")
     by_record: dict[_Key, list[tuple[int, Sequence[object]]]] = defaultdict(list)
-    member = names.index("member")
+    member_column = names.index("member")
     id_column = names.index("id")
     for number, cells in rows:
-        by_record[str(cells[member]), str(cells[id_column])].append((number, cells))
+        by_record[str(cells[member_column]), str(cells[id_column])].append((number, cells))
     history = _history(proofs)
     for key in dict.fromkeys((*by_record, *history, *check.exported)):
         numbered = [(n, dict(zip(names, it, strict=True))) for n, it in by_record.get(key, ())]
@@ -135,13 +135,15 @@ def scope(found: Compared) -> Iterator[str]:
     if found.removed:
         yield f"Exported columns that the table does not have: {_names(found.removed)}"
     yield "Not checked: that the export had every result that matched its filters"
-    for it in found.unchecked:
-        rows = "all rows" if len(it.rows) == found.rows else _ranges(it.rows)
-        others = [name for name in found.columns if name not in it.columns]
-        named = (
-            f"all columns except {_names(others)}" if len(others) < len(it.columns) else _names(it.columns)
+    for unchecked in found.unchecked:
+        rows = "all rows" if len(unchecked.rows) == found.rows else _ranges(unchecked.rows)
+        others = [name for name in found.columns if name not in unchecked.columns]
+        column_text = (
+            f"all columns except {_names(others)}"
+            if len(others) < len(unchecked.columns)
+            else _names(unchecked.columns)
         )
-        yield f"Not checked in {rows} ({it.reason}): {named}"
+        yield f"Not checked in {rows} ({unchecked.reason}): {column_text}"
     if not found.unchecked and not found.problems:
         yield "Every column was checked in every row"
 
@@ -213,7 +215,7 @@ class _Check:
         if not rows:
             self.missing.append(f"{name}: the table has no row for this result")
             return
-        result = history.get(exported.version) if exported else _named_version(history, rows)
+        result = history.get(exported.version) if exported else _version_of_rows(history, rows)
         if result is None or (self.manifest and not exported):
             problem = (
                 f"the manifest does not list {name}"
@@ -229,11 +231,11 @@ class _Check:
         seen: dict[object, int] = {}
         matched = 0
         for number, cells in rows:
-            line = _value(cells["line"], "Int64") if self.lines else None
+            line = _parse_cell(cells["line"], "Int64") if self.lines else None
             # An agreement can withhold the line numbers; then only the count shows a repeated row.
-            numbered = line is not None or not self.lines or expected.common is None
+            is_identifiable = line is not None or not self.lines or expected.common is None
             proven = expected.common or expected.by_line.get(line)
-            if numbered and seen.setdefault(line, number) != number:
+            if is_identifiable and seen.setdefault(line, number) != number:
                 self.problems[number] = f"repeats row {seen[line]}"
             elif proven is None:
                 self.problems[number] = f"line {_text(cells['line'])} does not exist in {name}"
@@ -241,7 +243,7 @@ class _Check:
                 self.problems[number] = f"the export had only {expected.count} rows of {name}"
             else:
                 matched += 1
-                self._row(number, cells, proven)
+                self._compare_row(number, cells, proven)
             if result.version < max(history):
                 self.superseded.append(number)
         if lines := [_text(it) for it in expected.by_line if it is not None and it not in seen]:
@@ -251,9 +253,9 @@ class _Check:
 
     def _expected(self, result: ControlResult, exported: Exported | None) -> _ExpectedRows:
         if exported and exported.disclosure is not None:
-            shown = verify_disclosure(exported.disclosure, result.commitment)
-            found = disclosed_rows(result, shown, lines=self.lines)
-            rows = [dict(zip(self.kinds, it, strict=True)) for it in found]
+            disclosure = verify_disclosure(exported.disclosure, result.commitment)
+            row_values = disclosed_rows(result, disclosure, lines=self.lines)
+            rows = [dict(zip(self.kinds, it, strict=True)) for it in row_values]
             return _ExpectedRows(len(rows), by_line={_plain(it.get("line")): it for it in rows})
         cells = dict(zip(self.kinds, next(columns.rows(result, lines=self.lines)), strict=True))
         if exported and result.withdrawn:
@@ -264,13 +266,13 @@ class _Check:
             exported.rows if exported else None, common={it: cells[it] for it in columns.LEDGER}
         )
 
-    def _row(self, number: int, cells: _Cells, proven: _Cells) -> None:
+    def _compare_row(self, number: int, cells: _Cells, proven: _Cells) -> None:
         differences = []
         for name, cell in cells.items():
             if name not in proven:
                 reason = _ADDED if name not in self.kinds else _UNDISCLOSED if self.manifest else _FORMAT_1
                 self._skip(_CAUSE if name == columns.CAUSE else reason, name, number)
-            elif _value(cell, self.kinds[name]) != (value := _plain(proven[name])):
+            elif _parse_cell(cell, self.kinds[name]) != (value := _plain(proven[name])):
                 source = "the ledger has" if name in columns.LEDGER else "the proofs have"
                 differences.append(f"{name} is {_text(cell)}, but {source} {_text(value)}")
             elif isinstance(proven[name], Unproven):
@@ -284,15 +286,15 @@ class _Check:
         numbers.add(number)
 
 
-def _named_version(
+def _version_of_rows(
     history: Mapping[int, ControlResult], rows: Sequence[tuple[int, _Cells]]
 ) -> ControlResult | None:
-    """Returns the first proven version that one of the rows names."""
-    named = (_value(cells["version"], "int64") for _, cells in rows)
-    return next((history[it] for it in named if isinstance(it, int) and it in history), None)
+    """Returns the first version in the rows' column `version` that the proofs cover."""
+    version_numbers = (_parse_cell(cells["version"], "int64") for _, cells in rows)
+    return next((history[it] for it in version_numbers if isinstance(it, int) and it in history), None)
 
 
-def _value(cell: object, kind: columns.Kind) -> object:
+def _parse_cell(cell: object, kind: columns.Kind) -> object:
     """Parses a cell. If the cell has the wrong type, returns a unique object that equals no value."""
     try:
         return typed(cell, kind)
@@ -323,6 +325,8 @@ def _names(names: Iterable[str]) -> str:
 def _ranges(numbers: Sequence[int]) -> str:
     """Returns ascending row numbers as `rows 2-5, 9`."""
     runs = [[n for _, n in run] for _, run in groupby(enumerate(numbers), lambda it: it[1] - it[0])]
-    shown = ", ".join(f"{it[0]}-{it[-1]}" if len(it) > 1 else str(it[0]) for it in runs[:_MAX_RANGES])
-    more = sum(map(len, runs[_MAX_RANGES:]))
-    return f"{'rows' if len(numbers) > 1 else 'row'} {shown}" + (f" and {more} more" if more else "")
+    range_text = ", ".join(f"{it[0]}-{it[-1]}" if len(it) > 1 else str(it[0]) for it in runs[:_MAX_RANGES])
+    omitted_count = sum(map(len, runs[_MAX_RANGES:]))
+    return f"{'rows' if len(numbers) > 1 else 'row'} {range_text}" + (
+        f" and {omitted_count} more" if omitted_count else ""
+    )

@@ -20,7 +20,7 @@ from precinto.records.types import ControlResult
 from precinto.verify import Disclosure, ProofError
 
 _AFTER_ALL = "0"
-"""Sorts after every pointer, because `0` follows `/`."""
+"""A sentinel that sorts after every pointer, because `0` comes after `/` in ASCII."""
 
 
 @dataclass(slots=True)
@@ -130,19 +130,19 @@ class _Gaps:
         return self._indexes[after] - self._indexes[after - 1] > 1
 
 
-def _document(shown: Disclosure) -> Any:
+def _document(disclosure: Disclosure) -> Any:
     root: dict[str, Any] = {}
-    for pointer, value in shown.fields.items():
+    for pointer, value in disclosure.fields.items():
         *parents, last = pointer.split("/")[1:]
-        at = root
+        parent = root
         for name in parents:
-            at = at.setdefault(name, {})
-        at[last] = value
+            parent = parent.setdefault(name, {})
+        parent[last] = value
     return _with_lists("", root)
 
 
 def _with_lists(pointer: str, value: Any) -> Any:
-    """Turns objects whose names are numbers into lists."""
+    """Converts each object whose keys are all numbers into a list."""
     if not value or not isinstance(value, dict):
         return value
     members = {name: _with_lists(f"{pointer}/{name}", it) for name, it in value.items()}

@@ -41,18 +41,19 @@ def export(client: Client, asked: Namespace) -> int:
     if asked.changed_since is not None:
         notes.append(CHANGES_ONLY)
     if asked.records:
-        # An import would file a partner's result as the member's own.
+        # Export only the member's results, because importing the table would store a partner's results as
+        # the member's.
         question["member"] = client.status().member
     if asked.state:
         status = client.status()
-        named = {"channel": status.channel, "node": status.node, **question}
-        scope = {name: str(value) for name, value in named.items()}
-        before = load_state(asked.state, scope)
-        if before and before.delivered is None:
+        scope_values = {"channel": status.channel, "node": status.node, **question}
+        scope = {name: str(value) for name, value in scope_values.items()}
+        previous_state = load_state(asked.state, scope)
+        if previous_state and previous_state.delivered is None:
             notes.append(UPGRADE_NOTE)
     options = {"withdrawn": asked.withdrawn, "wait": asked.wait, "allow_incomplete": asked.allow_incomplete}
     with watching() as outage:
-        pulled = pull(client, question, before, **options) if asked.state else None
+        pulled = pull(client, question, previous_state, **options) if asked.state else None
         listing = pulled.listing if pulled else results.collect(**options, **question)
     frame = _table(asked, listing, pulled, notes)
     if asked.proofs and listing.records:
@@ -60,9 +61,9 @@ def export(client: Client, asked: Namespace) -> int:
         wait_until_signed(results, (newest.member, newest.id), newest.recorded)
     manifest = None
     if asked.proofs:
-        own = client.status().member
-        manifest = fetch_manifest(results, listing.records, member=own, lines=asked.lines)
-        notes += _proof_notes(manifest, own, folder_of(asked.file))
+        own_member = client.status().member
+        manifest = fetch_manifest(results, listing.records, member=own_member, lines=asked.lines)
+        notes += _proof_notes(manifest, own_member, folder_of(asked.file))
     # Files are replaced in reverse order: the state advances only after the table is in place.
     with ExitStack() as files:
         if pulled:
@@ -82,52 +83,55 @@ def export(client: Client, asked: Namespace) -> int:
 
 
 def _table(
-    asked: Namespace, listing: Listing[ControlResult], pulled: Pull | None, notes: list[str]
+    args: Namespace, listing: Listing[ControlResult], pulled: Pull | None, notes: list[str]
 ) -> pd.DataFrame:
     """Returns the table of a listing, and adds a note on omitted results."""
     from precinto.frames import control_results_frame  # noqa: PLC0415, pandas is optional
 
-    if asked.records:
+    if args.records:
         documents = [it.document for it in listing.records if it.document and not it.withdrawn]
         if omitted := len(listing.records) - len(documents):
             notes.append(f"Omitted: {omitted} results that are withdrawn or have no document at this node.")
         return records_frame(documents)
-    frame = control_results_frame(listing.records, lines=asked.lines)
+    frame = control_results_frame(listing.records, lines=args.lines)
     if pulled:
         frame[CAUSE] = (frame["member"] + "/" + frame["id"]).map(pulled.causes).astype("string")
     return frame
 
 
-def _check_output(asked: Namespace) -> None:
-    """Fails before any record is read, because reads are reported to the records' owners."""
-    suffix = asked.file.suffix.lower()
+def _check_output(args: Namespace) -> None:
+    """Checks that the output can be written.
+
+    Runs before any record is read, because each read is reported to the record's owner.
+    """
+    suffix = args.file.suffix.lower()
     extra = "xlsx" if suffix == ".xlsx" else "parquet"
     for package in ("pandas", *{".parquet": ["pyarrow"], ".xlsx": ["xlsxwriter"]}.get(suffix, ())):
         if find_spec(package) is None:
             raise TableError(f"writing tables requires {package}: pip install 'precinto[{extra}]'")
-    for path in filter(None, (asked.file, asked.state)):
+    for path in filter(None, (args.file, args.state)):
         if not path.parent.is_dir():
             raise TableError(f"{path}: the directory {path.parent} does not exist")
         if path.is_dir():
             raise TableError(f"{path}: is a directory")
-    if asked.state and asked.file.exists():
+    if args.state and args.file.exists():
         raise TableError(
-            f"{asked.file}: the file exists, and may hold changes that no later pull repeats."
+            f"{args.file}: the file exists, and may hold changes that no later pull repeats."
             " With --state, use a new name for each table, or delete the table after loading it."
         )
 
 
-def _proof_notes(manifest: Manifest, own: str, folder: Path) -> list[str]:
+def _proof_notes(manifest: Manifest, own_member: str, folder: Path) -> list[str]:
     """Returns notes on the private content of the proofs, and on the results that they cover in part."""
     notes = []
-    if disclosed := sum(1 for it in manifest.results if it.disclosure):
+    if disclosed_count := sum(1 for it in manifest.results if it.disclosure):
         notes.append(
-            f"{folder / MANIFEST} has the exported fields of {disclosed} private records:"
+            f"{folder / MANIFEST} has the exported fields of {disclosed_count} private records:"
             " protect and delete it like the table."
         )
-    if partners := sum(1 for it in manifest.results if it.member != own):
+    if partner_count := sum(1 for it in manifest.results if it.member != own_member):
         notes.append(
-            f"For {partners} results of partners, the proofs cover only the columns from the ledger:"
+            f"For {partner_count} results of partners, the proofs cover only the columns from the ledger:"
             " only a record's owner can disclose its fields."
         )
     return notes

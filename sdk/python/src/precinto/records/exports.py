@@ -33,20 +33,21 @@ def write_export(frame: pd.DataFrame, path: str | Path) -> None:
             frame.to_parquet(temporary, index=False)
             return
         if is_workbook(path):
-            write_workbook(frame, temporary, _amounts(frame))
+            write_workbook(frame, temporary, _amount_columns(frame))
             return
         cells = frame.copy()
         line_end = None
         for name, column in frame.items():
             if column.dtype.kind == "O":
                 cells[name] = column.astype(object).map(harmless)
-                # Older versions of Python quote a carriage return only if lines end with one.
+                # Switch to CRLF if a cell contains a carriage return. Otherwise older Python versions do
+                # not quote that cell.
                 if any(isinstance(it, str) and "\r" in it for it in cells[name]):
                     line_end = "\r\n"
         cells.to_csv(temporary, index=False, lineterminator=line_end)
 
 
-def _amounts(frame: pd.DataFrame) -> Sequence[str]:
+def _amount_columns(frame: pd.DataFrame) -> Sequence[str]:
     if EXPORT_COLUMN not in frame:
         return columns.AMOUNTS
     # Amounts with trailing zeros stay text. An import would read 1250.50 as 1250.5, and change the
@@ -72,11 +73,11 @@ def read_export(path: str | Path) -> pd.DataFrame:
     """
     import pandas as pd  # noqa: PLC0415, pandas is optional
 
-    known = {**columns.kinds(lines=True), _outage.COLUMN: columns.TIME}
-    names, numbered = exported_cells(Path(path))
-    kinds = {name: known.get(name, columns.TEXT) for name in names}
+    known_kinds = {**columns.kinds(lines=True), _outage.COLUMN: columns.TIME}
+    names, numbered_rows = exported_cells(Path(path))
+    kinds = {name: known_kinds.get(name, columns.TEXT) for name in names}
     rows = []
-    for number, cells in numbered:
+    for number, cells in numbered_rows:
         row = []
         for (name, kind), cell in zip(kinds.items(), cells, strict=True):
             try:
@@ -103,9 +104,9 @@ def typed(cell: object, kind: columns.Kind) -> object:
         return _one_of(text.lower(), ("true", "false")) == "true"
     if kind in (columns.TIME, columns.DATE):
         time = datetime.fromisoformat(text)
-        zoned = kind == columns.TIME
-        if zoned != (time.tzinfo is not None):
-            raise ValueError(f"{text!r}: expected {'a time with its zone' if zoned else 'a date'}")
+        needs_zone = kind == columns.TIME
+        if needs_zone != (time.tzinfo is not None):
+            raise ValueError(f"{text!r}: expected {'a time with its zone' if needs_zone else 'a date'}")
         return time
     return text
 

@@ -1,4 +1,4 @@
-"""The command `import`, for Parquet files: the node validates the rows, and valid records are filed."""
+"""The command `import`, for Parquet files: the node validates the rows, and stores the valid records."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ DIFFERING = {
     "earlier": "may undo a correction; --restore replaces version {}",
     "withdrawn": "the record is withdrawn",
 }
-"""Descriptions of the verdicts of rows that differ from their record."""
+"""Message for each `Comparison.verdict` that means a row differs from its stored record."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,65 +80,67 @@ def run_import(client: Client, asked: Namespace) -> int:
     follows = (
         it.comparison.follows(restore=asked.restore) if it.comparison else None for it in checked.good
     )
-    filing = records.file_each(
+    filing_stream = records.file_each(
         documents, mode=BatchMode.SKIP_BAD, complete=checked.complete, follows=follows
     )
-    filed = list(shown("Filing", filing, len(checked.good)))
-    refused = checked.bad + _show_refused(checked.good, filed)
-    # A node of release 0.4 reports a pending transaction as `filed`.
-    done = [it for it in filed if not it.transaction or it.transaction.status == "committed"]
-    outcomes = Counter(it.outcome for it in done)
+    filings = list(shown("Filing", filing_stream, len(checked.good)))
+    refused = checked.bad + _show_refused(checked.good, filings)
+    # Check the transaction too, because a node of release 0.4 reports `filed` while it is still pending.
+    completed = [it for it in filings if not it.transaction or it.transaction.status == "committed"]
+    outcomes = Counter(it.outcome for it in completed)
     print(
         f"{asked.file}: {outcomes[Outcome.FILED]} filed, {outcomes[Outcome.UNCHANGED]} unchanged,"
         f" {refused} refused"
     )
     if proposed := outcomes[Outcome.PROPOSED]:
         print(f"{asked.file}: {proposed} waiting for approval by a supervisor")
-    if pending := len(filed) - len(done):
+    if pending := len(filings) - len(completed):
         print(f"{asked.file}: {pending} records are not committed: run the import again", file=sys.stderr)
     return 1 if refused or pending else 0
 
 
 def _show_comparisons(records: Sequence[_Record], *, in_full: bool) -> Counter[str]:
     """Prints the node's warnings, and with `in_full` the differences. Returns the count of each verdict."""
-    compared = [(it.row, it.comparison) for it in records if it.comparison]
-    warnings = {warning.hint: row for row, it in reversed(compared) for warning in it.warnings}
+    compared = [(comparison.row, comparison.comparison) for comparison in records if comparison.comparison]
+    warnings = {
+        warning.hint: row for row, comparison in reversed(compared) for warning in comparison.warnings
+    }
     show_problems([f"{row}: warning: {hint}" for hint, row in warnings.items()])
     verdicts: Counter[str] = Counter()
-    for row, it in compared:
-        verdicts[it.verdict] += 1
-        if in_full and it.verdict in DIFFERING and verdicts[it.verdict] <= SHOWN_RECORDS:
-            print(f"{row}: {DIFFERING[it.verdict].format(it.newest)}")
-            for change in it.changes:
+    for row, comparison in compared:
+        verdicts[comparison.verdict] += 1
+        if in_full and comparison.verdict in DIFFERING and verdicts[comparison.verdict] <= SHOWN_RECORDS:
+            print(f"{row}: {DIFFERING[comparison.verdict].format(comparison.newest)}")
+            for change in comparison.changes:
                 print(f"  {change.pointer}: {change.before!r} -> {change.after!r}")
-            if it.more_changes:
-                print(f"  and {it.more_changes} more changes")
+            if comparison.more_changes:
+                print(f"  and {comparison.more_changes} more changes")
     if in_full and verdicts.keys() - {"new"}:
         print("compared with the ledger:", ", ".join(f"{count} {name}" for name, count in verdicts.items()))
     return verdicts
 
 
-def _mapping(asked: Namespace) -> dict[str, Any]:
+def _mapping(args: Namespace) -> dict[str, Any]:
     """Returns the mapping file's content, overridden by the reading options."""
     mapping: dict[str, Any] = {}
-    if asked.mapping:
+    if args.mapping:
         try:
-            mapping = tomllib.loads(asked.mapping.read_text(encoding="utf-8-sig"))
+            mapping = tomllib.loads(args.mapping.read_text(encoding="utf-8-sig"))
             json.dumps(mapping, allow_nan=False)
         except TypeError:
-            raise TableError(f"{asked.mapping}: put dates and times in quotes") from None
+            raise TableError(f"{args.mapping}: put dates and times in quotes") from None
         except ValueError as error:
-            raise TableError(f"{asked.mapping}: is not a valid mapping file: {error}") from None
+            raise TableError(f"{args.mapping}: is not a valid mapping file: {error}") from None
     # These two options apply to one input file only, so they are ignored in a mapping file.
     mapping = {name: it for name, it in mapping.items() if name not in ("typed_dates", "typed_numbers")}
-    mapping |= {name: value for name in READING if (value := getattr(asked, name)) is not None}
-    for key, more in (
-        ("ignore", asked.ignore_column),
-        ("empty", asked.empty),
-        ("harmless", asked.harmless),
+    mapping |= {name: value for name in READING if (value := getattr(args, name)) is not None}
+    for key, extra_values in (
+        ("ignore", args.ignore_column),
+        ("empty", args.empty),
+        ("harmless", args.harmless),
     ):
-        if more and isinstance(listed := mapping.setdefault(key, []), list):
-            listed += more
+        if extra_values and isinstance(existing_values := mapping.setdefault(key, []), list):
+            existing_values += extra_values
     return mapping
 
 
@@ -165,48 +167,50 @@ def _advice(text: str, remedy: Remedy | None) -> str:
     return f"{text}: {remedy.flags()}" if remedy else text
 
 
-def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, Any]) -> _ValidationResult:
-    preview = _preview(records, asked.file, mapping)
+def _check_at_node(records: Records[Any], args: Namespace, mapping: dict[str, Any]) -> _ValidationResult:
+    preview = _preview(records, args.file, mapping)
     if problem := preview.problem:
         advice = _advice(problem.hint, problem.remedy)
-        raise TableError(f"{asked.file}: {problem.detail} [{problem.code}] {advice}")
-    if asked.dry_run:
+        raise TableError(f"{args.file}: {problem.detail} [{problem.code}] {advice}")
+    if args.dry_run:
         sheet = preview.sheet and f"sheet {preview.sheet}"
         parts = (preview.format, preview.encoding, sheet, f"headings on line {preview.heading_line}")
-        print(f"{asked.file}: {'Parquet' if is_parquet(asked.file) else ', '.join(filter(None, parts))}")
+        print(f"{args.file}: {'Parquet' if is_parquet(args.file) else ', '.join(filter(None, parts))}")
         for field in preview.fields:
             if field.column not in (None, field.name):
                 print(f"{field.name}: from column {field.column}")
     for notice in preview.notices:
-        print(f"{asked.file}: {_advice(notice.detail, notice.remedy)}", file=sys.stderr)
+        print(f"{args.file}: {_advice(notice.detail, notice.remedy)}", file=sys.stderr)
     if preview.unread:
-        print(f"{asked.file}: columns that are not read: {', '.join(preview.unread)}", file=sys.stderr)
+        print(f"{args.file}: columns that are not read: {', '.join(preview.unread)}", file=sys.stderr)
     show_problems(
         [str(replace(it, hint=_advice(it.hint, it.remedy))) for row in preview.rows for it in row.errors]
     )
-    good = [
+    valid_records = [
         _Record(place(it.lines[0], it.position), it.document, comparison=it.comparison)
         for it in preview.rows
         if it.document is not None
     ]
-    bad = sum(len(it.lines) for it in preview.rows if it.document is None)
-    return _ValidationResult(good, preview.total_rows, bad, complete=asked.type == "control-result")
+    invalid_count = sum(len(it.lines) for it in preview.rows if it.document is None)
+    return _ValidationResult(
+        valid_records, preview.total_rows, invalid_count, complete=args.type == "control-result"
+    )
 
 
 def _check_locally(records: Records[Any], file: Path) -> _ValidationResult:
     rows = [_Record(place(it.number, None), it.document, it.column) for it in read_table(file)]
     checking = records.file_each([it.document for it in rows], mode=BatchMode.CHECK)
     checked = list(shown("Checking", checking, len(rows)))
-    good = [
+    valid_records = [
         replace(row, comparison=it.comparison)
         for row, it in zip(rows, checked, strict=True)
         if it.outcome is Outcome.GOOD
     ]
-    return _ValidationResult(good, len(rows), _show_refused(rows, checked))
+    return _ValidationResult(valid_records, len(rows), _show_refused(rows, checked))
 
 
 def _show_refused(records: Sequence[_Record], filings: Sequence[Filing]) -> int:
-    """Prints the errors of the refused records, and returns their number."""
+    """Prints the errors of the refused records, and returns how many records were refused."""
     pairs = zip(records, filings, strict=True)
     refused = [(record, it) for record, it in pairs if it.outcome is Outcome.REFUSED]
     problems = []

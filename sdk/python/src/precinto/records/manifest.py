@@ -1,7 +1,8 @@
 """The manifest in a table's proofs directory: the exported results, with disclosures of their fields.
 
-The file is JSON Lines: a header that names the format, then one line per result. Proofs of format 1 have
-bundles only. Nobody signs the manifest: a disclosure counts because it matches a commitment on the ledger.
+The file is JSON Lines: a header with the format, then one line per result. Proofs of format 1 have no
+manifest. The manifest needs no signature, because each disclosure is checked against a commitment on the
+ledger.
 """
 
 from __future__ import annotations
@@ -39,7 +40,9 @@ class Exported:
     rows: int
     """Number of the table's rows that belong to the result."""
     disclosure: bytes | None
-    """The exported fields (docs/assurance/FORMATS.md); `None` for a partner's or absent document."""
+    """Disclosure of the exported fields (docs/assurance/FORMATS.md). `None` if the document is absent or
+    belongs to a partner.
+    """
 
 
 @dataclass(frozen=True, slots=True)

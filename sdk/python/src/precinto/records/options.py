@@ -22,7 +22,7 @@ TYPES: dict[str, Callable[[Client], Records[Any]]] = {
     "reference-table": lambda client: client.tables.records,
     "aeo": lambda client: client.aeo.records,
 }
-"""The record types of an import, each with a function that returns a client's `Records` of that type."""
+"""Maps each importable record type to a function that selects its `Records` from a client."""
 READING = (
     "encoding",
     "separator",
@@ -135,7 +135,8 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
         choices=("read", "skip"),
         help="read or skip the repeated rows of a record",
     )
-    # These options concern only the formats whose import is deprecated here.
+    # Hidden options: they apply only to formats other than Parquet, whose import by this command is
+    # deprecated.
     reading.add_argument("--encoding", help=argparse.SUPPRESS)
     reading.add_argument("--separator", help=argparse.SUPPRESS)
     reading.add_argument("--sheet", help=argparse.SUPPRESS)
@@ -156,7 +157,7 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
         " Parquet, which keeps the types, and XLSX for spreadsheets; precinto.records.read_export reads"
         " all formats. To import the table again, use --records."
     )
-    parser.add_argument("file", type=_table, help="table to write: .csv, .xlsx or .parquet")
+    parser.add_argument("file", type=_table_path, help="table to write: .csv, .xlsx or .parquet")
     parser.add_argument(
         "--records",
         action="store_true",
@@ -205,7 +206,7 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
         help="omit, and count, partners' results that no agreement in force shares for this purpose",
     )
     changes = parser.add_mutually_exclusive_group()
-    changes.add_argument("--changed-since", type=_moment, help=argparse.SUPPRESS)
+    changes.add_argument("--changed-since", type=_parse_day_or_time, help=argparse.SUPPRESS)
     changes.add_argument(
         "--state",
         type=Path,
@@ -236,7 +237,7 @@ def _add_verify(parser: argparse.ArgumentParser) -> None:
         " offline. Exit status 1 reports altered cells, and missing, repeated or unknown rows. The last"
         " lines of the output name the columns and rows that the proofs do not cover."
     )
-    parser.add_argument("file", type=_table, help="table to verify")
+    parser.add_argument("file", type=_table_path, help="table to verify")
     trust = parser.add_mutually_exclusive_group(required=True)
     trust.add_argument("--trust", type=Path, metavar="FILE", help="trust file to verify against")
     trust.add_argument("--genesis", type=Path, metavar="FILE", help="channel genesis to verify against")
@@ -249,14 +250,14 @@ def add_node(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--ca-file", help="PEM file of the node's CA (default: $PRECINTO_CA_FILE)")
 
 
-def _table(text: str) -> Path:
+def _table_path(text: str) -> Path:
     path = Path(text)
     if path.suffix.lower() not in SUFFIXES:
         raise argparse.ArgumentTypeError(f"{text}: expected a name that ends with .xlsx, .csv or .parquet")
     return path
 
 
-def _moment(text: str) -> date:
+def _parse_day_or_time(text: str) -> date:
     with suppress(ValueError):
         return date.fromisoformat(text)
     with suppress(ValueError):

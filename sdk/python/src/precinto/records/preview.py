@@ -20,7 +20,8 @@ from precinto.transport import Transport
 MAX_FILE_BYTES = 32 << 20
 """Size of the largest file that a node reads."""
 PROBE_ABOVE = 16 << 10
-"""Size of a file, in bytes, above which an empty request precedes the upload."""
+"""Before uploading a file of more bytes than this, the client sends an empty request to check its access.
+"""
 PREVIEW_SECONDS = 930.0
 """Timeout of a preview, in seconds: longer than the deadline at the node (900 s) and at its proxy."""
 
@@ -48,7 +49,8 @@ class RowProblem:
 
     def __str__(self) -> str:
         cell = place(self.line, self.position) + (f", {self.field}" if self.field else "")
-        # A validation error has no hint, and its reason describes the value.
+        # Show the value only with a hint. A validation error has none, and its reason already describes the
+        # value.
         value = json.dumps(self.value, ensure_ascii=False) + " " if self.value and self.hint else ""
         hint = f"; {self.hint}" if self.hint else ""
         return f"{cell}: {value}{self.reason}{hint}" + (f" [{self.code}]" if self.code else "")
@@ -116,8 +118,8 @@ class Preview:
 def request_preview(transport: Transport, kind: str, content: bytes, **fields: object) -> Preview:
     """Previews a file as an import of this `kind`. `fields` are added to the request body."""
     if len(content) > PROBE_ABOVE:
-        # A node that refuses the path or the role closes the connection during a long upload, and its
-        # response would be lost.
+        # Probe with an empty file first. A node that refuses the path or the role closes the connection
+        # during a long upload, and its response would be lost.
         try:
             _send(transport, kind, {"file": ""})
         except PrecintoError as error:
@@ -133,7 +135,8 @@ def _send(transport: Transport, kind: str, form: object) -> Any:
     except PrecintoError as error:
         if not error.maybe_done:
             raise
-        # A preview writes nothing, whatever a proxy or a node of an earlier release suggests.
+        # Clear `maybe_done`: a preview writes nothing, even if the error of a proxy or an older node
+        # suggests so.
         hint = "Nothing was changed. Try again, split the file, or use the command line `precinto`."
         raise PrecintoError(
             error.code, error.detail, hint, retry=error.retry, status=error.status
@@ -143,7 +146,8 @@ def _send(transport: Transport, kind: str, form: object) -> Any:
 def upload(path: Path) -> bytes | None:
     """Returns a file's content for `Records.preview`; `None` if it exceeds `MAX_FILE_BYTES`.
 
-    Parquet becomes JSON Lines, in which a row's line is its number in a spreadsheet: the first is 2.
+    Parquet is converted to JSON Lines. The first row is on line 2, so line numbers match the row numbers of
+    a spreadsheet.
     """
     if not is_parquet(path):
         with path.open("rb") as file:
@@ -154,7 +158,7 @@ def upload(path: Path) -> bytes | None:
     content = bytearray(b"\n")
     for number, values in rows:
         cells = zip(names, map(_json, values), strict=True)
-        # The first row names all columns, so that the node also knows the empty ones.
+        # Keep the nulls of the first row, so that the node also learns of the empty columns.
         fields = (f"{name}:{it}" for name, it in cells if it != "null" or number == 2)  # noqa: PLR2004
         try:
             content += ("{" + ",".join(fields) + "}\n").encode()

@@ -21,17 +21,17 @@ def shown(what: str, items: Iterable[T], total: int) -> Iterator[T]:
     if not sys.stderr.isatty():
         yield from items
         return
-    began = time.monotonic()
-    written = 0.0
+    started_at = time.monotonic()
+    last_update = 0.0
     try:
         for done, item in enumerate(items, 1):
             yield item
             now = time.monotonic()
-            if now - written >= REFRESH:
-                written = now
-                rate = done / max(now - began, 0.001)
-                left = (total - done) / rate
-                _write(f"{what} {done}/{total} ({rate:.0f}/s, {left:.0f} s left)")
+            if now - last_update >= REFRESH:
+                last_update = now
+                rate = done / max(now - started_at, 0.001)
+                seconds_left = (total - done) / rate
+                _write(f"{what} {done}/{total} ({rate:.0f}/s, {seconds_left:.0f} s left)")
     finally:
         _write("")
 

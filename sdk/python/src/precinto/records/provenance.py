@@ -51,22 +51,22 @@ def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: d
         PrecintoError: `not-attested`, after `SIGNED_WITHIN` seconds.
 
     """
-    until = time.monotonic() + SIGNED_WITHIN
+    deadline = time.monotonic() + SIGNED_WITHIN
     while not _is_signed(records, named, recorded):
-        if time.monotonic() >= until:
+        if time.monotonic() >= deadline:
             detail = "too few members have signed a state that includes the newest of these records"
             hint = "Export again when the nodes of more than half of the members are up to date."
             raise PrecintoError("not-attested", detail, hint, retry=Retry.LATER)
         time.sleep(PAUSE)
 
 
-def _is_signed(records: Records[Any], named: tuple[str, str], recorded: datetime) -> bool:
+def _is_signed(records: Records[Any], record_key: tuple[str, str], recorded: datetime) -> bool:
     """Whether the newest signed state covers the time `recorded`.
 
     If it does not, a node responds with `not-attested`. Older releases return an outdated proof instead.
     """
     try:
-        return claimed_time(next(records.prove_all([named]))) >= recorded
+        return claimed_time(next(records.prove_all([record_key]))) >= recorded
     except PrecintoError as error:
         if error.code != "not-attested":
             raise
@@ -93,8 +93,8 @@ def fetch_manifest(
         rows = sum(1 for _ in columns.rows(result, lines=True)) if lines else 1
         return Exported(result.member, result.id, result.version, rows, disclosure)
 
-    with ThreadPoolExecutor(REQUESTS) as requests:
-        return Manifest(lines, tuple(requests.map(entry, results)))
+    with ThreadPoolExecutor(REQUESTS) as pool:
+        return Manifest(lines, tuple(pool.map(entry, results)))
 
 
 def write_proofs(
@@ -118,12 +118,12 @@ def write_proofs(
         for path, bundle in bundles.items():
             files.enter_context(staged(path)).write_bytes(bundle)
         if manifest:
-            private = files.enter_context(staged(folder / MANIFEST))
-            shutil.copymode(mode_of or table, private)
-            manifest.write(private)
+            manifest_path = files.enter_context(staged(folder / MANIFEST))
+            shutil.copymode(mode_of or table, manifest_path)
+            manifest.write(manifest_path)
     # Remove leftover bundles of an earlier table with the same name.
-    for old in set(folder.glob("*.precinto")) - set(bundles):
-        old.unlink()
+    for stale_path in set(folder.glob("*.precinto")) - set(bundles):
+        stale_path.unlink()
     if not manifest:
         (folder / MANIFEST).unlink(missing_ok=True)
     return len(bundles)

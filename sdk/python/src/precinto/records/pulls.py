@@ -94,7 +94,8 @@ class _StoredResult:
     is_allowed: bool
     """Whether the result is shared for the pull's purpose; always true without a purpose."""
     digest: str | None = None
-    """Digest of the fields that the pull would have; `None` from a node without the feed."""
+    """Digest of the fields that the export would contain; `None` if the node is too old to have the feed.
+    """
 
 
 def pull(
@@ -116,9 +117,9 @@ def pull(
         raise IncompleteError(missing)
 
     # Fingerprints are taken before any document is read, so the next pull notices a change in between.
-    held = _stored_results(client, member, purpose)
+    stored_results = _stored_results(client, member, purpose)
     outlines = (it for it in results.find(outline=True, **question) if not it.withdrawn)
-    matching = {_key(it): _fingerprint(it, held.get(_key(it))) for it in outlines}
+    matching = {_key(it): _fingerprint(it, stored_results.get(_key(it))) for it in outlines}
     changes = {**question, "changed_since": before.resume} if before else question
     listing = results.collect(
         withdrawn=withdrawn, wait=0 if missing else seconds, allow_incomplete=allow_incomplete, **changes
@@ -129,15 +130,23 @@ def pull(
     if delivered is None:
         # An earlier release stored no fingerprints, so any partner's result may have been delivered. The
         # member's own results do not depend on agreements, so the node's list of changes covers them.
-        own = client.status().member
-        delivered = matching | {key: _UNKNOWN for key, it in held.items() if it.outline.member != own}
+        own_member = client.status().member
+        delivered = matching | {
+            key: _UNKNOWN for key, it in stored_results.items() if it.outline.member != own_member
+        }
     to_redeliver = {key for key, it in matching.items() if key not in rows and delivered.get(key) != it}
-    rows |= {_key(it): it for it in _documents(client, question, to_redeliver, held)}
-    ended = [key for key in delivered if key not in rows and (key in to_redeliver or key not in matching)]
-    with ThreadPoolExecutor(REQUESTS) as requests:
-        rows |= zip(ended, requests.map(lambda key: _retraction(client, key, held), ended), strict=True)
+    rows |= {_key(it): it for it in _documents(client, question, to_redeliver, stored_results)}
+    to_retract = [
+        key for key in delivered if key not in rows and (key in to_redeliver or key not in matching)
+    ]
+    with ThreadPoolExecutor(REQUESTS) as pool:
+        rows |= zip(
+            to_retract,
+            pool.map(lambda key: _retraction(client, key, stored_results), to_retract),
+            strict=True,
+        )
 
-    causes = {key: cause for key, it in rows.items() if (cause := _cause(it, held.get(key)))}
+    causes = {key: cause for key, it in rows.items() if (cause := _cause(it, stored_results.get(key)))}
     delivered = delivered | {key: matching.get(key, _UNKNOWN) for key in rows}
     return Pull(
         replace(listing, records=tuple(rows.values())),
@@ -150,9 +159,15 @@ def _key(result: ControlResult | Gone) -> str:
     return f"{result.member}/{result.id}"
 
 
-def _fingerprint(outline: ControlResult, held: _StoredResult | None) -> str:
+def _fingerprint(outline: ControlResult, stored: _StoredResult | None) -> str:
     """Returns a hash of all inputs that determine a result's rows."""
-    parts = (outline.version, outline.commitment, outline.partial, outline.sharing, held and held.digest)
+    parts = (
+        outline.version,
+        outline.commitment,
+        outline.partial,
+        outline.sharing,
+        stored and stored.digest,
+    )
     return hashlib.sha256(json.dumps(write(parts)).encode()).hexdigest()[:16]
 
 
@@ -160,7 +175,9 @@ def _stored_results(client: Client, member: str | None, purpose: str | None) -> 
     """Returns the results that the node has, whatever the other filters. No read is reported."""
     try:
         return {
-            key: it for key, it in _feed(client, purpose).items() if member in (None, it.outline.member)
+            key: it
+            for key, it in _results_from_feed(client, purpose).items()
+            if member in (None, it.outline.member)
         }
     except PrecintoError as error:
         if error.code != "node-outdated":
@@ -172,49 +189,59 @@ def _stored_results(client: Client, member: str | None, purpose: str | None) -> 
     }
 
 
-def _feed(client: Client, purpose: str | None) -> dict[str, _StoredResult]:
-    held: dict[str, _StoredResult] = {}
+def _results_from_feed(client: Client, purpose: str | None) -> dict[str, _StoredResult]:
+    stored_results: dict[str, _StoredResult] = {}
     for page in client.feed(types=["control-result"], purpose=purpose):
-        for it in page.items:
-            match it:
+        for item in page.items:
+            match item:
                 case Reset():
-                    held.clear()
+                    stored_results.clear()
                 case RecordItem():
-                    is_allowed = not purpose or it.use is not None
-                    held[_key(it.record)] = _StoredResult(it.record, is_allowed, (it.use or it).digest)
+                    is_allowed = not purpose or item.use is not None
+                    stored_results[_key(item.record)] = _StoredResult(
+                        item.record, is_allowed, (item.use or item).digest
+                    )
                 case Gone():
-                    held.pop(_key(it), None)
-    return held
+                    stored_results.pop(_key(item), None)
+    return stored_results
 
 
 def _documents(
-    client: Client, question: dict[str, Any], keys: Collection[str], held: dict[str, _StoredResult]
+    client: Client,
+    question: dict[str, Any],
+    keys: Collection[str],
+    stored_results: dict[str, _StoredResult],
 ) -> Iterable[ControlResult]:
     """Reads the matching results with these keys, except those that the node no longer shows."""
     results = client.control_results
     purpose = question.get("purpose")
-    if purpose and any(held[key].digest is None for key in keys if key in held):
-        # A node without the feed applies a purpose only to a search.
+    if purpose and any(stored_results[key].digest is None for key in keys if key in stored_results):
+        # Search instead of reading by id: a node that is too old for the feed applies `purpose` only in
+        # searches.
         return [it for it in results.find(**question) if _key(it) in keys]
 
     def show(key: str) -> ControlResult | None:
-        member, _, record = key.partition("/")
+        member, _, record_id = key.partition("/")
         try:
-            return results.show(record, member=member, purpose=purpose)
+            return results.show(record_id, member=member, purpose=purpose)
         except PrecintoError as error:
             if error.code != "unknown-record":
                 raise
             return None
 
-    with ThreadPoolExecutor(REQUESTS) as requests:
-        return [it for it in requests.map(show, sorted(it for it in keys if it in held)) if it]
+    with ThreadPoolExecutor(REQUESTS) as pool:
+        return [it for it in pool.map(show, sorted(it for it in keys if it in stored_results)) if it]
 
 
-def _retraction(client: Client, key: str, held: dict[str, _StoredResult]) -> ControlResult:
-    """Returns a result with only its ledger entry."""
-    member, _, record = key.partition("/")
+def _retraction(client: Client, key: str, stored_results: dict[str, _StoredResult]) -> ControlResult:
+    """Returns a result without its document, which tells the consumer to delete its copy."""
+    member, _, record_id = key.partition("/")
     try:
-        result = held[key].outline if key in held else client.control_results.show(record, member=member)
+        result = (
+            stored_results[key].outline
+            if key in stored_results
+            else client.control_results.show(record_id, member=member)
+        )
     except PrecintoError as error:
         if error.code != "unknown-record":
             raise
@@ -225,7 +252,7 @@ def _retraction(client: Client, key: str, held: dict[str, _StoredResult]) -> Con
     return replace(result, document=None, sharing=None, partial=False)
 
 
-def _cause(result: ControlResult, held: _StoredResult | None) -> str | None:
+def _cause(result: ControlResult, stored: _StoredResult | None) -> str | None:
     """Returns the cell of the column `cause`; `None` for a usable result."""
     if result.withdrawn is WithdrawalReason.RIGHTS or result.state is CopyState.ERASED:
         return "erased"
@@ -235,6 +262,6 @@ def _cause(result: ControlResult, held: _StoredResult | None) -> str | None:
         return None
     if result.state is CopyState.EXPIRED:
         return "expired"
-    if held:
-        return "not-matching" if held.is_allowed else "uncovered"
+    if stored:
+        return "not-matching" if stored.is_allowed else "uncovered"
     return "uncovered" if result.state is CopyState.UNCOVERED else "not-held"

@@ -24,9 +24,9 @@ def _reference(record_type: str, document: object) -> str | None:
 def without_rivals(
     record_type: str, documents: Iterable[Mapping[str, Any]], faults: dict[int, Fault]
 ) -> Iterator[Mapping[str, Any]]:
-    """Yields the documents, and adds the error of each rival to `faults`, by its number from 1.
+    """Yields the documents, and stores each rival's error in `faults` under its position, counted from 1.
 
-    An empty document takes a rival's place, so that the node refuses it and applies the request's mode.
+    Each rival is replaced by an empty document, so that the node refuses it and applies the request's mode.
 
     In a collection, all rivals are refused. An iterator is read only once, so its first rival is sent.
     """
@@ -36,17 +36,17 @@ def without_rivals(
         if (reference := _reference(record_type, document)) is None:
             return None
         digest = hashlib.sha256(json.dumps(document, sort_keys=True, default=str).encode()).digest()
-        known = versions.setdefault(reference, {})
-        known.setdefault(digest, number)
-        return next((other for it, other in known.items() if it != digest), None)
+        positions = versions.setdefault(reference, {})
+        positions.setdefault(digest, number)
+        return next((rival_position for it, rival_position in positions.items() if it != digest), None)
 
     if isinstance(documents, Collection):
         for number, document in enumerate(documents, 1):
             register(number, document)
     for number, document in enumerate(documents, 1):
-        if (other := register(number, document)) is None:
+        if (rival_position := register(number, document)) is None:
             yield document
             continue
-        hint = f"has the same reference as the different document {other}; keep only one"
+        hint = f"has the same reference as the different document {rival_position}; keep only one"
         faults[number] = Fault(pointer="", code="contradiction", hint=hint)
         yield {}

@@ -53,11 +53,11 @@ class Coverage:
     """Number of records that no node can deliver, by owner. They are not in `sources`."""
 
     def missing(self, member: str | None = None) -> dict[str, int]:
-        """Returns the number of records still to come by owner, for all owners or for one."""
+        """Returns the number of missing records of each owner, or only of `member`."""
         counts: Counter[str] = Counter()
-        for it in self.sources:
-            if it.missing and member in (None, it.member):
-                counts[it.member] += it.missing
+        for source in self.sources:
+            if source.missing and member in (None, source.member):
+                counts[source.member] += source.missing
         return dict(counts)
 
 
@@ -114,7 +114,7 @@ class RecordReads(Reads):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AccessReport:
-    """The reads of the own member's records at one partner node in one period."""
+    """The reads of this member's records at one partner node in one period."""
 
     member: str
     node: int
@@ -122,7 +122,7 @@ class AccessReport:
     """End of the period."""
     reads: tuple[RecordReads, ...]
     root: bytes
-    """The root that the partner notarized."""
+    """The root hash that the partner notarized."""
     list: bytes
     """The encoded report (docs/assurance/FORMATS.md)."""
     proof: bytes

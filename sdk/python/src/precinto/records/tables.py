@@ -39,9 +39,9 @@ _DECIMALS = re.compile(
 )
 """Fields whose text is a decimal number."""
 _THOUSANDS = re.compile(r"[1-9][0-9]{0,2}\.[0-9]{3}")
-"""A number whose point can also separate thousands."""
+"""An ambiguous number such as `24.000`, whose point could be a thousands separator."""
 _REFERENCES = ("reference", "file/sha256", "number")
-"""The first of these columns that a table has identifies its records."""
+"""Columns that can identify a record. The first one that the table contains is used."""
 
 _MAX_PATH_DEPTH = 16
 """Maximum depth of a column's path: twice that of the deepest field of a record."""
@@ -55,8 +55,9 @@ _MAX_DIGITS = 16
 _CELL_START = r"(?:^|(?<=[,;\t\r\n]))"
 """A position where a spreadsheet can begin a cell, whichever separator it splits the file at."""
 _FORMULA_START = r"""(?=(?:['"]|[^\S\t\r\n])*[=+\-@\uff1d\uff0b\uff0d\uff20])"""
-"""The start of a formula (OWASP, CSV injection), also after spaces and quotes, or in full width. Text
-that already has apostrophes there matches too, so that `restored` can undo `harmless` exactly."""
+"""Matches the start of a formula (OWASP, CSV injection), even after spaces and quotes, or in full-width
+characters. Text that already has apostrophes there matches too, so that the escaping can be undone exactly.
+"""
 _FORMULA = re.compile(_CELL_START + _FORMULA_START)
 _ESCAPED = re.compile(_CELL_START + "'" + _FORMULA_START)
 _SIGNED_NUMBER = re.compile(r"[+-][0-9]+(\.[0-9]+)?")
@@ -86,13 +87,13 @@ class Row:
 
     def column(self, pointer: str) -> str:
         """Returns the name of the column that supplies the document's value at a JSON pointer."""
-        at: Any = self.fields
+        node: Any = self.fields
         names = []
         for name in pointer.split("/")[1:]:
-            entries = _entries(at)
-            known = entries is not None and name.isdecimal() and int(name) < len(entries)
-            names.append(entries[int(name)] if entries and known else name)
-            at = at.get(names[-1]) if isinstance(at, dict) else None
+            entries = _list_keys(node)
+            is_list_index = entries is not None and name.isdecimal() and int(name) < len(entries)
+            names.append(entries[int(name)] if entries and is_list_index else name)
+            node = node.get(names[-1]) if isinstance(node, dict) else None
         return "/".join(names)
 
 
@@ -111,29 +112,33 @@ def read_table(path: Path) -> Iterator[Row]:
     columns, rows = read_cells(path)
     if EXPORT_COLUMN in columns:
         raise TableError(f"{path}: is an export of records; import it with `precinto record import`")
-    may_group = not is_parquet(path) and _separator(path) != ","
+    may_group_thousands = not is_parquet(path) and _separator(path) != ","
     reference = next((it for it in _REFERENCES if it in columns), None)
     seen: dict[object, int] = {}
     for number, values in rows:
         fields: Tree = {}
         for column, value in zip(columns, values, strict=True):
-            written = _record_value(column, value)
-            if written is not None:
-                if may_group and _THOUSANDS.fullmatch(str(written)) and _DECIMALS.fullmatch(column):
+            field_value = _record_value(column, value)
+            if field_value is not None:
+                if (
+                    may_group_thousands
+                    and _THOUSANDS.fullmatch(str(field_value))
+                    and _DECIMALS.fullmatch(column)
+                ):
                     raise TableError(
-                        f"{path}: row {number}, {column}: {written} is ambiguous, because the point can"
-                        f" separate thousands; write {str(written).replace('.', '')} or {written}0"
+                        f"{path}: row {number}, {column}: {field_value} is ambiguous, because the point can"
+                        f" separate thousands; write {str(field_value).replace('.', '')} or {field_value}0"
                     )
-                if column == reference and (first := seen.setdefault(written, number)) != number:
+                if column == reference and (first := seen.setdefault(field_value, number)) != number:
                     raise TableError(
-                        f"{path}: rows {first} and {number} have the same {column} {written!r};"
+                        f"{path}: rows {first} and {number} have the same {column} {field_value!r};"
                         " write each record in one row"
                     )
                 *parents, last = column.split("/")
-                at = fields
+                node = fields
                 for name in parents:
-                    at = at.setdefault(name, {})
-                at[last] = written
+                    node = node.setdefault(name, {})
+                node[last] = field_value
         if fields.get("kind") == "dismissal":
             # A dismissal requires an empty list of controls, which a cell cannot express.
             fields.setdefault("controls", {})
@@ -180,9 +185,9 @@ def headed(
     columns = [str(it) for it in next(cells, ())]
     if not columns:
         raise TableError(f"{path}: expected the names of columns in the first row")
-    twice = [name for name, times in Counter(columns).items() if times > 1]
-    if twice:
-        raise TableError(f"column {twice[0]!r} appears twice")
+    duplicates = [name for name, count in Counter(columns).items() if count > 1]
+    if duplicates:
+        raise TableError(f"column {duplicates[0]!r} appears twice")
     if as_fields:
         _check_columns(columns)
 
@@ -209,7 +214,7 @@ def harmless(value: object) -> object:
 
 
 def restored(cell: str) -> str:
-    """Returns the text that `harmless` escaped."""
+    """Undoes the escaping that the function `harmless` applied."""
     return _ESCAPED.sub("", cell) if "'" in cell else cell
 
 
@@ -254,7 +259,7 @@ def _parquet_cells(path: Path) -> Iterator[Sequence[object]]:
                 )
             yield schema.names
             for batch in file.iter_batches():
-                # Widened directly, the single-precision 0.1 would become 0.10000000149011612.
+                # Convert float32 through text. A direct cast would turn 0.1 into 0.10000000149011612.
                 columns = (
                     it.cast(pa.string()).cast(pa.float64()) if pa.types.is_float32(it.type) else it
                     for it in batch.columns
@@ -287,7 +292,7 @@ def _record_value(column: str, value: object) -> str | int | None:
         value = plain_number(value)
     text = value.isoformat() if isinstance(value, date) else str(value)
     if _INTEGERS.fullmatch(column):
-        # Tools without nullable integers write 3 as 3.0.
+        # Accept `3.0`, which tools without nullable integers write for 3.
         digits = text.removesuffix(".0")
         if digits.isascii() and digits.isdecimal() and len(digits) <= _MAX_DIGITS:
             return int(digits)
@@ -297,7 +302,7 @@ def _record_value(column: str, value: object) -> str | int | None:
     return text
 
 
-def _entries(fields: object) -> list[str] | None:
+def _list_keys(fields: object) -> list[str] | None:
     """Returns the numbers of a list's entries, in order; `None` if `fields` is not a list."""
     if not isinstance(fields, Mapping) or not all(it.isdecimal() for it in fields):
         return None
@@ -307,7 +312,7 @@ def _entries(fields: object) -> list[str] | None:
 def _value(fields: Any) -> Any:
     if not isinstance(fields, dict):
         return fields
-    entries = _entries(fields)
+    entries = _list_keys(fields)
     if entries is None:
         return {name: _value(it) for name, it in fields.items()}
     return [_value(fields[it]) for it in entries]

@@ -1,6 +1,6 @@
 """Enumerations, query filters and response types for records.
 
-Enumerations are in the order in which the ledger numbers their values.
+The values of each enumeration are in the order of their numeric codes on the ledger.
 """
 
 from __future__ import annotations
@@ -101,14 +101,17 @@ class ProposedErasure(StrEnum):
 
 
 class CopyState(StrEnum):
-    """The state of the member's copy of a version. Only a current copy enters counts and training."""
+    """The state of the member's copy of a version.
+
+    Only current copies are used for statistics and training.
+    """
 
     CURRENT = "current"
     UNCOVERED = "uncovered"
     """No agreement in force covers the partner's record."""
     WITHDRAWN = "withdrawn"
     REPLACED = "replaced"
-    """A correction follows this version."""
+    """A correction has replaced this version."""
     EXPIRED = "expired"
     """The retention period has ended, so the node has no document."""
     ERASED = "erased"
@@ -150,7 +153,9 @@ class RecordQuestion(TypedDict, total=False):
     until: When
     """Latest time of the control or image. A date includes that whole day in UTC."""
     purpose: str
-    """Only own records, and partners' records that an agreement in force shares for this `Purpose`."""
+    """Only the member's records, and partners' records that an agreement in force shares for this
+    `Purpose`.
+    """
     changed_since: When | str
     """Deprecated: use the feed. Only records that were filed, corrected, withdrawn or received since a
     time, a day in UTC, or an earlier `Listing.resume` of the same node. A record without a document was
@@ -200,7 +205,7 @@ class Record:
     approved_by: str | None = None
     """Pseudonym of the approver, if the version needed four-eyes approval."""
     sharing: Sharing | None = None
-    """Terms of use of a partner's document; `None` for own records and erased ones."""
+    """Terms of use of a partner's document; `None` for the member's own records and for erased ones."""
     state: CopyState | None = None
     """State of the member's copy; `None` from a node of an earlier release."""
 
@@ -218,7 +223,9 @@ class Listing(Generic[_R]):
     excluded: int
     """Number of matching records that are not shared for the query's `purpose`."""
     withdrawn: int
-    """Number of withdrawn records that were left out, except those that the node omits (`Records.find`)."""
+    """Number of withdrawn records that the client left out. Records that the node already omitted are not
+    counted (see `Records.find`).
+    """
     missing: dict[str, int]
     """Number of records still to come, by owner; empty unless `allow_incomplete` was set."""
     lost: dict[str, int] = field(default_factory=dict)
@@ -354,7 +361,7 @@ class Version:
     changes: tuple[Change, ...] | None
     """The differences from the previous version; `None` if the node does not have both documents."""
     reason: str | None = None
-    """The supervisor's reason, if this version activates an own model."""
+    """The supervisor's reason, if this version activates one of the member's models."""
     reason_unreadable: bool = False
     """Whether a reason was recorded with a key that the node lacks."""
     state: CopyState | None = None

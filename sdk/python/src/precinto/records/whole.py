@@ -14,15 +14,20 @@ if TYPE_CHECKING:
 
 
 def records_frame(documents: Iterable[Mapping[str, Any]]) -> pd.DataFrame:
-    """Returns a column of text for each field. Each of several declaration lines has a row of its own."""
+    """Returns a data frame with one text column per field.
+
+    A record with several declaration lines gets an additional row for each line.
+    """
     import pandas as pd  # noqa: PLC0415, pandas is optional
 
     rows = [row for it in documents for row in _rows(it)]
-    names = sorted({name for row in rows for name in row} - {"reference", EXPORT_COLUMN}, key=_order)
+    names = sorted(
+        {name for row in rows for name in row} - {"reference", EXPORT_COLUMN}, key=_column_sort_key
+    )
     return pd.DataFrame(rows, columns=["reference", *names, EXPORT_COLUMN], dtype="string")
 
 
-def _order(name: str) -> tuple[bool, list[str]]:
+def _column_sort_key(name: str) -> tuple[bool, list[str]]:
     return "/" in name, [it.zfill(5) if it.isdecimal() else it for it in name.split("/")]
 
 
@@ -30,28 +35,31 @@ def _rows(document: Mapping[str, Any]) -> list[dict[str, str]]:
     lines = document.get("lines", ())
     if len(lines) <= 1:
         return [_row(document)]
-    first = {name: it for name, it in document.items() if name != "lines"}
-    return [_row(first), *(_row({"reference": document["reference"], "lines": [it]}) for it in lines)]
+    record_fields = {name: it for name, it in document.items() if name != "lines"}
+    return [
+        _row(record_fields),
+        *(_row({"reference": document["reference"], "lines": [it]}) for it in lines),
+    ]
 
 
 def _row(fields: Mapping[str, Any]) -> dict[str, str]:
-    values = dict(_values("", dict(fields)))
+    values = dict(_leaf_values("", dict(fields)))
     empty = {name: it for name, it in sorted(values.items()) if it in ([], {})}
     cells = {name: _cell(str(it)) for name, it in values.items() if name not in empty}
     return cells | {EXPORT_COLUMN: json.dumps(empty, separators=(",", ":"))}
 
 
-def _values(pointer: str, value: Any) -> Iterator[tuple[str, Any]]:
+def _leaf_values(pointer: str, value: Any) -> Iterator[tuple[str, Any]]:
     if value and isinstance(value, dict | list):
         for name, it in value.items() if isinstance(value, dict) else enumerate(value):
-            yield from _values(f"{pointer}/{name}", it)
+            yield from _leaf_values(f"{pointer}/{name}", it)
     else:
         yield pointer[1:], value
 
 
 def _cell(text: str) -> str:
-    """Returns a JSON string for text that a spreadsheet or the reader could alter."""
-    is_visible = all(it.isalnum() or "!" <= it <= "~" for it in (text[:1], text[-1:]))
-    if is_visible and not re.search(r'[\t\r]|_x|\A".*"\Z', text, re.DOTALL):
+    """Quotes the text as a JSON string if a spreadsheet or the importer could otherwise alter it."""
+    has_visible_ends = all(it.isalnum() or "!" <= it <= "~" for it in (text[:1], text[-1:]))
+    if has_visible_ends and not re.search(r'[\t\r]|_x|\A".*"\Z', text, re.DOTALL):
         return text
     return json.dumps(text, ensure_ascii=False).replace("_x", "\\u005fx")

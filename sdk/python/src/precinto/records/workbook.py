@@ -26,7 +26,7 @@ MAX_CELL = 32_767
 """Maximum length of a cell, in UTF-16 code units."""
 _MAX_DIGITS = 15
 """Number of significant digits that a spreadsheet preserves."""
-_PLAIN = re.compile(r"-?(0|[1-9][0-9]*)(\.[0-9]+)?")
+_PLAIN_NUMBER = re.compile(r"-?(0|[1-9][0-9]*)(\.[0-9]+)?")
 _ESCAPE = re.compile(r"_x(00[0-9A-Fa-f]{2}|FFF[EF])_")
 
 
@@ -36,37 +36,45 @@ def is_workbook(path: Path) -> bool:
 
 
 def write_workbook(frame: pd.DataFrame, path: Path, amounts: Collection[str]) -> None:
-    """Writes a sheet without formulas. Numeric columns and `amounts` are numbers, if none loses a digit."""
+    """Writes a sheet without formulas.
+
+    Numeric columns and the columns in `amounts` are written as numbers, unless a value would lose a digit.
+    """
     _require("xlsxwriter")
     import xlsxwriter  # noqa: PLC0415, optional dependency
 
     _check_size(frame)
     # A column never mixes numbers and text, because a spreadsheet silently omits text from a sum.
-    numeric = [
+    is_numeric = [
         all(map(math.isfinite, column.dropna()))
         if column.dtype.kind == "f"
-        else (column.dtype.kind in "iu" or name in amounts) and all(map(_fits, _texts(column)))
+        else (column.dtype.kind in "iu" or name in amounts) and all(map(_fits_number_cell, _texts(column)))
         for name, column in frame.items()
     ]
-    floats = [it.kind == "f" for it in frame.dtypes]
+    is_float = [it.kind == "f" for it in frame.dtypes]
     try:
-        # The library spools the rows, which must not reach a shared temporary directory.
+        # Keep XlsxWriter's temporary files beside the output, because private rows must not reach a shared
+        # temporary directory.
         with TemporaryDirectory(prefix=".precinto-", dir=path.parent) as spool:
             book = xlsxwriter.Workbook(path, {"constant_memory": True, "tmpdir": spool, "use_zip64": True})
             sheet = book.add_worksheet()
             bold = book.add_format({"bold": True, "num_format": "@"})
             style = cache(lambda code: book.add_format({"num_format": code}))
             sheet.freeze_panes(1, 0)
-            for at, name in enumerate(map(str, frame.columns)):
-                sheet.set_column(at, at, max(len(name) + 2, 18), None if numeric[at] else style("@"))
-                sheet.write_string(0, at, name, bold)
+            for index, name in enumerate(map(str, frame.columns)):
+                sheet.set_column(
+                    index, index, max(len(name) + 2, 18), None if is_numeric[index] else style("@")
+                )
+                sheet.write_string(0, index, name, bold)
             for row, cells in enumerate(zip(*(_texts(it) for _, it in frame.items()), strict=True), 1):
-                for at, text in enumerate(cells):
-                    if text and numeric[at]:
+                for index, text in enumerate(cells):
+                    if text and is_numeric[index]:
                         code = ("0." + "0" * len(text.partition(".")[2])).rstrip(".")
-                        sheet.write_number(row, at, float(text), None if floats[at] else style(code))
+                        sheet.write_number(
+                            row, index, float(text), None if is_float[index] else style(code)
+                        )
                     elif text:
-                        sheet.write_string(row, at, text, style("@"))
+                        sheet.write_string(row, index, text, style("@"))
             book.close()
     except xlsxwriter.exceptions.XlsxFileError as error:
         raise TableError(f"failed to write the workbook: {error}") from None
@@ -84,16 +92,16 @@ def _texts(column: pd.Series[Any]) -> Iterator[str]:
         yield "" if is_missing else str(value.date() if is_day else value)
 
 
-def _fits(text: str) -> bool:
-    return not text or bool(_PLAIN.fullmatch(text) and sum(map(str.isdigit, text)) <= _MAX_DIGITS)
+def _fits_number_cell(text: str) -> bool:
+    return not text or bool(_PLAIN_NUMBER.fullmatch(text) and sum(map(str.isdigit, text)) <= _MAX_DIGITS)
 
 
 def _check_size(frame: pd.DataFrame) -> None:
-    """Refuses a table that the library would truncate."""
+    """Refuses a table that XlsxWriter would truncate."""
     hint = "export less, or use CSV or Parquet"
-    for count, limit, what in zip(frame.shape, (MAX_ROWS, MAX_COLUMNS), ("rows", "columns"), strict=True):
+    for count, limit, unit in zip(frame.shape, (MAX_ROWS, MAX_COLUMNS), ("rows", "columns"), strict=True):
         if count > limit:
-            raise TableError(f"the table has {count} {what}, but a sheet holds {limit}; {hint}")
+            raise TableError(f"the table has {count} {unit}, but a sheet holds {limit}; {hint}")
     for name, column in frame.items():
         for row, text in enumerate(_texts(column) if column.dtype.kind == "O" else (), 2):
             if len(text) > MAX_CELL // 2 and len(text.encode("utf-16-le")) > 2 * MAX_CELL:
@@ -111,7 +119,7 @@ def workbook_cells(path: Path) -> Iterator[Sequence[object]]:
                 raise TableError(f"it has {len(book.worksheets)} sheets")
             (sheet,) = book.worksheets
             width = 0
-            # Rows beyond the stated size would otherwise escape a verification.
+            # Ignore the sheet's declared size, or rows beyond it would escape verification.
             sheet.reset_dimensions()
             for row in sheet.iter_rows():
                 cells = [_text(it) for it in row]
@@ -131,6 +139,7 @@ def _text(cell: Any) -> str:
     if cell.data_type != "n":
         return _ESCAPE.sub(lambda it: chr(int(it[1], 16)), str(cell.value))
     number = Decimal(f"{cell.value:.15g}")
-    # The format restores trailing zeros, and never rounds.
+    # Restore trailing zeros from the cell's number format. Take the longer text, so that nothing is
+    # rounded.
     zeros = re.fullmatch(r"0\.(0+)", cell.number_format)
     return max(f"{number:f}", f"{number:.{len(zeros[1]) if zeros else 0}f}", key=len)

@@ -1,8 +1,8 @@
 """Trains an image classifier on a set that `precinto.library` built (extra `precinto[training]`).
 
-The interface is the command `python -m precinto.training`. A frozen, pretrained network (`backbone`) turns
-each image into a vector, and a linear head (`fitting`) scores each label. `evaluation` compares the
-classifier with one trained on own images only and with a grey-value histogram.
+Run it with `python -m precinto.training`. A frozen, pretrained network (`backbone`) turns each image into a
+vector, and a linear head (`fitting`) scores each label. `evaluation` compares the classifier with two
+baselines: one trained only on the member's images, and one that uses a grey-value histogram.
 """
 
 import sys

@@ -35,7 +35,8 @@ def main(arguments: list[str]) -> int:
 def run(command: Callable[[], int], extra: str, *modules: str) -> int:
     """Runs a command, and reports its failure.
 
-    First checks that the package extra `extra` is installed: the training dependencies and `modules`.
+    First checks that the training dependencies and `modules` are installed. If not, tells the user to
+    install `extra`.
     """
     if missing := [it for it in (*_MODULES, *modules) if find_spec(it) is None]:
         print(f"The extra precinto[{extra}] is needed; missing: {', '.join(missing)}.", file=sys.stderr)
@@ -109,7 +110,7 @@ def _parser() -> argparse.ArgumentParser:
         " with a grey-value histogram, and write the files for `precinto model register`.",
     ).add_argument
     add("set", type=Path, metavar="SET", help="directory that `python -m precinto.library build` wrote")
-    # argparse accepts the released spelling, --out, as an abbreviation.
+    # The older spelling, --out, still works, because argparse accepts abbreviations.
     add("--output", required=True, type=Path, metavar="DIR", help="new or empty directory for the model")
     add_features(add)
     add("--json", action="store_true", help="print the model card as JSON")
@@ -160,6 +161,6 @@ def _megapixels(text: str) -> float:
 
 if __name__ == "__main__":
     if isinstance(sys.stdout, io.TextIOWrapper):
-        # A path may have characters that the terminal's encoding lacks.
+        # Escape the characters of a path that the terminal's encoding lacks.
         sys.stdout.reconfigure(errors="backslashreplace")
     sys.exit(main(sys.argv[1:]))

@@ -43,8 +43,8 @@ def stored_features(
     """
     from precinto.training.backbone import ENGINE  # noqa: PLC0415 - slow to import
 
-    method = json.dumps([ENGINE, backbone.sha256, backbone.settings, pixels], sort_keys=True)
-    rows = _read(file, method)
+    cache_key = json.dumps([ENGINE, backbone.sha256, backbone.settings, pixels], sort_keys=True)
+    rows = _read_cache(file, cache_key)
     missing = {content: it for content, it in images if content not in rows}
     say(f"Computing the features of {len(missing)} images, and reusing {len(images) - len(missing)}")
     for content, it in shown("images", missing.items(), len(missing)):
@@ -52,11 +52,11 @@ def stored_features(
     contents = [content for content, _ in images]
     features = np.stack([rows[it] for it in contents])
     with staged(file) as path:
-        np.savez(path, method=method, contents=contents, features=features)
+        np.savez(path, method=cache_key, contents=contents, features=features)
     return features
 
 
-def _read(file: Path, method: str) -> dict[str, Floats]:
+def _read_cache(file: Path, method: str) -> dict[str, Floats]:
     try:
         with file.open("rb") as opened, np.load(opened) as stored:
             if stored["method"] == method:

@@ -59,7 +59,7 @@ def load_backbone(source: str, sha256: str | None = None) -> Backbone:
     The weights must match `sha256`, if set.
     """
     is_from_hub = not Path(source).is_dir()
-    config, weights = (_download(source, it) if is_from_hub else _local(source, it) for it in _FILES)
+    config, weights = (_download(source, it) if is_from_hub else _local_file(source, it) for it in _FILES)
     content = weights.read_bytes()
     digest = hashlib.sha256(content).hexdigest()
     if sha256 not in (None, digest):
@@ -67,12 +67,12 @@ def load_backbone(source: str, sha256: str | None = None) -> Backbone:
             f"backbone {source}: its weights have the digest {digest}, but the model needs {sha256};"
             " specify the backbone of the training with --backbone"
         )
-    settings, classes = _read_config(config)
+    settings, class_count = _read_config(config)
     try:
-        network = timm.create_model(settings["architecture"], pretrained=False, num_classes=classes)
+        network = timm.create_model(settings["architecture"], pretrained=False, num_classes=class_count)
         network.load_state_dict(safetensors.torch.load(content))
         backbone = Backbone(
-            # A card is shared, so it does not name a local path.
+            # Omit the local path, because this name goes into the model card, which is shared.
             name=source if is_from_hub else f"{settings['architecture']} from a directory",
             is_from_hub=is_from_hub,
             sha256=digest,
@@ -81,13 +81,13 @@ def load_backbone(source: str, sha256: str | None = None) -> Backbone:
         )
         probe = backbone.features(np.zeros((1, MIN_SIDE, 3 * MIN_SIDE), np.float32))
     except Exception as error:  # Each architecture has its own errors.
-        raise TrainingError(f"failed to load the backbone {source}: {_brief(error)}") from None
+        raise TrainingError(f"failed to load the backbone {source}: {_short_message(error)}") from None
     if not np.isfinite(probe).all():
         raise TrainingError(f"failed to load the backbone {source}: its features are not finite")
     return backbone
 
 
-def _local(source: str, name: str) -> Path:
+def _local_file(source: str, name: str) -> Path:
     if not (path := Path(source, name)).is_file():
         raise TrainingError(f"backbone {source}: {name} is missing; {' and '.join(_FILES)} are needed")
     return path
@@ -101,7 +101,8 @@ def _download(source: str, name: str) -> Path:
     except Exception as error:  # The Hub's client passes on the errors of its HTTP library.
         raise TrainingError(
             f"backbone {source}: is not a directory, and the download of {name} from the Hugging Face Hub"
-            f" failed: {_brief(error)}\nWithout access to the Hub, copy {' and '.join(_FILES)} into a"
+            f" failed: {_short_message(error)}\n"
+            f"Without access to the Hub, copy {' and '.join(_FILES)} into a"
             " directory and specify it with --backbone."
         ) from None
 
@@ -113,7 +114,7 @@ def _read_config(path: Path) -> tuple[dict[str, Any], int]:
         architecture = config["architecture"]
         pretrained = config["pretrained_cfg"]
         settings = {"architecture": architecture, "mean": pretrained["mean"], "std": pretrained["std"]}
-        classes = config["num_classes"]
+        class_count = config["num_classes"]
         is_known = timm.is_model(architecture)
     except (ValueError, KeyError, TypeError, AttributeError):
         raise TrainingError(f"{path}: is not the configuration of a timm model") from None
@@ -124,8 +125,8 @@ def _read_config(path: Path) -> tuple[dict[str, Any], int]:
     # These arguments could make timm load another file, in a format that runs code.
     if config.get("model_args"):
         raise TrainingError(f"{path}: model_args is not supported")
-    return settings, classes
+    return settings, class_count
 
 
-def _brief(error: Exception) -> str:
+def _short_message(error: Exception) -> str:
     return " ".join(str(error).split())[:300] or type(error).__name__

@@ -24,18 +24,21 @@ def listed(items: Sequence[str], separator: str = ", ", limit: int = _MAX_LISTED
 def of_baseline(comparisons: Sequence[Comparison]) -> Cautions:
     """Warns unless the classifier beats the histogram: on each label, on average, and on real images."""
     overall = [it for it in comparisons if (it.owner, it.nature) == ("all", "all")]
-    weak = [(it.label or "the mean", it) for it in overall]
+    candidates = [(it.label or "the mean", it) for it in overall]
     if (real := _mean(comparisons, "all", "real")) and real.cases < overall[0].cases:
-        weak.insert(1, ("the mean on real images", real))
-    named = [
-        f"{name} ({_against(it, 'histogram')})" for name, it in weak if not it.is_better_than("histogram")
+        candidates.insert(1, ("the mean on real images", real))
+    weak_results = [
+        f"{name} ({_describe_aucs(it, 'histogram')})"
+        for name, it in candidates
+        if not it.is_better_than("histogram")
     ]
     if not overall:
         yield "baseline-as-good", "No validation shows that the classifier beats a grey-value histogram."
-    elif named:
+    elif weak_results:
         yield (
             "baseline-as-good",
-            f"The classifier is not clearly better than a grey-value histogram for {listed(named, '; ')}.",
+            "The classifier is not clearly better than a grey-value histogram"
+            f" for {listed(weak_results, '; ')}.",
         )
 
 
@@ -52,14 +55,14 @@ def of_pooling(
     if not local:
         yield "no-local-model", "Your own training images teach no label, so no local model was compared."
         return
-    own = _mean(comparisons, "own", "all")
-    if own is None:
+    own_comparison = _mean(comparisons, "own", "all")
+    if own_comparison is None:
         yield "pooling-no-gain", "Your own validation images are too few to show a gain from pooling."
-    elif not own.is_better_than("local"):
+    elif not own_comparison.is_better_than("local"):
         yield (
             "pooling-no-gain",
             "On your own validation images, the classifier is not clearly better than one trained on your"
-            f" own images only ({_against(own, 'local')}).",
+            f" own images only ({_describe_aucs(own_comparison, 'local')}).",
         )
     if missing := [it for it in labels if it not in local]:
         yield (
@@ -81,16 +84,16 @@ def of_data(
 
 
 def tally(cases: Sequence[Case]) -> tuple[Mapping[str, int], int]:
-    """Returns the number of images by label, and of all images."""
+    """Returns the number of images with each label, and the total number of images."""
     return Counter(label for it in cases for label in it.labels), len(cases)
 
 
 def of_counts(labels: Sequence[str], counts: Sequence[tuple[Mapping[str, int], int]]) -> Cautions:
     """Warns of labels with few images. `counts` has the `tally` of each split."""
-    if few := [it for it in labels if any(min(n[it], total - n[it]) < FEW for n, total in counts)]:
+    if rare_labels := [it for it in labels if any(min(n[it], total - n[it]) < FEW for n, total in counts)]:
         yield (
             "too-few-cases",
-            f"Training or validation has fewer than {FEW} images with, or without, {listed(few)}."
+            f"Training or validation has fewer than {FEW} images with, or without, {listed(rare_labels)}."
             " These results are unreliable, and their intervals are too narrow.",
         )
 
@@ -98,8 +101,8 @@ def of_counts(labels: Sequence[str], counts: Sequence[tuple[Mapping[str, int], i
 def of_natures(val: Sequence[Case], *, trained_on_real: bool) -> Cautions:
     """Warns unless real images validate the classifier."""
     if not any(it.scan.nature == "real" for it in val):
-        which = "validation image" if trained_on_real else "image"
-        yield "no-real-images", f"No {which} is real, so the results do not predict operational use."
+        subject = "validation image" if trained_on_real else "image"
+        yield "no-real-images", f"No {subject} is real, so the results do not predict operational use."
 
 
 def of_terms(*, unreviewed: bool, research: bool) -> Cautions:
@@ -121,7 +124,7 @@ def of_meanings(found: TrainingSet) -> Cautions:
 
 
 def unlearnt(found: TrainingSet, train: Sequence[Case]) -> str:
-    """Names the labels that lack positive or negative training images."""
+    """Describes the labels that lack positive or negative training images."""
     counts = Counter(label for it in train for label in it.labels)
     causes = {
         "every training image shows": [it for it in found.classes if counts[it] == len(train)],
@@ -136,6 +139,6 @@ def _mean(comparisons: Sequence[Comparison], owner: str, nature: str) -> Compari
     )
 
 
-def _against(comparison: Comparison, method: str) -> str:
-    few = "" if comparison.evidence else f", fewer than {MIN_SCANS} scans of a class"
-    return f"AUC {comparison.auc['pooled'][0]:.2f} against {comparison.auc[method][0]:.2f}{few}"
+def _describe_aucs(comparison: Comparison, method: str) -> str:
+    caveat = "" if comparison.evidence else f", fewer than {MIN_SCANS} scans of a class"
+    return f"AUC {comparison.auc['pooled'][0]:.2f} against {comparison.auc[method][0]:.2f}{caveat}"

@@ -67,8 +67,9 @@ class TrainingSet:
     table_sha256: str = ""
     """SHA-256 of the label table's file; empty if the set does not state it."""
     meanings: dict[str, str | None] | None = None
-    """The description of each class that has one. `None` for a set of a release before 0.6, which pooled
-    labels by the name of their table."""
+    """The description of each class that has one. `None` if a release before 0.6 built the set; those
+    releases compared only the names of label tables.
+    """
 
 
 def read_set(root: Path) -> TrainingSet:
@@ -76,26 +77,28 @@ def read_set(root: Path) -> TrainingSet:
     path = root / "manifest.jsonl"
     if not path.is_file():
         raise TrainingError(f"{root}: is not a complete training set, manifest.jsonl is missing; {REBUILD}")
-    found: TrainingSet | None = None
+    training_set: TrainingSet | None = None
     seen: set[str] = set()
     with path.open("rb") as file:
         for number, line in enumerate(file, 1):
             try:
-                if found is None:
-                    found = _header(json.loads(line))
+                if training_set is None:
+                    training_set = _read_header(json.loads(line))
                 elif line.strip():
-                    found.cases.extend(_cases(json.loads(line), root, found.classes, seen))
+                    training_set.cases.extend(
+                        _read_cases(json.loads(line), root, training_set.classes, seen)
+                    )
             except (ValueError, RecursionError) as error:
                 cause = f"is not JSON: {error.msg}" if isinstance(error, json.JSONDecodeError) else error
                 raise TrainingError(f"{path}, line {number}: {cause}") from None
-            if len(found.cases) > MAX_IMAGES:
+            if len(training_set.cases) > MAX_IMAGES:
                 raise TrainingError(f"{path}: lists more than {MAX_IMAGES:,} images, which is the limit")
-    if found is None or not found.cases:
+    if training_set is None or not training_set.cases:
         raise TrainingError(f"{path}: lists no images")
-    return found
+    return training_set
 
 
-def _header(line: Any) -> TrainingSet:
+def _read_header(line: Any) -> TrainingSet:
     _choice(line, "format", (FORMAT,))
     taxonomy = _field(line, "taxonomy", dict)
     return TrainingSet(
@@ -117,7 +120,7 @@ def _meanings(line: Any) -> dict[str, str | None]:
     return meanings
 
 
-def _cases(line: Any, root: Path, classes: list[str], seen: set[str]) -> list[Case]:
+def _read_cases(line: Any, root: Path, classes: list[str], seen: set[str]) -> list[Case]:
     scan = Scan(
         member=_field(line, "member", str),
         id=_field(line, "id", str),
@@ -139,7 +142,7 @@ def _cases(line: Any, root: Path, classes: list[str], seen: set[str]) -> list[Ca
         sha256 = _field(image, "sha256", str)
         depth = _field(image, "bit_depth", int) if "bit_depth" in image else 0
         cases.append(Case(scan=scan, path=root / file, sha256=sha256, labels=labels, bit_depth=depth))
-    # A repetition could put the same cargo into both splits.
+    # Refuse repeated scans and images, which could put the same cargo into both splits.
     for name in (f"scan {scan.id} of {scan.member}", *(f"image {it.sha256}" for it in cases)):
         if name in seen:
             raise ValueError(f"{name} is listed twice")

@@ -35,10 +35,10 @@ class Comparison:
     positives: int
     auc: dict[str, Draws]
     evidence: list[dict[str, Draws]]
-    """The AUCs of those labels of this comparison that have `MIN_SCANS` positive and negative scans."""
+    """The AUCs of each label that has at least `MIN_SCANS` positive and `MIN_SCANS` negative scans."""
 
     def is_better_than(self, method: str) -> bool:
-        """Whether the 95 % interval of the classifier's paired advantage lies above zero."""
+        """Whether the classifier beats `method`: the 95 % interval of the AUC difference is above 0."""
         if not self.evidence:
             return False
         advantage = np.mean([it["pooled"] - it[method] for it in self.evidence], axis=0)
@@ -62,12 +62,12 @@ class Comparison:
 
 def truth_of(cases: Sequence[Case], labels: Sequence[str]) -> Flags:
     """Returns whether each image shows each label."""
-    shown = [[label in it.labels for label in labels] for it in cases]
-    return np.array(shown, dtype=np.bool_).reshape(len(cases), len(labels))
+    flags = [[label in it.labels for label in labels] for it in cases]
+    return np.array(flags, dtype=np.bool_).reshape(len(cases), len(labels))
 
 
 def scans_of(cases: Sequence[Case]) -> Numbers:
-    """Returns the number of each image's scan, from 0. The scans of one consignment count as one."""
+    """Returns a scan index for each image, from 0. The scans of one consignment share an index."""
     scans = [it.scan.consignment or it.scan for it in cases]
     numbers = {scan: n for n, scan in enumerate(dict.fromkeys(scans))}
     return np.array([numbers[it] for it in scans], dtype=np.int64)
@@ -85,8 +85,8 @@ def compare(
                 for n, it in enumerate(cases)
                 if nature in ("all", it.scan.nature) and (owner == "all" or it.scan.member == member)
             ]
-            part = {method: it[rows] for method, it in scores.items()}
-            comparisons += _compare_part(owner, nature, [cases[n] for n in rows], labels, part)
+            subset_scores = {method: it[rows] for method, it in scores.items()}
+            comparisons += _compare_part(owner, nature, [cases[n] for n in rows], labels, subset_scores)
     return comparisons
 
 
@@ -101,20 +101,20 @@ def _compare_part(
     # A Bayesian bootstrap weights the scans instead of drawing them, so no resample loses a rare label.
     weights = np.random.default_rng(0).exponential(size=(RESAMPLES + 1, scans.max() + 1))[:, scans]
     weights[0] = 1
-    each = []
+    per_label = []
     for column in measurable.tolist():
-        shows = truth[:, column]
-        auc = {method: weighted_auc(it[:, column], shows, weights) for method, it in scores.items()}
-        is_enough = min(len(set(scans[shows])), len(set(scans[~shows]))) >= MIN_SCANS
-        each.append(
+        is_positive = truth[:, column]
+        auc = {method: weighted_auc(it[:, column], is_positive, weights) for method, it in scores.items()}
+        has_enough_scans = min(len(set(scans[is_positive])), len(set(scans[~is_positive]))) >= MIN_SCANS
+        per_label.append(
             Comparison(
                 owner=owner,
                 nature=nature,
                 label=labels[column],
                 cases=len(cases),
-                positives=int(shows.sum()),
+                positives=int(is_positive.sum()),
                 auc=auc,
-                evidence=[auc] if is_enough else [],
+                evidence=[auc] if has_enough_scans else [],
             )
         )
     mean = Comparison(
@@ -123,18 +123,18 @@ def _compare_part(
         label=None,
         cases=len(cases),
         positives=int(truth[:, measurable].any(axis=1).sum()),
-        auc={method: np.mean([it.auc[method] for it in each], axis=0) for method in scores},
-        evidence=[auc for it in each for auc in it.evidence],
+        auc={method: np.mean([it.auc[method] for it in per_label], axis=0) for method in scores},
+        evidence=[auc for it in per_label for auc in it.evidence],
     )
-    return [mean, *each]
+    return [mean, *per_label]
 
 
 def weighted_auc(scores: Floats, truth: Flags, weights: NDArray[np.float64]) -> Draws:
     """Returns the AUC under each row of image weights. A tie counts half."""
     negatives = np.flatnonzero(~truth)
     negatives = negatives[np.argsort(scores[negatives])]
-    below = np.pad(weights[:, negatives].cumsum(axis=1), ((0, 0), (1, 0)))
+    weight_below = np.pad(weights[:, negatives].cumsum(axis=1), ((0, 0), (1, 0)))
     lower = np.searchsorted(scores[negatives], scores[truth], side="left")
     upper = np.searchsorted(scores[negatives], scores[truth], side="right")
-    won = (weights[:, truth] * (below[:, lower] + below[:, upper]) / 2).sum(axis=1)
-    return np.asarray(won / (weights[:, truth].sum(axis=1) * below[:, -1]))
+    winning_weight = (weights[:, truth] * (weight_below[:, lower] + weight_below[:, upper]) / 2).sum(axis=1)
+    return np.asarray(winning_weight / (weights[:, truth].sum(axis=1) * weight_below[:, -1]))

@@ -47,8 +47,8 @@ def fit_head(features: Floats, truth: Flags) -> Head:
     """Fits each label. A label that cannot be learnt gets the same score on every image."""
     mean = features.mean(axis=0)
     spread = with_floor(features.std(axis=0))
-    # Scaling the features replaces the regularization parameter, whose name depends on the scikit-learn
-    # release.
+    # Regularize by scaling the features, because the name of scikit-learn's regularization parameter
+    # differs between releases.
     spread /= _INVERSE_PENALTY**0.5
     scaled = features - mean
     scaled /= spread
@@ -64,10 +64,12 @@ def fit_head(features: Floats, truth: Flags) -> Head:
 
 def baseline_scores(histograms: Floats, truth: Flags, scans: Numbers, unseen: Floats) -> Floats:
     """Learns from `histograms`, and returns the scores of the histograms `unseen` by image and label."""
-    known = _histogram_features(histograms)
+    training_features = _histogram_features(histograms)
     unseen = _histogram_features(unseen)
     columns = shown("baselines", truth.T, truth.shape[1])
-    return np.column_stack([_best_learner(known, it, scans)(known, it, unseen) for it in columns])
+    return np.column_stack(
+        [_best_learner(training_features, it, scans)(training_features, it, unseen) for it in columns]
+    )
 
 
 def _histogram_features(histograms: Floats) -> Floats:
@@ -79,17 +81,24 @@ def _histogram_features(histograms: Floats) -> Floats:
     return np.log1p(shares * 1e6).astype(np.float32)
 
 
-def _linear(known: Floats, truth: Flags, unseen: Floats) -> Floats:
-    return fit_head(known, truth[:, np.newaxis]).logits(unseen)[:, 0]
+def _linear(training_features: Floats, truth: Flags, test_features: Floats) -> Floats:
+    return fit_head(training_features, truth[:, np.newaxis]).logits(test_features)[:, 0]
 
 
-def _forest(known: Floats, truth: Flags, unseen: Floats) -> Floats:
-    forest = RandomForestClassifier(n_estimators=100, max_depth=16, random_state=0).fit(known, truth)
-    return np.asarray(forest.predict_proba(unseen)[:, 1], dtype=np.float32)
+def _forest(training_features: Floats, truth: Flags, test_features: Floats) -> Floats:
+    forest = RandomForestClassifier(n_estimators=100, max_depth=16, random_state=0).fit(
+        training_features, truth
+    )
+    return np.asarray(forest.predict_proba(test_features)[:, 1], dtype=np.float32)
 
 
-def _best_learner(known: Floats, truth: Flags, scans: Numbers) -> Callable[[Floats, Flags, Floats], Floats]:
-    """Selects by cross-validation over scans; with too few scans for that, returns the forest."""
+def _best_learner(
+    training_features: Floats, truth: Flags, scans: Numbers
+) -> Callable[[Floats, Flags, Floats], Floats]:
+    """Chooses between a random forest and a linear model, by cross-validation over scans.
+
+    With too few scans, returns the forest.
+    """
     positive = np.unique(scans[truth])
     negative = np.setdiff1d(scans, positive)
     if min(len(positive), len(negative)) < _FOLDS:
@@ -98,7 +107,10 @@ def _best_learner(known: Floats, truth: Flags, scans: Numbers) -> Callable[[Floa
 
     def quality(learner: Callable[[Floats, Flags, Floats], Floats]) -> float:
         return float(
-            sum(roc_auc_score(truth[it], learner(known[~it], truth[~it], known[it])) for it in folds)
+            sum(
+                roc_auc_score(truth[it], learner(training_features[~it], truth[~it], training_features[it]))
+                for it in folds
+            )
         )
 
     return max((_forest, _linear), key=quality)

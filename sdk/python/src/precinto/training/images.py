@@ -33,7 +33,7 @@ class Decoded:
     depth: int | None = None
     """For a grey image of more than 8 bits: the bit depth whose maximum value was mapped to white."""
     estimate: int | None = None
-    """For grey of more than 8 bits: the bit depth that the values suggest."""
+    """For a grey image of more than 8 bits: the bit depth that the values suggest."""
 
     @property
     def is_dark(self) -> bool:
@@ -50,7 +50,7 @@ def read_image(path: Path, pixels: int, *depths: int) -> Decoded:
     try:
         picture = open_picture(path)
         if picture.is_deep_grey:
-            return _deep_grey(picture, depths, pixels)
+            return _decode_deep_grey(picture, depths, pixels)
         colour = picture.plain_bytes()
     except ImageError as error:
         raise TrainingError(str(error)) from None
@@ -58,7 +58,7 @@ def read_image(path: Path, pixels: int, *depths: int) -> Decoded:
     return Decoded(shrunk.transpose(2, 0, 1), _histogram(colour.convert("L")))
 
 
-def _deep_grey(picture: Picture, depths: tuple[int, ...], pixels: int) -> Decoded:
+def _decode_deep_grey(picture: Picture, depths: tuple[int, ...], pixels: int) -> Decoded:
     levels = picture.levels()
     depth = levels.depth(*depths)
     white = np.float32((1 << depth) - 1)

@@ -22,7 +22,7 @@ FILE = "model.safetensors"
 FORMAT = "precinto/image-classifier/1"
 """The only key of the metadata. Increase its version if the decoding or the pooling changes."""
 FORMAT_WITH_DEPTHS = "precinto/image-classifier/2"
-"""The key instead of `FORMAT` if the model has `bit_depths`."""
+"""The metadata key that replaces `FORMAT` if the model has `bit_depths`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -43,11 +43,11 @@ class Model:
     def encode(self) -> bytes:
         """Returns the file's content."""
         names = ("labels", "pixels", "backbone", "backbone_sha256", "backbone_settings")
-        described = {it: getattr(self, it) for it in names}
+        settings = {it: getattr(self, it) for it in names}
         if self.bit_depths:
-            metadata = {FORMAT_WITH_DEPTHS: json.dumps({**described, "bit_depths": self.bit_depths})}
+            metadata = {FORMAT_WITH_DEPTHS: json.dumps({**settings, "bit_depths": self.bit_depths})}
         else:
-            metadata = {FORMAT: json.dumps(described)}
+            metadata = {FORMAT: json.dumps(settings)}
         return bytes(safetensors.numpy.save({"weight": self.head.weight, "bias": self.head.bias}, metadata))
 
     @classmethod
@@ -59,10 +59,10 @@ class Model:
         try:
             with safetensors.safe_open(path, "numpy") as file:
                 metadata = file.metadata()
-                described = json.loads(
+                settings = json.loads(
                     metadata[FORMAT_WITH_DEPTHS if FORMAT_WITH_DEPTHS in metadata else FORMAT]
                 )
-                model = cls(head=Head(file.get_tensor("weight"), file.get_tensor("bias")), **described)
+                model = cls(head=Head(file.get_tensor("weight"), file.get_tensor("bias")), **settings)
             if model._is_valid():
                 return model
         except (safetensors.SafetensorError, KeyError, TypeError, ValueError):
@@ -83,7 +83,7 @@ class Model:
         )
 
     def load_backbone(self, source: str | None) -> Backbone:
-        """Loads the backbone of the training, from `source` or else by its name."""
+        """Loads the backbone that the model was trained with, from `source` or else by its stored name."""
         if not (source := source or self.backbone):
             raise TrainingError("the model's backbone came from a directory; specify it with --backbone")
         from precinto.training.backbone import load_backbone  # noqa: PLC0415 - slow to import

@@ -22,7 +22,7 @@ def report(card: dict[str, Any], out: Path) -> str:
         parts.append(_table([["PARTICIPANT", "TRAINING SCANS", "IMAGES"], *rows]))
     if classifier["results"]:
         parts.append("AUC on validation images (95 % intervals; card.json has each label by nature):")
-        parts.append(_results(classifier["results"]))
+        parts.append(_results_table(classifier["results"]))
     else:
         parts.append("Not evaluated: no label has both positive and negative validation images.")
     if card["warnings"]:
@@ -31,15 +31,15 @@ def report(card: dict[str, Any], out: Path) -> str:
     return "\n\n".join(parts)
 
 
-def _results(results: list[dict[str, Any]]) -> str:
+def _results_table(results: list[dict[str, Any]]) -> str:
     rows: dict[tuple[str, ...], list[str]] = {}
-    for it in results:
-        if "label" not in it or it["nature"] == "all":
-            label = it.get("label", "(mean)")
-            key = (label, it["owner"], it["nature"], str(it["cases"]), str(it["positives"]))
-            value, low, high = (float(it["auc"][name]) for name in ("value", "low", "high"))
+    for result in results:
+        if "label" not in result or result["nature"] == "all":
+            label = result.get("label", "(mean)")
+            key = (label, result["owner"], result["nature"], str(result["cases"]), str(result["positives"]))
+            value, low, high = (float(result["auc"][name]) for name in ("value", "low", "high"))
             rows.setdefault(key, []).append(f"{value:.2f} ({low:.2f}-{high:.2f})")
-    methods = dict.fromkeys(_METHODS[it["method"]] for it in results)
+    methods = dict.fromkeys(_METHODS[result["method"]] for result in results)
     headings = ["LABEL", "OWNER", "NATURE", "IMAGES", "POSITIVE", *methods]
     return _table([headings, *([*key, *cells] for key, cells in rows.items())])
 

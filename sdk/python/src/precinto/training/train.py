@@ -45,7 +45,7 @@ class CheckedImages:
         ]
 
     def baseline(self, labels: Sequence[str]) -> Floats:
-        """Returns the histogram's scores of the validation images, for labels that can be learnt."""
+        """Scores the validation images with the histogram baseline. All `labels` must be learnable."""
         training, validation = self.split()
         seen, held_out = (np.stack([self.histograms[it] for it in part]) for part in (training, validation))
         return baseline_scores(seen, truth_of(training, labels), scans_of(training), held_out)
@@ -53,42 +53,42 @@ class CheckedImages:
 
 def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
     """Trains on the set `root` with the backbone `source`, writes the model, and returns its card."""
-    found = read_set(root)
+    training_set = read_set(root)
     check_empty(out)
-    images = check_images(found.cases, pixels)
+    images = check_images(training_set.cases, pixels)
     training, validation = images.split()
-    labels = _labels(found, training)
+    labels = _learnable_labels(training_set, training)
     from precinto.training.backbone import load_backbone  # noqa: PLC0415 - slow to import
 
     say(f"Loading the backbone {source}")
     backbone = load_backbone(source)
     out.mkdir(parents=True, exist_ok=True)
-    known, unseen = features_of(images, backbone, pixels)
+    training_features, validation_features = features_of(images, backbone, pixels)
 
     say("Fitting the classifier and its baselines")
     truth = truth_of(training, labels)
-    head = fit_head(known, truth)
-    own = np.array([it.scan.member == found.member for it in training])
-    local = [it for it, is_learnt in zip(labels, learnable(truth[own]), strict=True) if is_learnt]
+    head = fit_head(training_features, truth)
+    is_own = np.array([it.scan.member == training_set.member for it in training])
+    local_labels = [it for it, is_learnt in zip(labels, learnable(truth[is_own]), strict=True) if is_learnt]
     comparisons = []
     if validation:
-        scores = {"pooled": head.logits(unseen)}
-        if local and not own.all():
-            scores["local"] = fit_head(known[own], truth[own]).logits(unseen)
+        scores = {"pooled": head.logits(validation_features)}
+        if local_labels and not is_own.all():
+            scores["local"] = fit_head(training_features[is_own], truth[is_own]).logits(validation_features)
         scores["histogram"] = images.baseline(labels)
-        comparisons = compare(validation, found.member, labels, scores)
+        comparisons = compare(validation, training_set.member, labels, scores)
 
     warnings = [
         *cautions.of_baseline(comparisons),
-        *cautions.of_pooling(comparisons, has_partners=not own.all(), labels=labels, local=local),
-        *cautions.of_data(found, labels, training, validation),
-        *cautions.of_meanings(found),
+        *cautions.of_pooling(comparisons, has_partners=not is_own.all(), labels=labels, local=local_labels),
+        *cautions.of_data(training_set, labels, training, validation),
+        *cautions.of_meanings(training_set),
         *images.warnings,
     ]
     cases = [*training, *validation]
     classifier = {
         "backbone": {"name": backbone.name, "sha256": backbone.sha256},
-        "taxonomy": found.taxonomy,
+        "taxonomy": training_set.taxonomy,
         "sources": sources_of(cases),
         "labels": [
             {"label": it, "train": count(training, it), "validation": count(validation, it)}
@@ -154,7 +154,7 @@ def check_empty(out: Path) -> None:
 def check_images(cases: Sequence[Case], pixels: int) -> CheckedImages:
     """Verifies and decodes each file.
 
-    An authentic file that cannot be decoded is left out, because only its owner can replace it.
+    A file that matches its digest but cannot be decoded is left out, because only its owner can replace it.
     """
     say(f"Checking {len(cases)} images")
     histograms = {}
@@ -181,16 +181,16 @@ def check_images(cases: Sequence[Case], pixels: int) -> CheckedImages:
     return CheckedImages(histograms, warnings)
 
 
-def _labels(found: TrainingSet, training: Sequence[Case]) -> list[str]:
+def _learnable_labels(training_set: TrainingSet, training: Sequence[Case]) -> list[str]:
     """Returns the labels that can be learnt, in the order of the classes."""
     if not training:
         raise TrainingError("the set has no usable training images")
     counts = Counter(label for it in training for label in it.labels)
-    labels = [it for it in found.classes if 0 < counts[it] < len(training)]
+    labels = [it for it in training_set.classes if 0 < counts[it] < len(training)]
     if not labels:
         raise TrainingError(
             "no label can be learnt, because that needs training images with and without the label: "
-            + cautions.unlearnt(found, training)
+            + cautions.unlearnt(training_set, training)
         )
     if len(labels) > MAX_LABELS:
         raise TrainingError(f"the training images show {len(labels)} labels; the limit is {MAX_LABELS}")

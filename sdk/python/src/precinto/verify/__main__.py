@@ -27,7 +27,7 @@ def main(arguments: list[str]) -> int:
     parser = _parser()
     args = parser.parse_args(arguments)
     try:
-        trust = _trust(args)
+        trust = _load_trust(args)
         with args.file.open("rb") as file:
             bundle = file.read(MAX_LIST_BYTES + 1)
         key = read_secret(args.lookup_key) if args.lookup_key else None
@@ -57,20 +57,20 @@ def main(arguments: list[str]) -> int:
                         f"--{name} is not a part of the stored question ({proof.question.subject})"
                     )
             report = Report.of(proof, args.effective, args.known, question, key)
-        answer = json.dumps(report.json(), indent=2) + "\n" if args.json else report.text()
-        code = 5 if args.check and not _passes(report, args, question, key) else 0
+        output = json.dumps(report.json(), indent=2) + "\n" if args.json else report.text()
+        exit_status = 5 if args.check and not _passes(report, args, question, key) else 0
     except UnsupportedError as error:
         if args.json:
-            found = report.json() if report else {"verified": False}
-            print(json.dumps({**found, "code": error.code, "reason": str(error)}, indent=2))
+            partial_report = report.json() if report else {"verified": False}
+            print(json.dumps({**partial_report, "code": error.code, "reason": str(error)}, indent=2))
         else:
             print(f"{report.text() if report else ''}NOT CHECKED: {error} [{error.code}]")
         return 6
     except ProofError as error:
         print(json.dumps({"verified": False, "reason": str(error)}) if args.json else _refusal(error))
         return 1
-    print(answer, end="")
-    return code
+    print(output, end="")
+    return exit_status
 
 
 def _passes(
@@ -104,19 +104,21 @@ def _parser() -> argparse.ArgumentParser:
     trust = parser.add_mutually_exclusive_group(required=True)
     trust.add_argument("--trust", type=Path, metavar="FILE", help="trust file to verify against")
     trust.add_argument("--genesis", type=Path, metavar="FILE", help="channel genesis to verify against")
-    parser.add_argument("--members", type=_count, metavar="N", help="required number of signing members")
-    when = "a date (end of that day) or a time such as 2026-11-22T10:00:00Z"
+    parser.add_argument(
+        "--members", type=_parse_count, metavar="N", help="required number of signing members"
+    )
+    time_help = "a date (end of that day) or a time such as 2026-11-22T10:00:00Z"
     parser.add_argument(
         "--effective",
-        type=_time,
+        type=_parse_time,
         metavar="TIME",
-        help=f"show authorization status at this time: {when} (default: as stored, or --known)",
+        help=f"show authorization status at this time: {time_help} (default: as stored, or --known)",
     )
     parser.add_argument(
         "--known",
-        type=_time,
+        type=_parse_time,
         metavar="TIME",
-        help=f"use only data recorded by this time: {when} (default: as stored, or the bundle's time)",
+        help=f"use only data recorded by this time: {time_help} (default: as stored, or the bundle's time)",
     )
     parser.add_argument("--json", action="store_true", help="print the full result as JSON")
     parser.add_argument(
@@ -144,7 +146,7 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _trust(args: argparse.Namespace) -> Trust:
+def _load_trust(args: argparse.Namespace) -> Trust:
     if args.trust:
         trust = Trust.from_json(args.trust.read_bytes())
     else:
@@ -152,14 +154,14 @@ def _trust(args: argparse.Namespace) -> Trust:
     return replace(trust, members=args.members) if args.members else trust
 
 
-def _count(text: str) -> int:
+def _parse_count(text: str) -> int:
     number = int(text)
     if number < 1:
         raise argparse.ArgumentTypeError("must be at least 1")
     return number
 
 
-def _time(text: str) -> datetime:
+def _parse_time(text: str) -> datetime:
     try:
         return datetime.combine(date.fromisoformat(text), time.max, UTC)
     except ValueError:

@@ -12,7 +12,7 @@ from precinto.verify.authorizations import _read_person
 from precinto.verify.reader import ProofError, Reader
 from precinto.verify.records import LogEntry, Record
 
-_AUTOMATIC = "not-published/from/"
+_AUTOMATIC_PREFIX = "not-published/from/"
 """The reference prefix of automatic decisions.
 
 These extend a withholding to a linked operator, or lift the extension when the original is lifted.
@@ -21,7 +21,7 @@ These extend a withholding to a linked operator, or lift the extension when the 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Withholding:
-    """A party's decision on one operator's benefits. The status of an authorization stays the issuer's."""
+    """A party's decision on one operator's benefits. It does not change the status of any authorization."""
 
     operator: str
     """The operator's lookup tag."""
@@ -41,32 +41,35 @@ def has_release(log: Iterable[Withholding]) -> bool:
 
     `log` has one party's decisions on one operator.
     """
-    kinds = ((it.action, it.reference.startswith(_AUTOMATIC)) for it in log)
+    kinds = ((it.action, it.reference.startswith(_AUTOMATIC_PREFIX)) for it in log)
     return (("withhold", True), ("lift", False)) in pairwise(kinds)
 
 
 def is_withholding(record: Record) -> bool:
-    """Whether a record of the contract `aeo` has the key of a party's decisions on an operator."""
+    """Whether a record of the contract `aeo` holds a party's decisions on an operator."""
     return record.key[:1] == (b"h",) and record.key[3:] == (b"withheld",)
 
 
 def is_joined_mark(record: Record) -> bool:
-    """Whether a record of the contract `aeo` marks that an alias joins its operator with a withheld one."""
+    """Whether a record of the contract `aeo` is a `joined` marker.
+
+    The marker means that an alias links the operator to another operator whose benefits are withheld.
+    """
     return record.key[:1] == (b"h",) and record.key[3:] == (b"joined",)
 
 
 def read_withholdings(record: Record) -> tuple[Withholding, ...]:
     """Decodes a party's decisions on an operator, oldest first."""
-    found = () if isinstance(record.value, bytes) else tuple(map(_read_entry, record.value))
-    if {(bytes.fromhex(it.operator), it.party.encode()) for it in found} != {record.key[1:3]}:
+    decisions = () if isinstance(record.value, bytes) else tuple(map(_read_entry, record.value))
+    if {(bytes.fromhex(it.operator), it.party.encode()) for it in decisions} != {record.key[1:3]}:
         raise ProofError("a log of withholdings does not hold the decisions that its key names")
-    return found
+    return decisions
 
 
 def _read_entry(entry: LogEntry) -> Withholding:
     reader = Reader(entry.payload, "withholding")
     reader.array(8)
-    found = Withholding(
+    withholding = Withholding(
         operator=reader.hash().hex(),
         party=reader.text(),
         action="withhold" if reader.truth() else "lift",
@@ -78,4 +81,4 @@ def _read_entry(entry: LogEntry) -> Withholding:
     )
     _read_person(reader)
     reader.end()
-    return found
+    return withholding

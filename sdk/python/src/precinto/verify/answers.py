@@ -29,11 +29,11 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
         check_tag(lookup_key, question.identifier, question.tag)
     if (derive := _DERIVATIONS.get(question.subject)) is None:
         return None
-    found = derive(proof, question)
-    if (authorization := found.authorization) is None:
-        return found
-    is_own = lookup_key is None and authorization.operator == question.tag
-    if is_own and authorization.identifier not in (None, question.identifier):
+    result = derive(proof, question)
+    if (authorization := result.authorization) is None:
+        return result
+    is_direct_match = lookup_key is None and authorization.operator == question.tag
+    if is_direct_match and authorization.identifier not in (None, question.identifier):
         raise ProofError("the question names another identifier than the authorization publishes")
     holder = next(
         (
@@ -44,7 +44,7 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
         None,
     )
     return replace(
-        found, holder=holder, tie=_tie(question, authorization, holder, has_key=lookup_key is not None)
+        result, holder=holder, tie=_tie(question, authorization, holder, has_key=lookup_key is not None)
     )
 
 
@@ -55,50 +55,56 @@ def benefit_question(it: Question) -> BenefitQuestion:
     )
 
 
-def _of_operator(proof: Proof, question: Question) -> Answer:
+def _answer_operator(proof: Proof, question: Question) -> Answer:
     inputs = Inputs.of(proof, BenefitQuestion(), question.effective, question.known)
     if question.tag is None or question.tag not in inputs.histories:
         return _UNPROVEN
-    reached = inputs.reached(question.tag, question.party)
-    return _status(
-        max(reached, key=lambda it: (it.in_force, it.valid_from, it.member, it.number), default=None)
+    authorizations = inputs.reached(question.tag, question.party)
+    return _status_answer(
+        max(authorizations, key=lambda it: (it.in_force, it.valid_from, it.member, it.number), default=None)
     )
 
 
-def _of_authorization(proof: Proof, question: Question) -> Answer:
-    for it in (it for listing in proof.listings for it in listing.authorizations or ()):
-        if (it.member, it.number) == (question.issuer, question.number):
-            return _status(it.standing(question.effective, question.known))
+def _answer_authorization(proof: Proof, question: Question) -> Answer:
+    for authorization in (
+        authorization for listing in proof.listings for authorization in listing.authorizations or ()
+    ):
+        if (authorization.member, authorization.number) == (question.issuer, question.number):
+            return _status_answer(authorization.standing(question.effective, question.known))
     return _UNPROVEN
 
 
-def _of_benefit(proof: Proof, question: Question) -> Answer:
+def _answer_benefit(proof: Proof, question: Question) -> Answer:
     mras = arrangements(proof, question.known)
     if question.mra not in mras or question.tag is None:
         return _UNPROVEN
     inputs = Inputs.of(proof, benefit_question(question), question.effective, question.known)
-    decided = inputs.decide(question.mra, mras[question.mra], question.tag)
-    if not decided.complete and not decided.due:
+    benefit = inputs.decide(question.mra, mras[question.mra], question.tag)
+    if not benefit.complete and not benefit.due:
         return _UNPROVEN
-    reached = {(it.member, it.number): it for it in inputs.reached(question.tag, question.party)}
-    last = next((it for it in reversed(decided.results) if it.reason == decided.reason), None)
-    deciding = reached[last.issuer, last.number] if last and last.number is not None else None
-    found = Answer(yes=decided.due, reason=decided.reason, authorization=deciding)
-    if last and deciding and found.reason == "withheld":
-        issued = [it for it in reached.values() if it.member == last.issuer]
-        tags = inputs.governing(deciding, last.party, [question.tag], issued)
-        return replace(found, withheld=inputs.deciding(deciding, last.party, tags))
-    return found
+    authorizations = {(it.member, it.number): it for it in inputs.reached(question.tag, question.party)}
+    deciding_result = next((it for it in reversed(benefit.results) if it.reason == benefit.reason), None)
+    deciding = (
+        authorizations[deciding_result.issuer, deciding_result.number]
+        if deciding_result and deciding_result.number is not None
+        else None
+    )
+    result = Answer(yes=benefit.due, reason=benefit.reason, authorization=deciding)
+    if deciding_result and deciding and result.reason == "withheld":
+        issued = [it for it in authorizations.values() if it.member == deciding_result.issuer]
+        tags = inputs.governing(deciding, deciding_result.party, [question.tag], issued)
+        return replace(result, withheld=inputs.deciding(deciding, deciding_result.party, tags))
+    return result
 
 
 _DERIVATIONS = {
-    Subject.OPERATOR: _of_operator,
-    Subject.AUTHORIZATION: _of_authorization,
-    Subject.BENEFIT: _of_benefit,
+    Subject.OPERATOR: _answer_operator,
+    Subject.AUTHORIZATION: _answer_authorization,
+    Subject.BENEFIT: _answer_benefit,
 }
 
 
-def _status(authorization: StandingAuthorization | None) -> Answer:
+def _status_answer(authorization: StandingAuthorization | None) -> Answer:
     if authorization is None:
         return Answer(yes=False, reason="no-authorization")
     yes = None if authorization.standing is Standing.ISSUER_UNPROVEN else authorization.in_force

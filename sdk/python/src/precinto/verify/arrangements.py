@@ -25,21 +25,21 @@ T = TypeVar("T")
 
 def read_arrangement(record: Record) -> Mra:
     """Decodes the record of an arrangement."""
-    return _plain(record, "arrangement", _fields(5, _read_arrangement))
+    return _read_plain_value(record, "arrangement", _array_of(5, _read_arrangement))
 
 
 def read_alias(record: Record) -> Alias:
     """Decodes the record of an alias."""
-    return _plain(record, "alias", _fields(6, _read_alias))
+    return _read_plain_value(record, "alias", _array_of(6, _read_alias))
 
 
-def _plain(record: Record, what: str, read: Callable[[Reader], T]) -> T:
+def _read_plain_value(record: Record, description: str, read: Callable[[Reader], T]) -> T:
     if not isinstance(record.value, bytes):
-        raise ProofError(f"an {what} is not a plain value")
-    return read_all(record.value, what, read)
+        raise ProofError(f"an {description} is not a plain value")
+    return read_all(record.value, description, read)
 
 
-def _fields(count: int, read: Callable[[Reader], T]) -> Callable[[Reader], T]:
+def _array_of(count: int, read: Callable[[Reader], T]) -> Callable[[Reader], T]:
     def structure(reader: Reader) -> T:
         reader.array(count)
         return read(reader)
@@ -49,7 +49,7 @@ def _fields(count: int, read: Callable[[Reader], T]) -> Callable[[Reader], T]:
 
 def _read_arrangement(reader: Reader) -> Mra:
     name = reader.text()
-    terms = reader.array(7, 8)
+    term_count = reader.array(7, 8)
     return Mra(
         id=name,
         parties=reader.items(Reader.text),
@@ -59,13 +59,13 @@ def _read_arrangement(reader: Reader) -> Mra:
         valid_from=reader.day(),
         valid_until=reader.optional(Reader.day),
         activations=reader.items(
-            _fields(3, lambda it: PairActivation(a=it.text(), b=it.text(), start=it.day()))
+            _array_of(3, lambda it: PairActivation(a=it.text(), b=it.text(), start=it.day()))
         ),
-        text=reader.trailing(8, terms, lambda it: it.hash().hex()),
+        text=reader.trailing(8, term_count, lambda it: it.hash().hex()),
         proposed_by=reader.text(),
-        acceptances=reader.items(_fields(2, lambda it: Acceptance(member=it.text(), accepted=it.time()))),
+        acceptances=reader.items(_array_of(2, lambda it: Acceptance(member=it.text(), accepted=it.time()))),
         departures=reader.items(
-            _fields(3, lambda it: Departure(member=it.text(), effective=it.time(), recorded=it.time()))
+            _array_of(3, lambda it: Departure(member=it.text(), effective=it.time(), recorded=it.time()))
         ),
     )
 
@@ -76,8 +76,8 @@ def _read_alias(reader: Reader) -> Alias:
         operator=reader.hash().hex(),
         member=reader.text(),
         mode=reader.choice(AliasMode),
-        identifier=reader.optional(_fields(2, lambda it: Identifier(scheme=it.text(), value=it.text()))),
-        periods=(periods := reader.items(_fields(3, _read_period))),
+        identifier=reader.optional(_array_of(2, lambda it: Identifier(scheme=it.text(), value=it.text()))),
+        periods=(periods := reader.items(_array_of(3, _read_period))),
         in_force=any(it.end is None for it in periods),
     )
 

@@ -46,7 +46,7 @@ class ProvenAuthorization:
 
         With `known`, only data recorded by then counts. Returns `None` if nothing was recorded yet.
         """
-        left = None if known and self.issuer_left and known < self.issuer_left else self.issuer_left
+        issuer_left = None if known and self.issuer_left and known < self.issuer_left else self.issuer_left
         known = known or self.history[-1].recorded
         grant, *changes = self.history
         if grant.recorded > known:
@@ -57,9 +57,9 @@ class ProvenAuthorization:
         standing, since = _standing(effective, applicable[-1], status, terms.authorization)
         if standing is Standing.EXPIRED:
             since = _expired_since(applicable)
-        if standing in _OPEN and left and left <= effective:
+        if standing in _OPEN and issuer_left and issuer_left <= effective:
             standing = Standing.ISSUER_LEFT
-            since = left
+            since = issuer_left
         elif standing in _OPEN and self.issuer_unproven:
             standing = Standing.ISSUER_UNPROVEN
         current = dataclasses.replace(
@@ -71,7 +71,7 @@ class ProvenAuthorization:
             in_force=standing is Standing.VALID,
             since=since,
             terms_since=terms.effective,
-            issuer_left=left,
+            issuer_left=issuer_left,
         )
 
 
@@ -79,17 +79,17 @@ def _standing(
     effective: datetime, last: HistoryEntry, status: HistoryEntry, terms: Authorization
 ) -> tuple[Standing, datetime]:
     """Returns the status, and the time at which it began."""
-    recorded = status.authorization.status
+    recorded_status = status.authorization.status
     day = effective.astimezone(UTC).date()
-    if recorded in _FINAL:
-        return Standing(recorded), status.effective
+    if recorded_status in _FINAL:
+        return Standing(recorded_status), status.effective
     if terms.valid_until is not None and day > terms.valid_until:
-        return Standing.EXPIRED, _start(terms.valid_until + timedelta(days=1))
-    if recorded is AeoStatus.SUSPENDED:
+        return Standing.EXPIRED, _start_of_day(terms.valid_until + timedelta(days=1))
+    if recorded_status is AeoStatus.SUSPENDED:
         return Standing.SUSPENDED, status.effective
     if day < terms.valid_from:
         return Standing.NOT_YET_VALID, min(last.recorded, effective)
-    start = _start(terms.valid_from)
+    start = _start_of_day(terms.valid_from)
     return Standing.VALID, start if status.action is Action.CERTIFY else max(start, status.effective)
 
 
@@ -99,21 +99,21 @@ def _expired_since(applicable: list[HistoryEntry]) -> datetime:
     An amended last day applies only from the effective time of the amendment.
     """
     since = datetime.max.replace(tzinfo=UTC)
-    for it in reversed(applicable):
-        is_overridden = it.action is Action.AMEND and it.effective >= since
-        if is_overridden or it.action not in (Action.CERTIFY, Action.AMEND):
+    for entry in reversed(applicable):
+        is_overridden = entry.action is Action.AMEND and entry.effective >= since
+        if is_overridden or entry.action not in (Action.CERTIFY, Action.AMEND):
             continue
-        last_day = it.authorization.valid_until
+        last_day = entry.authorization.valid_until
         if last_day is None or last_day == date.max:
             break
-        end = _start(last_day + timedelta(days=1))
-        if it.action is Action.CERTIFY or end > it.effective:
+        end = _start_of_day(last_day + timedelta(days=1))
+        if entry.action is Action.CERTIFY or end > entry.effective:
             return min(end, since)
-        since = it.effective
+        since = entry.effective
     return since
 
 
-def _start(day: date) -> datetime:
+def _start_of_day(day: date) -> datetime:
     return datetime.combine(day, time(), UTC)
 
 
@@ -132,7 +132,7 @@ def read_history(log: bytes | tuple[LogEntry, ...]) -> ProvenAuthorization:
 
 def _read_transition(index: int, entry: LogEntry) -> HistoryEntry:
     reader = Reader(entry.payload, "transition")
-    fields = reader.array(7, 8)
+    field_count = reader.array(7, 8)
     transition = HistoryEntry(
         action=reader.choice(Action),
         effective=reader.time(),
@@ -148,16 +148,16 @@ def _read_transition(index: int, entry: LogEntry) -> HistoryEntry:
         transaction=entry.transaction,
     )
     # A correction of the first day has an eighth element, which earlier verifiers refuse.
-    corrects = transition.action is Action.AMEND and transition.reason is ReasonClass.CORRECTION
-    if reader.trailing(8, fields, Reader.number) != (1 if corrects else None):
+    is_correction = transition.action is Action.AMEND and transition.reason is ReasonClass.CORRECTION
+    if reader.trailing(8, field_count, Reader.number) != (1 if is_correction else None):
         raise ProofError("an authorization's history has a transition of an unknown form")
     reader.end()
     return transition
 
 
 def _read_person(reader: Reader) -> Person:
-    fields = reader.array(1, 2)
-    return Person(key_id=_hex(reader), pseudonym=reader.trailing(2, fields, _hex))
+    field_count = reader.array(1, 2)
+    return Person(key_id=_hex(reader), pseudonym=reader.trailing(2, field_count, _hex))
 
 
 def read_authorization(reader: Reader) -> Authorization:
@@ -167,13 +167,13 @@ def read_authorization(reader: Reader) -> Authorization:
     member = reader.text()
     number = reader.text()
     valid_from = reader.day()
-    terms = reader.array(4, 6)
+    term_count = reader.array(4, 6)
     types = reader.items(lambda it: it.choice(AeoType))
     roles = reader.items(lambda it: it.choice(Role))
     valid_until = reader.optional(Reader.day)
     consent = reader.truth()
-    identifier = reader.trailing(5, terms, _read_identifier)
-    record = reader.trailing(6, terms, _hex)
+    identifier = reader.trailing(5, term_count, _read_identifier)
+    record = reader.trailing(6, term_count, _hex)
     status = reader.choice(AeoStatus)
     reader.skip(1)  # effective_ms
     recorded = reader.time()

@@ -23,7 +23,7 @@ from precinto.verify.unsupported import check_supported
 
 MAX_BYTES = 4 * 1024 * 1024
 
-_ANSWERS = ("precinto/answer/1", "precinto/answer/2")
+_ANSWER_FORMATS = ("precinto/answer/1", "precinto/answer/2")
 _TAGS = {
     "precinto/proof/1": "precinto/proof",
     "precinto/proof/2": "precinto/proof/2",
@@ -31,7 +31,7 @@ _TAGS = {
     "precinto/answer/1": "precinto/answer",
     "precinto/answer/2": "precinto/answer/2",
 }
-"""The domain tag of the hash, by format label.
+"""Maps each format label to the domain tag of the file's hash.
 
 The later versions exist only so that older verifiers refuse bundles with entries that they do not know.
 """
@@ -72,7 +72,7 @@ class Proof:
     answer: Answer | None = None
     """The answer to `question`; `None` without one, and for a document or a table."""
     holders: tuple[Holder, ...] = ()
-    """The issuers' details that the file discloses."""
+    """The holders' names and identifiers that the file discloses from the issuers' records."""
 
 
 def verify(bundle: bytes, trust: Trust, lookup_key: bytes | None = None) -> Proof:
@@ -87,7 +87,7 @@ def verify(bundle: bytes, trust: Trust, lookup_key: bytes | None = None) -> Proo
     if len(bundle) > MAX_BYTES:
         raise ProofError(f"the bundle exceeds the limit of {MAX_BYTES} bytes")
     label, body = read_all(bundle, "bundle", _read_file)
-    if label in _ANSWERS:
+    if label in _ANSWER_FORMATS:
         return read_all(body, "body of the proof", lambda it: _read_answered(it, trust, lookup_key))
     return read_all(body, "body of the bundle", lambda it: read_body(it, trust))
 
@@ -101,7 +101,7 @@ def claimed_time(bundle: bytes) -> datetime:
     """
     label, body = read_all(bundle, "bundle", _read_file)
     reader = Reader(body, "body of the bundle")
-    if label in _ANSWERS:
+    if label in _ANSWER_FORMATS:
         reader.array(3)
         read_question(reader)
     reader.array(3, 4)
@@ -119,8 +119,8 @@ def claimed_disclosure(bundle: bytes) -> bytes:
     _, body = read_all(bundle, "bundle", _read_file)
     reader = Reader(body, "body of the bundle")
     reader.array(4)
-    _, before = reader.encoding(lambda it: it.skip(3))  # seals, head and claims
-    return body[1 + len(before) :]
+    _, preceding_bytes = reader.encoding(lambda it: it.skip(3))  # seals, head and claims
+    return body[1 + len(preceding_bytes) :]
 
 
 def _read_file(reader: Reader) -> tuple[str, bytes]:
@@ -147,7 +147,7 @@ def _read_answered(reader: Reader, trust: Trust, lookup_key: bytes | None) -> Pr
 
 def read_body(reader: Reader, trust: Trust) -> Proof:
     """Verifies the body of a bundle, which another file may embed."""
-    fields = reader.array(3, 4)
+    field_count = reader.array(3, 4)
     head, signers, replaced = read_signed_head(reader, trust)
     claims = reader.items(lambda it: _read_claim(it, head, trust))
     _check_order(claims)
@@ -167,7 +167,7 @@ def read_body(reader: Reader, trust: Trust) -> Proof:
         listings=listings,
         signers_replaced=replaced,
         membership=membership,
-        disclosed=_read_disclosed(reader, listings) if fields > 3 else None,  # noqa: PLR2004
+        disclosed=_read_disclosed(reader, listings) if field_count > 3 else None,  # noqa: PLR2004
     )
 
 
@@ -192,7 +192,9 @@ def _check_order(claims: tuple[ProvenTransaction | Listing, ...]) -> None:
 
     No claim may be repeated, and no listing may contain another.
     """
-    places = [(0, it.leaf, "") if isinstance(it, ProvenTransaction) else (1, 0, it.prefix) for it in claims]
-    for (kind, leaf, prefix), after in pairwise(places):
-        if (kind, leaf, prefix) >= after or (kind and after[2].startswith(prefix)):
+    sort_keys = [
+        (0, it.leaf, "") if isinstance(it, ProvenTransaction) else (1, 0, it.prefix) for it in claims
+    ]
+    for (kind, leaf, prefix), next_key in pairwise(sort_keys):
+        if (kind, leaf, prefix) >= next_key or (kind and next_key[2].startswith(prefix)):
             raise ProofError("the claims are out of order, or one claim contains another")

@@ -28,76 +28,76 @@ def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Rep
 
     Returns the head, its signer set, and that set's replacement, if any.
     """
-    carried = reader.items(_item)
-    encoded = _item(reader)
+    bundle_seals = reader.items(_read_raw_item)
+    encoded = _read_raw_item(reader)
     block = claimed_block(Reader(encoded, "head"))
     block.check_channel(trust)
-    sets, seals = _follow(_merge(carried, trust), trust)
-    version = len(carried) + 1 if carried else max(1, block.signer_set[0])
+    sets, seals = _verify_seals(_merge(bundle_seals, trust), trust)
+    version = len(bundle_seals) + 1 if bundle_seals else max(1, block.signer_set[0])
     if version > len(sets):
         raise ProofError(
             f"this short proof needs signer set {version}, but the trust file ends with set {len(sets)};"
             " get a current trust file from a member (`precinto trust --output FILE`, or the explorer)"
         )
     *earlier, signers = sets[:version]
-    for before, seal in zip(earlier, seals, strict=False):
-        require_members(seal, _required(before, trust))
+    for earlier_set, seal in zip(earlier, seals, strict=False):
+        require_members(seal, _required_members(earlier_set, trust))
     head = read_all(encoded, "head", lambda it: read_head(it, signers, trust))
-    require_members(head, _required(signers, trust))
-    end = next((Replacement(it.height, it.time) for it in (trust.seals or ())[version - 1 :]), None)
-    if end and (block.height >= end.height or block.time >= end.time):
+    require_members(head, _required_members(signers, trust))
+    replacement = next((Replacement(it.height, it.time) for it in (trust.seals or ())[version - 1 :]), None)
+    if replacement and (block.height >= replacement.height or block.time >= replacement.time):
         raise ProofError(
-            f"signer set {version} was replaced in block {end.height},"
+            f"signer set {version} was replaced in block {replacement.height},"
             " and cannot sign for that or a later height or time"
         )
     if any(it.block.epoch > block.epoch and it.size <= head.size for it in seals):
         raise ProofError(f"a recovery abandoned this part of the log of epoch {block.epoch}")
     _check_pin(trust, sets[:version], head)
-    return head, signers, end
+    return head, signers, replacement
 
 
-def _item(reader: Reader) -> bytes:
+def _read_raw_item(reader: Reader) -> bytes:
     return reader.encoding(lambda it: it.skip(1))[1]
 
 
-def _required(signers: SignerSet, trust: Trust) -> int:
+def _required_members(signers: SignerSet, trust: Trust) -> int:
     return max(1, signers.majority if trust.members is None else trust.members)
 
 
-def _merge(carried: Sequence[bytes], trust: Trust) -> Sequence[bytes]:
+def _merge(bundle_seals: Sequence[bytes], trust: Trust) -> Sequence[bytes]:
     """Returns the trust file's seals or the bundle's, whichever list is longer."""
     trusted = [it.encoded for it in trust.seals or ()]
-    for version, (ours, theirs) in enumerate(zip(trusted, carried, strict=False), 2):
-        if ours != theirs:
+    for version, (trusted_seal, bundle_seal) in enumerate(zip(trusted, bundle_seals, strict=False), 2):
+        if trusted_seal != bundle_seal:
             raise ProofError(
                 f"the seal of signer set {version} differs from the trust file's;"
                 " after a recovery, get a current trust file"
             )
-    return carried if len(carried) > len(trusted) else trusted
+    return bundle_seals if len(bundle_seals) > len(trusted) else trusted
 
 
-def _follow(seals: Sequence[bytes], trust: Trust) -> tuple[list[SignerSet], list[Head]]:
+def _verify_seals(seals: Sequence[bytes], trust: Trust) -> tuple[list[SignerSet], list[Head]]:
     """Verifies the seals in order. Returns all sets from the genesis on, and the heads of the seals."""
     sets = [trust.signer_set]
     heads = []
     for seal in seals:
-        head, sealed = read_all(seal, "seal", lambda it: _read_seal(it, sets[-1], trust))
+        head, next_set = read_all(seal, "seal", lambda it: _read_seal(it, sets[-1], trust))
         heads.append(head)
-        sets.append(sealed)
+        sets.append(next_set)
     return sets, heads
 
 
 def _read_seal(reader: Reader, signers: SignerSet, trust: Trust) -> tuple[Head, SignerSet]:
     reader.array(3)
     head = read_head(reader, signers, trust)
-    require_members(head, min(signers.majority, _required(signers, trust)))
-    sealed = read_signer_set(reader)
-    if sealed.version != signers.version + 1:
-        raise ProofError(f"signer set {sealed.version} cannot follow {signers.version}")
-    found = look_up(head.block.state_root, _NEXT_SIGNER_SET, read_proof(reader))
-    if found != Leaf.of_value(_NEXT_SIGNER_SET, sealed.value):
-        raise ProofError(f"the state does not name signer set {sealed.version} as the next one")
-    return head, sealed
+    require_members(head, min(signers.majority, _required_members(signers, trust)))
+    next_set = read_signer_set(reader)
+    if next_set.version != signers.version + 1:
+        raise ProofError(f"signer set {next_set.version} cannot follow {signers.version}")
+    leaf = look_up(head.block.state_root, _NEXT_SIGNER_SET, read_proof(reader))
+    if leaf != Leaf.of_value(_NEXT_SIGNER_SET, next_set.value):
+        raise ProofError(f"the state does not name signer set {next_set.version} as the next one")
+    return head, next_set
 
 
 def _check_pin(trust: Trust, sets: list[SignerSet], head: Head) -> None:

@@ -65,10 +65,10 @@ def verify_disclosure(disclosure: bytes, commitment: str) -> Disclosure:
         ProofError: the disclosure is invalid, or belongs to another record.
 
     """
-    shown = read_all(disclosure, "disclosure", read_disclosure)
-    if shown.commitment != commitment:
+    decoded = read_all(disclosure, "disclosure", read_disclosure)
+    if decoded.commitment != commitment:
         raise ProofError("the disclosure does not belong to this record, or was modified")
-    return shown
+    return decoded
 
 
 def read_disclosure(reader: Reader) -> Disclosure:
@@ -79,17 +79,17 @@ def read_disclosure(reader: Reader) -> Disclosure:
     size = reader.number(MAX_U32)
     if not 0 < size <= MAX_FIELDS or size & (size - 1):
         raise ProofError(f"invalid number of leaves for a record: {size}")
-    shown = reader.items(_read_disclosed_field)
-    _check_order([(index, pointer) for index, pointer, _, _ in shown], size)
-    level = {index: leaf_hash(leaf) for index, _, _, leaf in shown}
+    disclosed_fields = reader.items(_read_disclosed_field)
+    _check_order([(index, pointer) for index, pointer, _, _ in disclosed_fields], size)
+    level = {index: leaf_hash(leaf) for index, _, _, leaf in disclosed_fields}
     root = _levels(level, size, list(reader.items(Reader.hash)))[-1][0]
     return Disclosure(
         record_type=record_type,
         schema=schema.hex(),
         most_fields=size,
-        fields={pointer: value for _, pointer, value, _ in shown},
+        fields={pointer: value for _, pointer, value, _ in disclosed_fields},
         commitment=_commitment(record_type, schema, size, root).hex(),
-        indexes=tuple(index for index, _, _, _ in shown),
+        indexes=tuple(index for index, _, _, _ in disclosed_fields),
     )
 
 
@@ -97,13 +97,13 @@ def narrow_disclosure(disclosure: bytes, pointers: Container[str]) -> bytes:
     """Returns a disclosure of the same record that has only the fields at `pointers`, at least one."""
     record_type, schema, size, fields, siblings = decode(disclosure)
     leaves = {index: leaf_hash(_leaf(salt, *field)) for index, salt, field in fields}
-    kept = [it for it in fields if it[2][0] in pointers]
-    known = {it[0] for it in kept}
+    selected_fields = [it for it in fields if it[2][0] in pointers]
+    known_indexes = {it[0] for it in selected_fields}
     hashes = []
     for level in _levels(leaves, size, siblings)[:-1]:
-        hashes += [level[it ^ 1] for it in sorted(known) if it ^ 1 not in known]
-        known = {it // 2 for it in known}
-    return encode([record_type, schema, size, kept, hashes])
+        hashes += [level[it ^ 1] for it in sorted(known_indexes) if it ^ 1 not in known_indexes]
+        known_indexes = {it // 2 for it in known_indexes}
+    return encode([record_type, schema, size, selected_fields, hashes])
 
 
 def _read_disclosed_field(reader: Reader) -> tuple[int, str, Scalar, bytes]:
@@ -119,11 +119,11 @@ def _read_disclosed_field(reader: Reader) -> tuple[int, str, Scalar, bytes]:
     return index, pointer, value, _leaf(salt, pointer, value)
 
 
-def _check_order(places: list[tuple[int, str]], size: int) -> None:
-    ascend = all(a < b and p.encode() < q.encode() for (a, p), (b, q) in pairwise(places))
-    if not places or not ascend or places[-1][0] >= size:
+def _check_order(positions: list[tuple[int, str]], size: int) -> None:
+    is_ascending = all(a < b and p.encode() < q.encode() for (a, p), (b, q) in pairwise(positions))
+    if not positions or not is_ascending or positions[-1][0] >= size:
         raise ProofError("the disclosed fields are missing, out of order or out of range")
-    pointers = {pointer for _, pointer in places}
+    pointers = {pointer for _, pointer in positions}
     for pointer in pointers:
         names = pointer.split("/")
         if any("/".join(names[:length]) in pointers for length in range(1, len(names))):

@@ -27,11 +27,11 @@ class Holder:
     """The disclosed identifiers, as the record writes them. The record may have more."""
 
     def spelt_by(self, entry: str) -> Iterator[Identifier]:
-        """Yields the holder's identifiers that match the text of an entry."""
-        for it in self.identifiers:
-            value = re.sub("[ .-]", "", text_of(it.value))
-            if spells(entry, Identifier(scheme=it.scheme, value=value)):
-                yield it
+        """Yields the holder's identifiers that match `entry`, a text from a checked list or a question."""
+        for identifier in self.identifiers:
+            value = re.sub("[ .-]", "", text_of(identifier.value))
+            if spells(entry, Identifier(scheme=identifier.scheme, value=value)):
+                yield identifier
 
 
 def read_holders(reader: Reader, listings: Iterable[Listing]) -> tuple[Holder, ...]:
@@ -56,10 +56,10 @@ def read_holders(reader: Reader, listings: Iterable[Listing]) -> tuple[Holder, .
 
 def _holder(member: str, number: str, disclosure: Disclosure) -> Holder:
     texts = {pointer: it for pointer, it in disclosure.fields.items() if isinstance(it, str)}
-    places = (re.fullmatch("(/identifiers/[0-9]+)/scheme", it) for it in texts)
+    scheme_matches = (re.fullmatch("(/identifiers/[0-9]+)/scheme", it) for it in texts)
     identifiers = tuple(
         Identifier(scheme=texts[it[0]], value=texts[f"{it[1]}/value"])
-        for it in places
+        for it in scheme_matches
         if it and f"{it[1]}/value" in texts
     )
     return Holder(member=member, number=number, name=texts.get("/names/0/name"), identifiers=identifiers)

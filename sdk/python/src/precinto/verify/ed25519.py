@@ -26,7 +26,7 @@ def check_key(key: bytes) -> bytes:
 
 
 def is_signed(key: bytes, message: bytes, signature: bytes) -> bool:
-    """Whether the signature is valid by this key, which `check_key` has accepted."""
+    """Whether the signature is valid for `key`. The key must already have passed `check_key`."""
     r = signature[:KEY_BYTES]
     s = signature[KEY_BYTES:]
     if int.from_bytes(s, "little") >= _L or not _is_valid_point(r):

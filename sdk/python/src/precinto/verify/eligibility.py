@@ -49,7 +49,7 @@ REASONS = {
     "withheld": "this administration withholds the operator's benefits",
     "due": "the authorization is in force and recognized",
 }
-"""The reason codes with their meanings, from the farthest from eligibility to the closest."""
+"""The reason codes with their meanings. A later code is closer to being eligible."""
 
 _rank = list(REASONS).index
 _ReasonAndTime = tuple[str, datetime | None]
@@ -104,7 +104,7 @@ class ProvenBenefit:
 
 
 def subject(listing: Listing, kind: bytes) -> bytes | None:
-    """Returns the tag or id for which the listing has all records of this kind, or else `None`."""
+    """If the listing covers all records of `kind` for one lookup tag or id, returns that tag or id."""
     return (
         listing.components[1] if listing.contract == "aeo" and listing.components[:-1] == (kind,) else None
     )
@@ -112,18 +112,20 @@ def subject(listing: Listing, kind: bytes) -> bytes | None:
 
 def arrangements(proof: Proof, known: datetime) -> dict[str, Mra | None]:
     """Returns the proof's arrangements by id, as known at a time; `None` for one that did not exist."""
-    found: dict[str, Mra | None] = {}
+    by_id: dict[str, Mra | None] = {}
     removed = [it for it in proof.membership.removed.items() if it[1] <= known] if proof.membership else []
     for listing in proof.listings:
         if (name := subject(listing, b"m")) is not None:
-            found[name.decode(errors="replace")] = None
+            by_id[name.decode(errors="replace")] = None
             for mra in map(read_arrangement, listing.records):
-                if then := as_known(mra, known):
+                if known_mra := as_known(mra, known):
                     former = tuple(
-                        FormerParty(member=it, removed=at) for it, at in removed if it in mra.parties
+                        FormerParty(member=it, removed=removed_at)
+                        for it, removed_at in removed
+                        if it in mra.parties
                     )
-                    found[mra.id] = replace(then, former_parties=former)
-    return found
+                    by_id[mra.id] = replace(known_mra, former_parties=former)
+    return by_id
 
 
 def as_known(mra: Mra, known: datetime) -> Mra | None:
@@ -144,13 +146,13 @@ def benefits(
     `effective` defaults to `known`, and `known` to the time of the proof. A question that the file stores
     does not count here: `proof.answer` has its answer.
     """
-    asked = question or BenefitQuestion()
+    query = question or BenefitQuestion()
     known = known or proof.time
-    inputs = Inputs.of(proof, asked, effective or known, known)
+    inputs = Inputs.of(proof, query, effective or known, known)
     histories = inputs.histories
     aliases = inputs.aliases
-    tags = list(aliases or histories) if asked.tag is None else [it for it in histories if it == asked.tag]
-    matching = [it for it in arrangements(proof, known).items() if asked.mra in (None, it[0])]
+    tags = list(aliases or histories) if query.tag is None else [it for it in histories if it == query.tag]
+    matching = [it for it in arrangements(proof, known).items() if query.mra in (None, it[0])]
     return tuple(inputs.decide(name, mra, it) for name, mra in matching for it in tags)
 
 
@@ -166,7 +168,7 @@ class Inputs:
     membership: Membership
     withholdings: Mapping[str, tuple[Withholding, ...]] = field(default_factory=dict)
     is_joined: bool = False
-    """Whether an alias joins a listed operator with a withheld one."""
+    """Whether an alias links an operator in the proof to another whose benefits are withheld."""
 
     @classmethod
     def of(cls, proof: Proof, asked: BenefitQuestion, effective: datetime, known: datetime) -> Inputs:
@@ -193,28 +195,29 @@ class Inputs:
             )
         unproven = set(filter(self.membership.is_unproven, mra.parties))
         needed = {tag, *(it.operator for it in self.aliases.get(tag, ()) if it.member in mra.parties)}
-        is_listed = tag in self.aliases and needed <= self.histories.keys()
-        # An omitted listing may hold the withholding.
-        may_be_due = is_listed or not self.is_joined
-        found = [it for it in self._results(mra, tag) if it.reason != "due" or may_be_due]
+        has_all_listings = tag in self.aliases and needed <= self.histories.keys()
+        # If an alias links to a withheld operator, report `due` only with all listings, because a missing
+        # one may hold the withholding.
+        may_be_due = has_all_listings or not self.is_joined
+        candidates = [it for it in self._results(mra, tag) if it.reason != "due" or may_be_due]
         results = tuple(
             it
-            for it in found
+            for it in candidates
             if _rank(it.reason) <= _rank("mra-ended") or not unproven & {it.party, it.issuer}
         )
         reason = max((it.reason for it in results), key=_rank, default="unknown-operator")
-        complete = is_listed and len(results) == len(found)
+        complete = has_all_listings and len(results) == len(candidates)
         return ProvenBenefit(
             mra=name, tag=tag, due=reason == "due", reason=reason, complete=complete, results=results
         )
 
     def _results(self, mra: Mra, tag: str) -> Iterator[Eligibility]:
-        asked = self.asked
+        query = self.asked
         issuers = sorted({it.member for it in self.reached(tag, None)} or mra.parties)
-        for party in mra.parties if asked.party is None else [asked.party]:
+        for party in mra.parties if query.party is None else [query.party]:
             reached = list(self.reached(tag, party))
-            for issuer in issuers if asked.issuer is None else [asked.issuer]:
-                if party != issuer or None not in (asked.party, asked.issuer):
+            for issuer in issuers if query.issuer is None else [query.issuer]:
+                if party != issuer or None not in (query.party, query.issuer):
                     issued = [it for it in reached if it.member == issuer]
                     for it in issued:
                         tags = self.governing(it, party, [tag], issued)
@@ -230,12 +233,14 @@ class Inputs:
                 is_reached = operator == tag or any(
                     self._alias_resolves_to(it, party, history) for it in aliases
                 )
-                if is_reached and (stood := history.standing(self.effective, self.known)):
-                    yield stood
+                if is_reached and (authorization := history.standing(self.effective, self.known)):
+                    yield authorization
 
-    def _alias_resolves_to(self, alias: Alias, party: str | None, to: ProvenAuthorization) -> bool:
-        return alias.operator == to.operator and any(
-            party in (None, alias.member) if it.mode is AliasMode.RECEIVER else alias.member == to.member
+    def _alias_resolves_to(self, alias: Alias, party: str | None, target: ProvenAuthorization) -> bool:
+        return alias.operator == target.operator and any(
+            party in (None, alias.member)
+            if it.mode is AliasMode.RECEIVER
+            else alias.member == target.member
             for it in alias.periods
             if it.start <= self.known and (it.end is None or self.known < it.end)
         )
@@ -249,27 +254,27 @@ class Inputs:
         governing: Collection[str] = (),
     ) -> Eligibility:
         """Evaluates an authorization of `issuer`, or the lack of one, at `party`."""
-        asked = self.asked
+        query = self.asked
         terms = stood or mra
         pair = {party, issuer}
         day = next((it.start for it in mra.activations if {it.a, it.b} == pair), mra.valid_from)
         start = datetime.combine(day, time(), UTC)
         refusal = self._refusal(mra, party, issuer, start)
         kinds = product(
-            [asked.type] if asked.type else terms.types, [asked.role] if asked.role else terms.roles
+            [query.type] if query.type else terms.types, [query.role] if query.role else terms.roles
         )
         answers = {it: refusal or _check_authorization(mra, start, stood, *it) for it in kinds}
         reason, since = max(answers.values(), key=lambda it: _rank(it[0]))
-        named = {"type-not-recognized": asked.type, "role-not-recognized": asked.role}
-        if stood and reason in named and not named[reason]:
+        requested = {"type-not-recognized": query.type, "role-not-recognized": query.role}
+        if stood and reason in requested and not requested[reason]:
             # The type or role came from the authorization, whose earlier terms may have been eligible.
             since = max(start, stood.terms_since) if stood.terms_since <= self.effective else None
-        due = [kind for kind, answer in answers.items() if answer[0] == "due"]
-        if due and stood and (decision := self.deciding(stood, party, governing)):
+        eligible_kinds = [kind for kind, answer in answers.items() if answer[0] == "due"]
+        if eligible_kinds and stood and (decision := self.deciding(stood, party, governing)):
             if decision.action == "withhold":
                 reason = "withheld"
                 since = decision.effective
-                due = []
+                eligible_kinds = []
             else:
                 since = max(filter(None, (since, decision.effective)))
         return Eligibility(
@@ -279,8 +284,8 @@ class Inputs:
             consent=stood.consent if stood else None,
             reason=reason,
             since=since,
-            types=tuple(dict.fromkeys(it for it, _ in due)),
-            roles=tuple(dict.fromkeys(it for _, it in due)),
+            types=tuple(dict.fromkeys(it for it, _ in eligible_kinds)),
+            roles=tuple(dict.fromkeys(it for _, it in eligible_kinds)),
         )
 
     def governing(
@@ -308,57 +313,67 @@ class Inputs:
         A withholding of the holder comes first, then the first withholding under a tag in `governing`.
         Without a withholding in force, the result is the latest decision to lift one.
         """
-        last = [self._last_decision(it, party) for it in (stood.operator, *sorted(governing))]
-        latest = max(filter(None, last), key=lambda it: it.effective, default=None)
-        return next((it for it in last if it and it.action == "withhold"), latest)
+        last_decisions = [self._last_decision(it, party) for it in (stood.operator, *sorted(governing))]
+        latest = max(filter(None, last_decisions), key=lambda it: it.effective, default=None)
+        return next((it for it in last_decisions if it and it.action == "withhold"), latest)
 
     def _last_decision(self, tag: str, party: str) -> Withholding | None:
         """Returns the party's last decision under a tag, as of the query's recorded and effective times."""
-        own = (it for it in reversed(self.withholdings.get(tag, ())) if it.party == party)
+        party_decisions = (it for it in reversed(self.withholdings.get(tag, ())) if it.party == party)
         return next(
-            (it for it in own if it.recorded <= self.known and it.effective <= self.effective), None
+            (it for it in party_decisions if it.recorded <= self.known and it.effective <= self.effective),
+            None,
         )
 
     def _refusal(self, mra: Mra, party: str, issuer: str, start: datetime) -> _ReasonAndTime | None:
         """Returns why the arrangement does not apply between two members, if it does not."""
         pair = {party, issuer}
         accepted = [it.accepted for it in mra.acceptances if it.member in pair]
-        left = [it.effective for it in mra.departures if it.member in pair]
-        ends = [it for it in left if it <= self.effective]
+        departure_times = [it.effective for it in mra.departures if it.member in pair]
+        ends = [it for it in departure_times if it <= self.effective]
         if mra.valid_until and mra.valid_until < self.effective.astimezone(UTC).date():
             ends.append(datetime.combine(mra.valid_until + timedelta(days=1), time(), UTC))
         until = min(self.effective, self.known)
         removed = [it for member, it in self.membership.removed.items() if member in pair and it <= until]
-        return _first(
+        return _first_matching_rule(
             (party not in mra.parties, "member-not-party", None),
             (issuer not in mra.parties, "partner-not-party", None),
             (len(accepted) < len(pair), "mra-not-accepted", None),
             (self.effective < start, "mra-not-yet-in-force", None),
             (bool(ends), "mra-ended", min(ends + removed, default=None)),
-            (any(gone <= it for gone in left for it in accepted), "mra-not-accepted", None),
+            (
+                any(departed_at <= it for departed_at in departure_times for it in accepted),
+                "mra-not-accepted",
+                None,
+            ),
             (bool(removed), "mra-ended", min(removed, default=None)),
         )
 
 
-def _first(*rules: tuple[bool, str, datetime | None]) -> _ReasonAndTime | None:
+def _first_matching_rule(*rules: tuple[bool, str, datetime | None]) -> _ReasonAndTime | None:
     return next(((reason, since) for applies, reason, since in rules if applies), None)
 
 
 def _check_authorization(
-    mra: Mra, start: datetime, stood: StandingAuthorization | None, kind: AeoType, role: Role
+    mra: Mra, start: datetime, authorization: StandingAuthorization | None, kind: AeoType, role: Role
 ) -> _ReasonAndTime:
     if kind not in mra.types:
         return "type-not-recognized", start
     if role not in mra.roles:
         return "role-not-recognized", start
-    # The result of an unproven issuer is omitted afterwards.
-    if stood is None or stood.standing is Standing.ISSUER_UNPROVEN:
+    # For an issuer whose membership is unproven, this reason is a placeholder: the result is discarded
+    # later.
+    if authorization is None or authorization.standing is Standing.ISSUER_UNPROVEN:
         return "unknown-operator", None
-    return _first(
-        (stood.standing is Standing.NOT_YET_VALID, "not-yet-valid", None),
-        (stood.standing not in (Standing.VALID, Standing.SUSPENDED), stood.standing.value, stood.since),
-        (kind not in stood.types, "type-not-held", stood.terms_since),
-        (role not in stood.roles, "role-not-held", stood.terms_since),
-        (mra.needs_consent and not stood.consent, "no-consent", stood.terms_since),
-        (stood.standing is Standing.SUSPENDED, "suspended", stood.since),
-    ) or ("due", max(start, stood.since, stood.terms_since))
+    return _first_matching_rule(
+        (authorization.standing is Standing.NOT_YET_VALID, "not-yet-valid", None),
+        (
+            authorization.standing not in (Standing.VALID, Standing.SUSPENDED),
+            authorization.standing.value,
+            authorization.since,
+        ),
+        (kind not in authorization.types, "type-not-held", authorization.terms_since),
+        (role not in authorization.roles, "role-not-held", authorization.terms_since),
+        (mra.needs_consent and not authorization.consent, "no-consent", authorization.terms_since),
+        (authorization.standing is Standing.SUSPENDED, "suspended", authorization.since),
+    ) or ("due", max(start, authorization.since, authorization.terms_since))

@@ -15,7 +15,7 @@ _REPLACEMENTS: dict[int, str | None] = {
     **{ord(it): it.upper() for it in ascii_lowercase + "ñ"},
     **{zero + digit: str(digit) for zero in (0x660, 0x6F0, 0xFF10) for digit in range(10)},
 }
-_NATIONAL = {it[:2].upper(): it.value for it in Scheme if "-" in it and it is not Scheme.US_MID}
+_NATIONAL_SCHEMES = {it[:2].upper(): it.value for it in Scheme if "-" in it and it is not Scheme.US_MID}
 """The national schemes, by country."""
 _DAMAGED = re.compile(r"(-|\.0*|[0-9][ .-][0-9]{3})\Z")
 _MAX_PREFIX = 24
@@ -27,7 +27,7 @@ def text_of(entry: str) -> str:
 
 
 def is_number(entry: str, number: str) -> bool:
-    """Whether an entry is this authorization number."""
+    """Whether an entry matches the authorization number `number`."""
     return re.sub("[ -]+", lambda run: "-" if " " in run[0] else run[0], text_of(entry)) == number
 
 
@@ -36,10 +36,10 @@ def spells(entry: str, identifier: Identifier) -> bool:
     scheme = identifier.scheme
     value = identifier.value
     text = text_of(entry)
-    if scheme == Scheme.TIN and value[:2] in _NATIONAL:
-        scheme = _NATIONAL[value[:2]]
+    if scheme == Scheme.TIN and value[:2] in _NATIONAL_SCHEMES:
+        scheme = _NATIONAL_SCHEMES[value[:2]]
         value = value[2:]
-    is_national = scheme in _NATIONAL.values()
+    is_national = scheme in _NATIONAL_SCHEMES.values()
     zeros = "0" if is_national else ""
     value = value.lstrip(zeros)
     compact = re.sub("[ .-]", "", text)

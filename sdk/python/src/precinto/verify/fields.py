@@ -23,7 +23,7 @@ _MAX_DIGITS = len(str(MAX_INTEGER)) + 1
 
 
 class Unfit(Enum):
-    """The reason why part of a document cannot be committed to: a stable code and a hint."""
+    """The reason why no commitment can be computed for part of a document: a stable code and a hint."""
 
     NOT_JSON = "not-json", "this is no JSON document"
     HALF_CHARACTER = "half-character", "half of a surrogate pair: write the whole character"
@@ -39,7 +39,7 @@ class Unfit(Enum):
 
 
 class RecordError(Exception):
-    """A document that cannot be committed to, with everything that is wrong in it."""
+    """No commitment can be computed for a document. `problems` lists the causes."""
 
     def __init__(self, problems: list[tuple[str, Unfit]]) -> None:
         """Takes pairs of a JSON pointer and the problem at that pointer."""

@@ -68,7 +68,10 @@ class Head:
 
 
 def read_head(reader: Reader, signers: SignerSet, trust: Trust) -> Head:
-    """Reads a head whose signatures are all valid under this set; `require_members` counts them."""
+    """Reads a head, and verifies each signature against `signers`.
+
+    Call `require_members` to check that there are enough.
+    """
     reader.array(4)
     size = reader.number()
     cosignatures = reader.items(_read_cosignature)
@@ -141,10 +144,10 @@ def _check_cosignatures(
     # Check this first, so that a bundle cannot waste the verifier's time by repeating a valid signature.
     if any(a.node >= b.node for a, b in pairwise(cosignatures)):
         raise ProofError("the signatures are not sorted by node")
-    known = {it.node: it for it in signers.signers}
+    signers_by_node = {it.node: it for it in signers.signers}
     signed_by = []
     for it in cosignatures:
-        signer = known.get(it.node)
+        signer = signers_by_node.get(it.node)
         message = f"cosignature/v1\ntime {it.time_s}\n{note}".encode()
         if signer is None or not is_signed(signer.key, message, it.signature):
             owner = signer.member if signer else "not in the signer set"

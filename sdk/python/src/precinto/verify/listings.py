@@ -27,7 +27,7 @@ from precinto.verify.trust import SignerSet
 
 _HISTORIES = b"h"
 _NEWEST = b"r"
-_FORMER = state_key(GOVERNANCE, b"former-member").hex()
+_FORMER_MEMBER_PREFIX = state_key(GOVERNANCE, b"former-member").hex()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -37,7 +37,7 @@ class Listing:
     prefix: str
     """The state key prefix that encodes the contract and the components, in hex."""
     contract: str | None
-    """The contract's name, if the trust file names it."""
+    """The contract's name, if the trust file lists it."""
     components: tuple[bytes, ...]
     records: tuple[Record, ...]
     """The records in key order. An empty tuple proves that there are none."""
@@ -46,8 +46,11 @@ class Listing:
 
     @property
     def former_member(self) -> str | None:
-        """The member whose removal this listing proves or, if empty, rules out."""
-        if self.prefix.startswith(_FORMER) and len(self.components[1:]) == 1:
+        """The member whose removal this listing proves.
+
+        An empty listing proves that the member was not removed.
+        """
+        if self.prefix.startswith(_FORMER_MEMBER_PREFIX) and len(self.components[1:]) == 1:
             return self.components[1].decode(errors="replace")
         return None
 
@@ -62,14 +65,16 @@ class Listing:
         if self.contract != "aeo" or self.components[:1] not in ((), (_HISTORIES,)) or self.components[4:]:
             return None
         records = (it for it in self.records if it.key[:1] == (_HISTORIES,) and not is_withholding(it))
-        found = tuple(read_history(it.value) for it in records if not is_joined_mark(it))
-        if (known := self.membership) is None:
-            return found
+        histories = tuple(read_history(it.value) for it in records if not is_joined_mark(it))
+        if (membership := self.membership) is None:
+            return histories
         return tuple(
             replace(
-                it, issuer_left=known.removed.get(it.member), issuer_unproven=known.is_unproven(it.member)
+                it,
+                issuer_left=membership.removed.get(it.member),
+                issuer_unproven=membership.is_unproven(it.member),
             )
-            for it in found
+            for it in histories
         )
 
     @cached_property
@@ -93,9 +98,9 @@ class Listing:
 
 def membership_of(listings: Sequence[Listing], signers: SignerSet) -> Membership:
     """Returns what a bundle's listings and its head's signer set prove about the members."""
-    listed = {it.former_member: it.records for it in listings if it.former_member is not None}
-    removed = {member: removal_time(records[0]) for member, records in listed.items() if records}
-    present = {*listed, *(it.member for it in signers.signers)} - removed.keys()
+    removal_records = {it.former_member: it.records for it in listings if it.former_member is not None}
+    removed = {member: removal_time(records[0]) for member, records in removal_records.items() if records}
+    present = {*removal_records, *(it.member for it in signers.signers)} - removed.keys()
     return Membership(tuple(sorted(present)), removed)
 
 
@@ -116,6 +121,6 @@ def _read_records(reader: Reader, root: bytes, prefix: bytes) -> tuple[Record, .
     if reader.variant(1, 2) == 0:
         check_absence(root, prefix, read_proof(reader))
         return ()
-    found = reader.items(read_record)
-    check_listing(root, prefix, [leaf for _, leaf in found], reader.items(read_step))
-    return tuple(record for record, _ in found)
+    entries = reader.items(read_record)
+    check_listing(root, prefix, [leaf for _, leaf in entries], reader.items(read_step))
+    return tuple(record for record, _ in entries)

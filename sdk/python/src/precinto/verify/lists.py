@@ -1,4 +1,7 @@
-"""The proof of a checked list: rows that nobody signed, and the bundles that decide them."""
+"""Verifies the proof of a checked list.
+
+The file has unsigned rows, and signed bundles from which each row's result is derived.
+"""
 
 from __future__ import annotations
 
@@ -21,9 +24,11 @@ from precinto.verify.trust import Trust
 
 MAX_LIST_BYTES = 128 * 1024 * 1024
 
-_DETAILED = "precinto/list/2"
-_TAGS = {"precinto/list/1": "precinto/list", _DETAILED: _DETAILED}
-"""The domain tag of the hash, by format label. Only version 2 can have issuers' details."""
+_DETAILED_FORMAT = "precinto/list/2"
+_TAGS = {"precinto/list/1": "precinto/list", _DETAILED_FORMAT: _DETAILED_FORMAT}
+"""Maps each format label to the domain tag of the file's hash. Only version 2 can disclose holders'
+details.
+"""
 _MAX_ROWS = 10_000
 _MAX_SUBJECTS = 8
 _RANKS = {reason: rank for rank, reason in enumerate(REASONS)}
@@ -46,12 +51,13 @@ class ProvenRow:
     authorization: StandingAuthorization | None = None
     """The deciding authorization."""
     tie: str | None = None
-    """The evidence that the entry names that authorization: `number`, `lookup-key`, `published` or
-    `issuer-record`. Without a tie, that link is the officer's claim."""
+    """The evidence that the entry refers to `authorization`: `number`, `lookup-key`, `published` or
+    `issuer-record`. If `None`, the link is only the officer's claim.
+    """
     identifiers: tuple[Identifier, ...] = ()
     """The identifiers for which the result is proven, whatever the entry says."""
     name: str | None = None
-    """The legal name of that authorization's holder, if the file discloses it from the issuer's record."""
+    """The legal name of the authorization's holder, if the file discloses it from the issuer's record."""
     withheld: Withholding | None = None
     """The party's decision, if the reason is `withheld`."""
 
@@ -61,7 +67,7 @@ class ProvenList:
     """The results of a verified list. The proof does not show that the list is complete."""
 
     proof: Proof
-    """The part with the earliest head, whose time is the time of the proof."""
+    """The oldest of the file's bundles. Its time counts as the time of the whole proof."""
     party: str
     """The member that would grant the benefits."""
     type: AeoType | None
@@ -124,15 +130,17 @@ def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> P
     rows: list[ProvenRow] = []
     earliest = None
     for _ in range(reader.array(1, _MAX_ROWS)):
-        fields = reader.array(2, 3 if label == _DETAILED else 2)
-        stated = [_read_row(reader, key) for _ in range(reader.array(1, _MAX_ROWS))]
-        if len(rows) + len(stated) > _MAX_ROWS:
+        field_count = reader.array(2, 3 if label == _DETAILED_FORMAT else 2)
+        claimed_rows = [_read_row(reader, key) for _ in range(reader.array(1, _MAX_ROWS))]
+        if len(rows) + len(claimed_rows) > _MAX_ROWS:
             raise ProofError(f"the list has more than {_MAX_ROWS} rows")
         proof = read_body(reader, trust)
-        details = read_holders(reader, proof.listings) if fields > 2 else ()  # noqa: PLR2004
+        details = read_holders(reader, proof.listings) if field_count > 2 else ()  # noqa: PLR2004
         holders = {(it.member, it.number): it for it in details}
         inputs = Inputs.of(proof, question, effective, min(known, proof.time))
-        rows += map(_Part(party, inputs, _arrangements(proof), holders, key is not None).decide, stated)
+        rows += map(
+            _Part(party, inputs, _arrangements(proof), holders, key is not None).decide, claimed_rows
+        )
         earliest = min(earliest or proof, proof, key=lambda it: it.time)
     assert earliest is not None  # noqa: S101, the array has an item
     known = min(known, earliest.time)
@@ -148,17 +156,17 @@ def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> P
 
 
 def _read_row(reader: Reader, key: bytes | None) -> _Row:
-    fields = reader.array(3, 4)
+    field_count = reader.array(3, 4)
     entry = reader.text()
     match = reader.text()
     subjects = tuple(_read_subject(reader, key) for _ in range(reader.array(0, _MAX_SUBJECTS)))
-    return _Row(entry, match, subjects, reader.trailing(4, fields, _read_pair))
+    return _Row(entry, match, subjects, reader.trailing(4, field_count, _read_pair))
 
 
 def _read_subject(reader: Reader, key: bytes | None) -> tuple[str, Identifier | None]:
-    fields = reader.array(1, 2)
+    field_count = reader.array(1, 2)
     tag = reader.hash().hex()
-    pair = reader.trailing(2, fields, _read_pair)
+    pair = reader.trailing(2, field_count, _read_pair)
     identifier = Identifier(scheme=pair[0], value=pair[1]) if pair else None
     if identifier and key is not None:
         check_tag(key, identifier, tag)
@@ -195,10 +203,12 @@ class _Part:
         operators = {*tags, *(alias.operator for it in tags for alias in inputs.aliases[it])}
         reached = [it for tag in tags for it in inputs.reached(tag, self.party)]
         reached = [it for it in reached if row.only in (None, (it.member, it.number))]
-        concerned = {it.member for it in reached} | {
+        involved_members = {it.member for it in reached} | {
             self.party for it in self.mras if self.party in it.parties
         }
-        if not operators <= inputs.histories.keys() or any(map(inputs.membership.is_unproven, concerned)):
+        if not operators <= inputs.histories.keys() or any(
+            map(inputs.membership.is_unproven, involved_members)
+        ):
             return result
         confirmed = tuple(it for _, it in row.subjects if it and self.has_key and not row.only)
         result = replace(result, proven=True, eligible=False, identifiers=confirmed)
@@ -221,13 +231,13 @@ class _Part:
     def _reason(self, authorization: StandingAuthorization, governing: set[str]) -> str:
         if authorization.member == self.party:
             return "own-authorization"
-        shared = (
+        shared_mras = (
             it for it in self.mras or () if self.party in it.parties and authorization.member in it.parties
         )
-        known = filter(None, (as_known(it, self.inputs.known) for it in shared))
+        known_mras = filter(None, (as_known(it, self.inputs.known) for it in shared_mras))
         reasons = (
             self.inputs.evaluate(it, self.party, authorization.member, authorization, governing).reason
-            for it in known
+            for it in known_mras
         )
         return max(reasons, key=_RANKS.__getitem__, default="no-arrangement")
 
@@ -242,6 +252,13 @@ class _Part:
 
 def _closeness(result: tuple[str, StandingAuthorization]) -> tuple[object, ...]:
     rank = _RANKS.get(result[0], -1)
-    it = result[1]
+    authorization = result[1]
     covered = rank if rank > _RANKS["unknown-operator"] else -1
-    return covered, it.standing is Standing.VALID, rank, it.valid_from, it.member, it.number
+    return (
+        covered,
+        authorization.standing is Standing.VALID,
+        rank,
+        authorization.valid_from,
+        authorization.member,
+        authorization.number,
+    )

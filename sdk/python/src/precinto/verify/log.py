@@ -19,7 +19,7 @@ def root_by_path(leaf: bytes, index: int, size: int, path: Sequence[bytes]) -> b
     for sibling in path:
         if last == 0:
             break
-        # A node without a right sibling is its own parent.
+        # A node without a right sibling moves up a level unchanged.
         while index == last and index % 2 == 0:
             index = index // 2
             last = last // 2
@@ -38,8 +38,8 @@ def root_of(leaves: Iterable[bytes]) -> bytes:
     if not level:
         return hashlib.sha256().digest()
     while len(level) > 1:
-        alone = level[len(level) // 2 * 2 :]
-        level = [node_hash(*pair) for pair in zip(level[::2], level[1::2], strict=False)] + alone
+        unpaired = level[len(level) // 2 * 2 :]
+        level = [node_hash(*pair) for pair in zip(level[::2], level[1::2], strict=False)] + unpaired
     return level[0]
 
 

@@ -25,8 +25,8 @@ from precinto.verify.records import Record
 Facts = Mapping[str, str | int | tuple[str, ...]]
 
 _ID_BYTES = 16
-_LEAST_FIELDS = 9
-_VERSION_FIELDS = 11
+_MIN_FIELDS = 9
+_MAX_FIELDS = 11
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -74,7 +74,7 @@ def versions(record: Record, contract: str | None) -> Iterator[RecordVersion]:
 
 
 def _read_version(reader: Reader, contract: str | None) -> RecordVersion:
-    fields = reader.array(_LEAST_FIELDS, _VERSION_FIELDS)
+    field_count = reader.array(_MIN_FIELDS, _MAX_FIELDS)
     return RecordVersion(
         member=reader.text(),
         id=reader.binary(_ID_BYTES).hex(),
@@ -85,8 +85,8 @@ def _read_version(reader: Reader, contract: str | None) -> RecordVersion:
         facts=FACTS.get(contract or "", _no_facts)(reader),
         endorsed_by=reader.items(Reader.text),
         recorded=reader.time(),
-        withdrawn=reader.trailing(10, fields, lambda it: it.choice(WithdrawalReason)),
-        approved_by=reader.trailing(11, fields, lambda it: it.binary(_ID_BYTES).hex()),
+        withdrawn=reader.trailing(10, field_count, lambda it: it.choice(WithdrawalReason)),
+        approved_by=reader.trailing(11, field_count, lambda it: it.binary(_ID_BYTES).hex()),
     )
 
 

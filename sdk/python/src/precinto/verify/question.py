@@ -28,7 +28,7 @@ class Subject(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Question:
-    """The officer's question. A part that the subject does not have is `None`."""
+    """The officer's question. Fields that do not apply to its `subject` are `None`."""
 
     subject: Subject
     effective: datetime
@@ -63,16 +63,17 @@ class Answer:
     authorization: StandingAuthorization | None = None
     """The deciding authorization."""
     holder: Holder | None = None
-    """The issuer's details of that authorization's holder, if the file discloses them."""
+    """The holder's details from the issuer's record, if the file discloses them."""
     tie: str | None = None
-    """The evidence that the question names that authorization: `number`, `lookup-key`, `published` or
-    `issuer-record`. Without a tie, that link is the officer's claim."""
+    """The evidence that the question refers to `authorization`: `number`, `lookup-key`, `published` or
+    `issuer-record`. If `None`, the link is only the officer's claim.
+    """
     withheld: Withholding | None = None
     """The party's decision, if the reason is `withheld`."""
 
 
 def read_question(reader: Reader) -> Question:
-    """Reads the two times and the subject."""
+    """Reads a question: its effective time, its recorded time and its subject."""
     reader.array(2)
     reader.array(2)
     effective = moment(reader.number(LAST_MS))

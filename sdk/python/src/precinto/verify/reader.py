@@ -51,7 +51,7 @@ class ProofError(Exception):
 
 
 class OtherChannelError(ProofError):
-    """The file names another genesis than the trusted one. The file may be genuine."""
+    """The file belongs to a different channel than the trusted one. The file may be genuine."""
 
 
 def moment(milliseconds: int) -> datetime:
@@ -69,15 +69,15 @@ class Reader:
         self._offset = 0
 
     def number(self, most: int = MAX_U64) -> int:
-        """Reads an unsigned integer of at most `most`."""
+        """Reads an unsigned integer. `most` is the largest value allowed."""
         return self._argument(_UNSIGNED, most)
 
     def binary(self, length: int | None = None) -> bytes:
         """Reads a byte string, which must have `length` bytes if that is specified."""
-        found = self._take(self._argument(_BYTES))
-        if length not in (None, len(found)):
-            raise self._error(f"{len(found)} bytes instead of {length}")
-        return found
+        raw = self._take(self._argument(_BYTES))
+        if length not in (None, len(raw)):
+            raise self._error(f"{len(raw)} bytes instead of {length}")
+        return raw
 
     def hash(self) -> bytes:
         """Reads a byte string of 32 bytes."""
@@ -85,20 +85,20 @@ class Reader:
 
     def text(self, least: int = 0, most: int = MAX_U64) -> str:
         """Reads a text string of `least` to `most` bytes."""
-        found = self._take(self._argument(_TEXT))
-        if not least <= len(found) <= most:
-            raise self._error(f"invalid text length: {len(found)} bytes")
+        raw = self._take(self._argument(_TEXT))
+        if not least <= len(raw) <= most:
+            raise self._error(f"invalid text length: {len(raw)} bytes")
         try:
-            return found.decode()
+            return raw.decode()
         except UnicodeDecodeError as error:
             raise self._error("text is not valid UTF-8") from error
 
     def truth(self) -> bool:
         """Reads a boolean."""
-        found = self._take(1)
-        if found not in (_FALSE, _TRUE):
+        raw = self._take(1)
+        if raw not in (_FALSE, _TRUE):
             raise self._error("expected a boolean")
-        return found == _TRUE
+        return raw == _TRUE
 
     def scalar(self) -> Scalar:
         """Reads a string, an integer of at most 2^53 - 1, a boolean, null, or an empty array or map."""
@@ -123,7 +123,10 @@ class Reader:
         return moment(self.number(MAX_U32) * _DAY_MS).date()
 
     def array(self, least: int, most: int | None = None) -> int:
-        """Reads an array's header, and returns its length: `least`, or up to `most`. The items follow."""
+        """Reads an array's header, and returns its length.
+
+        The length must be between `least` and `most`, or exactly `least` if `most` is omitted.
+        """
         length = self._argument(_ARRAY)
         if not least <= length <= (most or least):
             raise self._error(f"invalid array length: {length} items")
@@ -155,7 +158,10 @@ class Reader:
         return read(self) if place == fields else self.optional(read)
 
     def variant(self, *fields: int) -> int:
-        """Reads the start of `[number, [fields]]`, and returns `number`. `fields[number]` fields follow."""
+        """Reads the header of a variant, encoded as `[index, [field, ...]]`, and returns the index.
+
+        `fields` lists how many fields each variant has. The caller then reads those fields.
+        """
         self.array(2)
         number = self.number(len(fields) - 1)
         self.array(fields[number])
@@ -190,27 +196,27 @@ class Reader:
         if self._offset != len(self._data):
             raise self._error("unexpected trailing bytes")
 
-    def _argument(self, kind: int, most: int = MAX_U64) -> int:
+    def _argument(self, kind: int, maximum: int = MAX_U64) -> int:
         """Reads the header of an item of this major type, and returns its argument: a value or a length."""
-        first = self._peek()
-        if first >> 5 != kind:
-            raise self._error(f"{_KINDS[first >> 5]} instead of {_KINDS[kind]}")
+        initial_byte = self._peek()
+        if initial_byte >> 5 != kind:
+            raise self._error(f"{_KINDS[initial_byte >> 5]} instead of {_KINDS[kind]}")
         self._offset += 1
-        short = first & 0x1F
-        if short < _ONE_BYTE_ARGUMENT:
-            return self._at_most(short, most)
-        if short > _EIGHT_BYTE_ARGUMENT:
+        additional_info = initial_byte & 0x1F
+        if additional_info < _ONE_BYTE_ARGUMENT:
+            return self._at_most(additional_info, maximum)
+        if additional_info > _EIGHT_BYTE_ARGUMENT:
             raise self._error("indefinite lengths are not allowed")
-        size = 1 << (short - _ONE_BYTE_ARGUMENT)
+        size = 1 << (additional_info - _ONE_BYTE_ARGUMENT)
         argument = int.from_bytes(self._take(size), "big")
         # An argument has a shorter encoding if it fits into half of these bytes, or into the initial byte.
         if argument < (_ONE_BYTE_ARGUMENT if size == 1 else 1 << (4 * size)):
             raise self._error("number or length is not in its shortest encoding")
-        return self._at_most(argument, most)
+        return self._at_most(argument, maximum)
 
-    def _at_most(self, argument: int, most: int) -> int:
-        if argument > most:
-            raise self._error(f"{argument} exceeds the maximum of {most}")
+    def _at_most(self, argument: int, maximum: int) -> int:
+        if argument > maximum:
+            raise self._error(f"{argument} exceeds the maximum of {maximum}")
         return argument
 
     def _peek(self) -> int:
@@ -219,11 +225,11 @@ class Reader:
         return self._data[self._offset]
 
     def _take(self, length: int) -> bytes:
-        taken = self._data[self._offset : self._offset + length]
-        if len(taken) != length:
+        chunk = self._data[self._offset : self._offset + length]
+        if len(chunk) != length:
             raise self._error("unexpected end of data")
         self._offset += length
-        return taken
+        return chunk
 
     def _error(self, reason: str) -> ProofError:
         return ProofError(f"{self._description}: {reason}, near byte {self._offset}")

@@ -42,16 +42,16 @@ CONTRACT_HINT = (
 
 
 def epoch_lines(epoch: int) -> Iterator[str]:
-    """Yields the notice for people that the channel was recovered, if it was."""
+    """Yields a notice if the channel has been recovered."""
     if epoch > 0:
         yield f"Epoch {epoch}: the members recovered this channel after a loss of nodes."
         yield "Transactions acknowledged just before a recovery may be missing."
 
 
 def replacement_lines(*proofs: Proof) -> Iterator[str]:
-    """Yields the notice for people that the signers of a proof were replaced, if they were."""
-    if ends := [it.signers_replaced for it in proofs if it.signers_replaced]:
-        first = min(ends, key=lambda it: it.height)
+    """Yields a notice if the signers of any of the proofs have been replaced."""
+    if replacements := [it.signers_replaced for it in proofs if it.signers_replaced]:
+        first = min(replacements, key=lambda it: it.height)
         yield f"The signers were replaced at {_time(first.time)}, in block {first.height}."
         yield "Retired keys could backdate a proof; request a new proof for the current state."
 
@@ -65,7 +65,7 @@ class Report:
     known: datetime
     benefits: tuple[ProvenBenefit, ...] = ()
     question: Question | None = None
-    """The stored question, with the parts that options replaced."""
+    """The stored question, after command-line options have overridden parts of it."""
     answer: Answer | None = None
     tag: str | None = None
     """Without a stored question: the only operator whose authorizations count."""
@@ -79,9 +79,11 @@ class Report:
         question: BenefitQuestion | None = None,
         lookup_key: bytes | None = None,
     ) -> Report:
-        """Creates a report for the stored question, or else for the proof's time, which also caps `known`.
+        """Creates a report.
 
-        Each time, and each part of `question`, replaces only that part of a stored question.
+        If the proof stores a question, `effective`, `known` and the fields of `question` each override
+        their part of it. Otherwise `effective` defaults to `known`, and `known` to the time of the proof.
+        `known` is never later than the proof.
         """
         options = given_parts(question)
         if stored := proof.question:
@@ -97,17 +99,17 @@ class Report:
                 else replace(shown_question, identifier=None)
             )
             question = benefit_question(shown_question)
-        decided = benefits(proof, question, effective, known)
+        proven_benefits = benefits(proof, question, effective, known)
         tag = options.pop("tag", None)
-        tags = {it.hex() for of in proof.listings if (it := subject(of, b"h"))}
+        tags = {it.hex() for listing in proof.listings if (it := subject(listing, b"h"))}
         needs_arrangement = "mra" in options if stored else bool(options)
-        if (tag is not None and tag not in tags) or (needs_arrangement and not decided):
+        if (tag is not None and tag not in tags) or (needs_arrangement and not proven_benefits):
             raise ProofError(
                 "the proof is valid, but is not about this arrangement and operator"
                 " (a lookup tag matches only in its own channel)"
             )
-        found = answer(proof, shown_question, lookup_key) if shown_question else None
-        return cls(proof, effective, known, decided, shown_question, found, tag)
+        result = answer(proof, shown_question, lookup_key) if shown_question else None
+        return cls(proof, effective, known, proven_benefits, shown_question, result, tag)
 
     def is_yes(self) -> bool:
         """Whether the answer is yes. Without a question: whether any benefit is due, or any status valid.
@@ -122,13 +124,13 @@ class Report:
             raise UnsupportedError(f"the proof is valid, but the answer about a {self.question.subject}")
         if arrangements(self.proof, self.known):
             return any(it.due for it in self.benefits)
-        listed = [it.authorizations for it in self.proof.listings if it.authorizations is not None]
-        if not listed:
+        groups = [it.authorizations for it in self.proof.listings if it.authorizations is not None]
+        if not groups:
             raise UnsupportedError("the proof is valid, but a check of anything but a status or a benefit")
-        own = (it for found in listed for it in found if self.tag in (None, it.operator))
+        matching = (it for group in groups for it in group if self.tag in (None, it.operator))
         return any(
             authorization and authorization.in_force
-            for authorization in (it.standing(self.effective, self.known) for it in own)
+            for authorization in (it.standing(self.effective, self.known) for it in matching)
         )
 
     def json(self) -> dict[str, Any]:
@@ -142,7 +144,9 @@ class Report:
             if listing.withholdings:
                 it["withholdings"] = write(listing.withholdings)
         times = {"effective_ms": write(self.effective), "known_ms": write(self.known)}
-        decided = write({"arrangements": arrangements(self.proof, self.known), "benefits": self.benefits})
+        benefit_fields = write(
+            {"arrangements": arrangements(self.proof, self.known), "benefits": self.benefits}
+        )
         question_fields = write(
             {"question": self.question, "answer": self.answer, "stored_question": self.proof.question}
         )
@@ -151,7 +155,7 @@ class Report:
             **write(self.proof),
             **times,
             "listings": listings,
-            **decided,
+            **benefit_fields,
             **question_fields,
         }
 
@@ -226,9 +230,9 @@ class Report:
             yield "  that the identifier in the question is this operator's: that is the officer's claim"
         elif not question and any(it.authorizations is not None for it in proof.listings):
             yield "  which company an operator tag identifies, and whether that company has other tags"
-        named = {it.member for listing in proof.listings for it in listing.authorizations or ()}
-        named.update(*(it.parties for it in arrangements(proof, self.known).values() if it))
-        for member in sorted(it for it in named if proof.membership and proof.membership.is_unproven(it)):
+        members = {it.member for listing in proof.listings for it in listing.authorizations or ()}
+        members.update(*(it.parties for it in arrangements(proof, self.known).values() if it))
+        for member in sorted(it for it in members if proof.membership and proof.membership.is_unproven(it)):
             yield f"  that {member} is still a member of the network; request a new proof"
         if not all(it.complete for it in self.benefits):
             yield "  that no alias leads to another authorization, and that no omitted result is eligible"
@@ -236,14 +240,17 @@ class Report:
     def _alias_lines(self, listing: Listing) -> Iterator[str]:
         yield f"  all aliases of {listing.components[1].hex()}: {len(listing.records) or 'none'}"
         for alias in map(read_alias, listing.records):
-            for it in (it for it in alias.periods if it.start <= self.known):
-                until = f" to {_time(it.end)}" if it.end and it.end <= self.known else ""
-                yield f"    {alias.member} ({it.mode}): {alias.operator} from {_time(it.start)}{until}"
+            for period in (period for period in alias.periods if period.start <= self.known):
+                until = f" to {_time(period.end)}" if period.end and period.end <= self.known else ""
+                yield (
+                    f"    {alias.member} ({period.mode}): {alias.operator}"
+                    f" from {_time(period.start)}{until}"
+                )
 
     def _listing_lines(self, listing: Listing) -> Iterator[str]:
         if (member := listing.former_member) is not None:
-            left = [f"left the network at {_time(removal_time(it))}" for it in listing.records]
-            yield f"  {member} {left[0] if left else 'was not removed from the network'}"
+            removals = [f"left the network at {_time(removal_time(it))}" for it in listing.records]
+            yield f"  {member} {removals[0] if removals else 'was not removed from the network'}"
             return
         authorizations = listing.authorizations
         versions = listing.versions
@@ -251,9 +258,9 @@ class Report:
             yield from (line for it in versions for line in _version_lines(it))
             return
         if authorizations is None:
-            under = ", ".join(_component(it) for it in listing.components) or "any key"
+            key_text = ", ".join(_component(it) for it in listing.components) or "any key"
             contract = listing.contract or f"of state prefix {listing.prefix[:8]}"
-            yield f"  contract {contract} has {len(listing.records)} records under {under}"
+            yield f"  contract {contract} has {len(listing.records)} records under {key_text}"
             if listing.contract is None:
                 yield f"    not interpreted: {CONTRACT_HINT}"
             return
@@ -264,15 +271,15 @@ class Report:
             yield from self._authorization_lines(it)
         yield from (f"    {_withholding_line(it)}" for it in listing.withholdings)
 
-    def _authorization_lines(self, it: ProvenAuthorization) -> Iterator[str]:
-        authorization = it.standing(self.effective, self.known)
+    def _authorization_lines(self, proven: ProvenAuthorization) -> Iterator[str]:
+        authorization = proven.standing(self.effective, self.known)
         standing = (
             f"{authorization.standing} since {_time(authorization.since)}"
             if authorization
             else "not recorded yet"
         )
-        yield f"    {it.member} {it.number}: {standing}"
-        yield from (f"      {_history_line(entry)}" for entry in it.history)
+        yield f"    {proven.member} {proven.number}: {standing}"
+        yield from (f"      {_history_line(entry)}" for entry in proven.history)
 
 
 @dataclass(frozen=True, slots=True)
@@ -288,12 +295,12 @@ class ListReport:
     def json(self) -> dict[str, Any]:
         """Returns the head of the proof, the question and the rows."""
         head = replace(self.proven.proof, listings=(), transactions=(), disclosed=None)
-        found = write(replace(self.proven, proof=head))
+        fields = write(replace(self.proven, proof=head))
         claims = ("listings", "transactions", "disclosed", "membership", "question", "answer", "holders")
         return {
             "verified": True,
-            **{name: it for name, it in found.pop("proof").items() if name not in claims},
-            **found,
+            **{name: it for name, it in fields.pop("proof").items() if name not in claims},
+            **fields,
         }
 
     def text(self) -> str:
@@ -301,11 +308,11 @@ class ListReport:
         return "".join(f"{_printable(line)}\n" for line in self._lines())
 
     def _lines(self) -> Iterator[str]:
-        it = self.proven
-        yield from _head_lines(it.proof)
-        yield f"Eligibility at {it.party!r}; type: {it.type or 'any'}; role: {it.role or 'any'}"
-        yield f"on {_time(it.effective)}, according to data recorded by {_time(it.known)}:"
-        for number, row in enumerate(it.rows, 1):
+        proven = self.proven
+        yield from _head_lines(proven.proof)
+        yield f"Eligibility at {proven.party!r}; type: {proven.type or 'any'}; role: {proven.role or 'any'}"
+        yield f"on {_time(proven.effective)}, according to data recorded by {_time(proven.known)}:"
+        for number, row in enumerate(proven.rows, 1):
             verdict = "ELIGIBLE" if row.eligible else "NOT ELIGIBLE" if row.proven else "NOT PROVEN"
             parts = [f"{number}: {verdict} [{row.reason}]"]
             if authorization := row.authorization:
@@ -313,20 +320,20 @@ class ListReport:
             parts += [_withholding_line(row.withheld)] if row.withheld else []
             parts += [f"holder {row.name!r}"] if row.name else []
             parts += [f"tie: {row.tie}"] if row.tie else []
-            parts += [f"for {by.scheme!r} {by.value!r}" for by in row.identifiers]
+            parts += [f"for {it.scheme!r} {it.value!r}" for it in row.identifiers]
             # The entry comes last and in quotes, so that it cannot imitate the proven parts.
             yield f"  {'; '.join(parts)}; entry (not signed): {row.entry!r}"
-        count = Counter(row.eligible for row in it.rows)
+        count = Counter(row.eligible for row in proven.rows)
         totals = f"{count[True]} eligible, {count[False]} not eligible, {count[None]} not proven"
-        yield f"Of {len(it.rows)} rows: {totals}"
+        yield f"Of {len(proven.rows)} rows: {totals}"
         yield ""
         yield "Not proven:"
-        if untied := sum(1 for row in it.rows if row.authorization and not row.tie):
+        if untied := sum(1 for row in proven.rows if row.authorization and not row.tie):
             yield f"  for {untied} rows without a tie, that the entry names the authorization shown."
             yield "    That link is the officer's claim: compare the entry with the holder's name."
             yield "    --lookup-key can tie an identifier that the issuer neither published nor disclosed."
         yield "  that the list is complete, and that an entry has no other reading"
-        yield f"  what happened after {_time(it.proof.time)}, and that the recorded data is true"
+        yield f"  what happened after {_time(proven.proof.time)}, and that the recorded data is true"
 
 
 def given_parts(question: BenefitQuestion | None) -> dict[str, Any]:
@@ -334,57 +341,61 @@ def given_parts(question: BenefitQuestion | None) -> dict[str, Any]:
     return {name: it for name, it in asdict(question or BenefitQuestion()).items() if it is not None}
 
 
-def _answer_lines(title: str, question: Question, found: Answer | None) -> Iterator[str]:
+def _answer_lines(title: str, question: Question, result: Answer | None) -> Iterator[str]:
     yield f"{title}:"
     yield f"  {_question_line(question)}"
     yield f"  on {_time(question.effective)}, according to data recorded by {_time(question.known)}"
-    if found is None:
+    if result is None:
         yield f"NOT ANSWERED: {UnsupportedError(f'the answer about a {question.subject}')}"
         return
-    yield _verdict(question, found)
-    if found.withheld:
-        yield f"  {_withholding_line(found.withheld)}"
-    if authorization := found.authorization:
+    yield _verdict(question, result)
+    if result.withheld:
+        yield f"  {_withholding_line(result.withheld)}"
+    if authorization := result.authorization:
         yield (
             f"  authorization {authorization.member} {authorization.number}:"
             f" {authorization.standing} since {_time(authorization.since)}"
         )
         if published := authorization.identifier:
             yield f"  published identifier: {published.scheme} {published.value}"
-    if holder := found.holder:
+    if holder := result.holder:
         parts = [repr(holder.name)] if holder.name else []
         parts += [f"{it.scheme} {it.value}" for it in holder.identifiers]
         yield f"  holder, according to the issuer's record: {', '.join(parts)}"
-    if found.tie:
-        yield f"  tie between the question and the authorization: {found.tie}"
+    if result.tie:
+        yield f"  tie between the question and the authorization: {result.tie}"
 
 
-def _verdict(question: Question, found: Answer) -> str:
+def _verdict(question: Question, result: Answer) -> str:
     word = "ELIGIBLE" if question.subject is Subject.BENEFIT else "IN FORCE"
-    verdict = {True: word, False: f"NOT {word}", None: "NOT PROVEN"}[found.yes]
-    meaning = f": {REASONS[found.reason]}" if found.reason in REASONS else ""
-    return f"{verdict}{meaning} [{found.reason}]"
+    verdict = {True: word, False: f"NOT {word}", None: "NOT PROVEN"}[result.yes]
+    meaning = f": {REASONS[result.reason]}" if result.reason in REASONS else ""
+    return f"{verdict}{meaning} [{result.reason}]"
 
 
-def _question_line(it: Question) -> str:
+def _question_line(question: Question) -> str:
     """Returns a question in words. Its texts are in quotes, so that they cannot imitate proven parts."""
-    operator = f"{it.identifier.scheme!r} {it.identifier.value!r}" if it.identifier else it.tag
+    operator = (
+        f"{question.identifier.scheme!r} {question.identifier.value!r}"
+        if question.identifier
+        else question.tag
+    )
     return {
-        Subject.OPERATOR: f"status of operator {operator} at {it.party!r}",
-        Subject.AUTHORIZATION: f"status of authorization {it.number!r} of {it.issuer!r}",
-        Subject.BENEFIT: f"eligibility of operator {operator} of {it.issuer!r} at {it.party!r}"
-        f" under {it.mra!r}, for {it.type} as {it.role}",
-        Subject.DOCUMENT: f"status of document {it.document}",
-        Subject.TABLE: f"version in force of table {it.table!r} of {it.owner!r}",
-    }[it.subject]
+        Subject.OPERATOR: f"status of operator {operator} at {question.party!r}",
+        Subject.AUTHORIZATION: f"status of authorization {question.number!r} of {question.issuer!r}",
+        Subject.BENEFIT: f"eligibility of operator {operator} of {question.issuer!r} at {question.party!r}"
+        f" under {question.mra!r}, for {question.type} as {question.role}",
+        Subject.DOCUMENT: f"status of document {question.document}",
+        Subject.TABLE: f"version in force of table {question.table!r} of {question.owner!r}",
+    }[question.subject]
 
 
 def _head_lines(proof: Proof, answers: Iterable[str] = ()) -> Iterator[str]:
     yield f"VERIFIED as of {_time(proof.time)}, the ledger time of block {proof.height}."
     yield from answers
     yield f"Channel {proof.channel}, log of {proof.size} leaves. Signed by:"
-    for by in proof.signed_by:
-        yield f"  {by.member} ({signer_name(by.node)}) at {_time(by.time)}"
+    for signer in proof.signed_by:
+        yield f"  {signer.member} ({signer_name(signer.node)}) at {_time(signer.time)}"
     yield from epoch_lines(proof.epoch)
     yield from replacement_lines(proof)
     yield ""
@@ -405,59 +416,75 @@ def _benefit_lines(benefit: ProvenBenefit) -> Iterator[str]:
     verdict = "ELIGIBLE" if benefit.due else "NOT ELIGIBLE"
     yield ""
     yield f"{verdict} under {benefit.mra}: operator {benefit.tag} [{benefit.reason}]"
-    for it in benefit.results:
+    for eligibility in benefit.results:
         result = (
-            f"eligible for {'+'.join(it.types)} as {'+'.join(it.roles)}" if it.types else "not eligible"
+            f"eligible for {'+'.join(eligibility.types)} as {'+'.join(eligibility.roles)}"
+            if eligibility.types
+            else "not eligible"
         )
-        yield f"  at {it.party}: {result}: {REASONS[it.reason]} [{it.reason}]"
-        consent = "consents" if it.consent else "does not consent"
-        yield f"    issuer {it.issuer}" + (f", {it.number}: the holder {consent}" if it.number else "")
+        yield f"  at {eligibility.party}: {result}: {REASONS[eligibility.reason]} [{eligibility.reason}]"
+        consent = "consents" if eligibility.consent else "does not consent"
+        yield f"    issuer {eligibility.issuer}" + (
+            f", {eligibility.number}: the holder {consent}" if eligibility.number else ""
+        )
 
 
-def _transaction_lines(it: ProvenTransaction) -> Iterator[str]:
-    outcome = "committed" if it.status is Status.COMMITTED else f"rejected ({it.code})"
-    author = f"{it.member} ({', '.join(it.roles)})"
-    if it.on_behalf:
-        author += f" on behalf of its {it.on_behalf}"
-    yield f"  transaction {it.id}"
-    yield f"    {it.contract} {it.method}, signed by {author}"
-    yield f"    {outcome} in block {it.height} at {_time(it.time)}"
+def _transaction_lines(transaction: ProvenTransaction) -> Iterator[str]:
+    outcome = "committed" if transaction.status is Status.COMMITTED else f"rejected ({transaction.code})"
+    author = f"{transaction.member} ({', '.join(transaction.roles)})"
+    if transaction.on_behalf:
+        author += f" on behalf of its {transaction.on_behalf}"
+    yield f"  transaction {transaction.id}"
+    yield f"    {transaction.contract} {transaction.method}, signed by {author}"
+    yield f"    {outcome} in block {transaction.height} at {_time(transaction.time)}"
 
 
-def _version_lines(it: RecordVersion) -> Iterator[str]:
-    withdrawn = f", withdrawn ({it.withdrawn})" if it.withdrawn else ""
-    recorded = f"recorded at {_time(it.recorded)}{withdrawn}"
-    yield f"  record {it.id} of {it.member}, version {it.number}, {recorded}"
-    for name, fact in it.facts.items():
+def _version_lines(version: RecordVersion) -> Iterator[str]:
+    withdrawn = f", withdrawn ({version.withdrawn})" if version.withdrawn else ""
+    recorded = f"recorded at {_time(version.recorded)}{withdrawn}"
+    yield f"  record {version.id} of {version.member}, version {version.number}, {recorded}"
+    for name, fact in version.facts.items():
         yield f"    {name}: {', '.join(fact) if isinstance(fact, tuple) else fact}"
 
 
-def _disclosed_lines(it: Disclosed) -> Iterator[str]:
-    yield f"  fields of record {it.version.id}, version {it.version.number}, as recorded by its owner:"
-    yield from (f"    {pointer}: {json.dumps(value)}" for pointer, value in it.disclosure.fields.items())
-
-
-def _history_line(it: HistoryEntry) -> str:
-    reason = f" ({it.reason})" if it.reason else ""
-    return f"{it.action}{reason} as of {_time(it.effective)}, recorded at {_time(it.recorded)}"
-
-
-def _withholding_line(it: Withholding) -> str:
-    verb = "withheld the benefits" if it.action == "withhold" else "lifted its withholding"
-    grounds = ", ".join(
-        filter(None, (it.reason, it.reference, it.result and f"control result {it.result}"))
+def _disclosed_lines(disclosed: Disclosed) -> Iterator[str]:
+    yield (
+        f"  fields of record {disclosed.version.id}, version {disclosed.version.number},"
+        " as recorded by its owner:"
     )
-    if it.reference.startswith("not-published"):
+    yield from (
+        f"    {pointer}: {json.dumps(value)}" for pointer, value in disclosed.disclosure.fields.items()
+    )
+
+
+def _history_line(entry: HistoryEntry) -> str:
+    reason = f" ({entry.reason})" if entry.reason else ""
+    return f"{entry.action}{reason} as of {_time(entry.effective)}, recorded at {_time(entry.recorded)}"
+
+
+def _withholding_line(withholding: Withholding) -> str:
+    verb = "withheld the benefits" if withholding.action == "withhold" else "lifted its withholding"
+    grounds = ", ".join(
+        filter(
+            None,
+            (
+                withholding.reason,
+                withholding.reference,
+                withholding.result and f"control result {withholding.result}",
+            ),
+        )
+    )
+    if withholding.reference.startswith("not-published"):
         grounds = "grounds not published"
-    times = f"from {_time(it.effective)}, recorded at {_time(it.recorded)}"
-    return f"{it.party} {verb} at its own border {times} ({grounds})"
+    times = f"from {_time(withholding.effective)}, recorded at {_time(withholding.recorded)}"
+    return f"{withholding.party} {verb} at its own border {times} ({grounds})"
 
 
 def _listing_scope(listing: Listing) -> str:
     """Describes the authorizations that a listing of histories covers."""
     words = ("of operator", "issued by", "with the number")
-    named = zip(words, listing.components[1:], strict=False)
-    return " ".join(["all authorizations", *(f"{word} {_component(it)}" for word, it in named)])
+    parts = zip(words, listing.components[1:], strict=False)
+    return " ".join(["all authorizations", *(f"{word} {_component(it)}" for word, it in parts)])
 
 
 def _component(component: bytes) -> str:

@@ -98,15 +98,15 @@ def read_step(reader: Reader) -> Step:
 
 def state_key(contract: int, *components: bytes) -> bytes:
     """Builds the state key of a contract from these components."""
-    ended = (it.replace(_ZERO, _ESCAPED_ZERO) + _END for it in components)
-    return contract.to_bytes(_CONTRACT_BYTES, "big") + b"".join(ended)
+    terminated = (it.replace(_ZERO, _ESCAPED_ZERO) + _END for it in components)
+    return contract.to_bytes(_CONTRACT_BYTES, "big") + b"".join(terminated)
 
 
 def split_key(key: bytes) -> tuple[int, tuple[bytes, ...]]:
     """Splits a state key into its contract id and its components."""
-    *ended, _ = key[_CONTRACT_BYTES:].split(_END)
+    *escaped, _ = key[_CONTRACT_BYTES:].split(_END)
     contract = int.from_bytes(key[:_CONTRACT_BYTES], "big")
-    components = tuple(it.replace(_ESCAPED_ZERO, _ZERO) for it in ended)
+    components = tuple(it.replace(_ESCAPED_ZERO, _ZERO) for it in escaped)
     if len(key) > MAX_KEY_BYTES or state_key(contract, *components) != key:
         raise ProofError(f"{key.hex()} is not a valid state key")
     return contract, components
@@ -126,8 +126,8 @@ def look_up(root: bytes, key: bytes, proof: Path | None) -> Leaf | None:
 
 def check_absence(root: bytes, prefix: bytes, proof: Path | None) -> None:
     """Verifies that the state has no key with this prefix."""
-    found = look_up(root, prefix, proof)
-    if found and found.key.startswith(prefix):
+    leaf = look_up(root, prefix, proof)
+    if leaf and leaf.key.startswith(prefix):
         raise ProofError(f"the state has keys with the prefix {prefix.hex()}")
 
 
@@ -144,9 +144,9 @@ def check_listing(root: bytes, prefix: bytes, leaves: Sequence[Leaf], steps: Seq
 def _check_path(root: bytes, key: bytes, start: bytes, steps: Sequence[Step]) -> None:
     """Verifies that `steps`, along the path of `key`, lead from the hash `start` to the root."""
     current_hash = start
-    for it in reversed(steps):
-        pair = (it.sibling, current_hash) if _bit(key, it.bit) else (current_hash, it.sibling)
-        current_hash = _branch_hash(it.bit, it.count, *pair)
+    for step in reversed(steps):
+        pair = (step.sibling, current_hash) if _bit(key, step.bit) else (current_hash, step.sibling)
+        current_hash = _branch_hash(step.bit, step.count, *pair)
     if current_hash != root or not all(a.bit < b.bit for a, b in pairwise(steps)):
         raise ProofError(f"the path of {key.hex()} does not lead to the state's root")
 
@@ -182,8 +182,8 @@ def _padded(key: bytes) -> bytes:
 
 def _bit(key: bytes, index: int) -> bool:
     """Returns one bit of a key. Bits beyond the end of the key are 0."""
-    byte, place = divmod(index, 8)
-    return byte < len(key) and bool(key[byte] << place & 0x80)
+    byte, bit_offset = divmod(index, 8)
+    return byte < len(key) and bool(key[byte] << bit_offset & 0x80)
 
 
 def _branch_hash(bit: int, count: int, left: bytes, right: bytes) -> bytes:

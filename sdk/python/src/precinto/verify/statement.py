@@ -63,7 +63,7 @@ def read_role(reader: Reader) -> str:
 
 
 def _read_call(reader: Reader) -> Call:
-    fields = reader.array(7, 8)
+    field_count = reader.array(7, 8)
     reader.hash()  # channel
     contract = reader.text(1, _MAX_NAME_BYTES)
     reader.number(MAX_U32)  # contract version
@@ -71,7 +71,7 @@ def _read_call(reader: Reader) -> Call:
     args = reader.binary()
     reader.binary(_NONCE_BYTES)
     reader.number()  # expires_ms
-    return Call(contract, method, args, reader.trailing(8, fields, _read_on_behalf))
+    return Call(contract, method, args, reader.trailing(8, field_count, _read_on_behalf))
 
 
 def _read_on_behalf(reader: Reader) -> str:

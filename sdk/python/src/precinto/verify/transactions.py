@@ -61,10 +61,10 @@ def read_transaction(reader: Reader, head: Head) -> ProvenTransaction:
     """Reads the claim of a transaction, and verifies it against the log that ends with `head`."""
     reader.array(6)
     leaf, outcome = head.read_leaf(reader, _read_outcome)
-    included = reader.optional(lambda it: _read_included(it, head))
-    block = included or head.block
+    included_block = reader.optional(lambda it: _read_included(it, head))
+    block = included_block or head.block
     # The encoding must be unique, so a claim must not repeat the head's own block.
-    if block.height != outcome.height or (included and included.height == head.block.height):
+    if block.height != outcome.height or (included_block and included_block.height == head.block.height):
         raise ProofError(f"the block that executed transaction {outcome.id.hex()} is missing or duplicated")
     call = _read_statement(reader, outcome)
     return ProvenTransaction(

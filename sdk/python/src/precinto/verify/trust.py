@@ -121,7 +121,9 @@ class Trust:
     seals: tuple[TrustedSeal, ...] | None = None
     """The changes of the signer set, which short proofs omit. Only a current trust file has them."""
     linked: tuple[Checkpoint, ...] | None = None
-    """Earlier states of the pinned log, whose proofs the pin does not refuse."""
+    """Earlier checkpoints of the pinned log. Proofs at these checkpoints are accepted although they are
+    older than the pin.
+    """
 
     @classmethod
     def from_genesis(cls, encoded: bytes) -> Trust:
@@ -157,7 +159,10 @@ class Trust:
 
     @property
     def fingerprint(self) -> str:
-        """The hash to compare with that of a second member's current trust file."""
+        """A hash of the trust file.
+
+        Compare it with the fingerprint of another member's current trust file.
+        """
         seals = [[decode(it.encoded), it.height, to_ms(it.time)] for it in self.seals or ()]
         contracts = [list(it) for it in sorted(self.contracts.items())]
         content = [self.channel, self.signer_set.hash, self.members, seals, contracts]
@@ -165,7 +170,7 @@ class Trust:
 
     def to_json(self) -> str:
         """Writes a trust file."""
-        # Earlier verifiers refuse these fields, even if they are null.
+        # Omit `seals` and `linked` if unset, because earlier verifiers refuse these fields even when null.
         absent = [name for name in ("seals", "linked") if getattr(self, name) is None]
         return (
             json.dumps({name: it for name, it in write(self).items() if name not in absent}, indent=2)
@@ -202,8 +207,8 @@ def _read_genesis(reader: Reader) -> _Genesis:
     members = reader.items(_read_member)
     signers = reader.items(_read_node)
     if version > 1:
-        operating = {it.member for it in signers}
-        roots = enumerate((it for it in members if it[0] in operating), FIRST_ROOT_SIGNER)
+        members_with_nodes = {it.member for it in signers}
+        roots = enumerate((it for it in members if it[0] in members_with_nodes), FIRST_ROOT_SIGNER)
         signers += tuple(Signatory(number, member, key) for number, (member, key) in roots)
     reader.skip(1)  # identities
     return signers, dict(reader.items(_read_contract)), dict(reader.items(_read_parameter))

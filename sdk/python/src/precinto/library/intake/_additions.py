@@ -1,4 +1,4 @@
-"""The fields that only the schema `reference-data/3` has: the file's name, and the list of answers."""
+"""The fields that `reference-data/3` added: `file_name`, and `answers` (who examined the scan)."""
 
 from __future__ import annotations
 
@@ -15,7 +15,8 @@ from precinto.annotations.reading import LOG
 from precinto.library.intake.collection import Item
 
 ADDITIONS = ("file_name", "answers")
-"""The added fields. A difference in only these fields is not reported as a difference from the input."""
+"""The added fields. A stored scan that differs from the input only in these is not reported as different.
+"""
 
 _MAX_NAME = 500
 _MIN_ANNOTATORS_FOR_MINORITY = 3
@@ -25,7 +26,10 @@ _FORBIDDEN_CHARACTERS = re.compile(r"[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u20
 
 
 def file_name(path: str) -> str:
-    """Returns a path as a record can store it. A long path keeps its end, which names the file."""
+    """Converts a path to text that a record can store.
+
+    A long path loses its start, so the file name remains.
+    """
     name = _FORBIDDEN_CHARACTERS.sub("\ufffd", unicodedata.normalize("NFC", path))
     return name if len(name) <= _MAX_NAME else f"\u2026{name[1 - _MAX_NAME :]}"
 
@@ -37,29 +41,30 @@ def answers_of(annotations: Sequence[dict[str, Any]]) -> list[dict[str, str]]:
 
 
 def with_answers(scan: dict[str, Any]) -> dict[str, Any]:
-    """Returns an annotated scan, with `answers` if a majority would otherwise outvote an unreviewed object.
+    """Adds `answers` to a scan if only a minority drew some unreviewed object.
 
-    Any other scan stays as it is, so that nodes before 0.6 can receive it.
+    Without that field, the majority would outvote the object. Any other scan is returned unchanged, so that
+    nodes before 0.6 can receive it.
     """
     answers = answers_of(scan["annotations"])
     if len(answers) < _MIN_ANNOTATORS_FOR_MINORITY:
         return scan
     try:
-        drawn = from_json(json.dumps({it: scan[it] for it in ("images", "annotations")})).annotations
+        annotations = from_json(json.dumps({it: scan[it] for it in ("images", "annotations")})).annotations
     except AnnotationError:
         return scan  # The node reports the problem when it validates the record.
-    groups, _ = match_shapes([(it.author, it) for it in drawn], HALF)
+    groups, _ = match_shapes([(it.author, it) for it in annotations], HALF)
     for group in groups:
-        reviews = {drawn[at].review for at in group} - {Review.REJECTED}
+        reviews = {annotations[index].review for index in group} - {Review.REJECTED}
         if 2 * len(group) < len(answers) and reviews == {Review.PROPOSED}:
             return {**scan, "answers": answers}
     return scan
 
 
 def omit_if_refused(client: Client, items: Sequence[Item]) -> None:
-    """Removes the additions from the items' documents if the node files under an older schema."""
-    used = [name for name in ADDITIONS if any(name in it.document for it in items)]
-    if not used:
+    """Removes the added fields from the items' documents if the node still uses an older schema."""
+    used_fields = [name for name in ADDITIONS if any(name in it.document for it in items)]
+    if not used_fields:
         return
     # Omit the annotations, because their errors could fill the node's limited list of validation errors.
     probe = {name: it for name, it in items[0].document.items() if name not in ("annotations", *ADDITIONS)}
@@ -69,9 +74,9 @@ def omit_if_refused(client: Client, items: Sequence[Item]) -> None:
     for item in items:
         item.document = {name: it for name, it in item.document.items() if name not in ADDITIONS}
     cause = "the node does not file under the schema reference-data/3"
-    if "file_name" in used:
+    if "file_name" in used_fields:
         LOG.warning("%s, so the scans get no file names; --correct adds them later", cause)
-    if "answers" in used:
+    if "answers" in used_fields:
         LOG.warning(
             "%s, so clean scans count as not examined, and a majority outvotes a minority's object;"
             " --correct adds the answers later",

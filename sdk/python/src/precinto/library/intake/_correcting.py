@@ -28,7 +28,7 @@ class Merge:
         self._labels = cache(past.labels)
         self._is_moved = False
         self.obstacle: str | None = None
-        """The reason why `--correct` cannot file the new version."""
+        """The reason why `--correct` cannot submit the new version."""
 
     def apply(self, table: LabelTable | None, *, default: LabelTable | None = None) -> None:
         """Applies the input, and moves the scan to the `table` that the user named.
@@ -41,7 +41,7 @@ class Merge:
             return
         if table:
             self._move(table, is_from_input=is_from_input)
-        elif default and self._takes_stated_version():
+        elif default and self._uses_input_table_version():
             self._protect_meanings(default)
 
     def changed_fields(self) -> list[str]:
@@ -49,56 +49,57 @@ class Merge:
         return merging.changed_fields(self._old, self._new)
 
     def correction(self) -> Document:
-        """Returns the version to file. Unchanged fields keep their authors and times."""
-        # Always replace these two: annotation ids depend on the irregularities, and answers on the authors.
+        """Returns the version to submit. Unchanged fields keep their authors and times."""
+        # Always replace `annotations` and `answers`. Annotation ids depend on the irregularities, and
+        # answers depend on the authors.
         replaced = (*self.changed_fields(), "annotations", "answers")
         new = {name: it if name in replaced else self._old[name] for name, it in self._new.items()}
         has_table = "taxonomy" in new and "taxonomy" in self._old
-        if has_table and not self._is_moved and not self._takes_stated_version():
+        if has_table and not self._is_moved and not self._uses_input_table_version():
             new["taxonomy"] = _moving.present_taxonomy(self._old, self._labels())
         return new
 
-    def _takes_stated_version(self) -> bool:
+    def _uses_input_table_version(self) -> bool:
         """Whether the scan moves to the input's version of its label table.
 
         New labels may need a newer version of the same table, but never move the scan to another table.
         """
         if "taxonomy" not in self._old or self._new["taxonomy"] == self._old["taxonomy"]:
             return False
-        present = _moving.present_taxonomy(self._old, self._labels())
-        return bool(self._new["taxonomy"]["table"] == present["table"])
+        current_taxonomy = _moving.present_taxonomy(self._old, self._labels())
+        return bool(self._new["taxonomy"]["table"] == current_taxonomy["table"])
 
     def _apply_facts(self) -> None:
         old = self._old
-        stated = dict(self._item.document)
-        for scheme in _edits.changed_schemes(old, stated):
+        incoming = dict(self._item.document)
+        for scheme in _edits.changed_schemes(old, incoming):
             if not _edits.had_other_identifiers(old, self._earlier(), scheme):
                 continue
-            if _edits.repeats_identifiers(stated, self._earlier(), scheme):
+            if _edits.repeats_identifiers(incoming, self._earlier(), scheme):
                 self._item.note(f"keeps the {scheme} that was corrected after filing; the input differs")
-                stated["identifiers"] = [it for it in stated["identifiers"] if it["scheme"] != scheme]
+                incoming["identifiers"] = [it for it in incoming["identifiers"] if it["scheme"] != scheme]
             else:
                 self.obstacle = f"its {scheme} was corrected after filing, so change that in the explorer"
-        if not stated.get("identifiers"):
-            stated.pop("identifiers", None)
-        self._new = merging.with_facts(old, stated)
+        if not incoming.get("identifiers"):
+            incoming.pop("identifiers", None)
+        self._new = merging.with_facts(old, incoming)
         if getattr(self._args, "no_file_names", False):
             self._new.pop("file_name", None)
 
     def _apply_labels(self) -> bool:
         """Applies the input's labels where allowed, and returns whether the new version has them."""
         old = self._old
-        stated = self._item.document
-        is_relabelled = merging.states_other_labels(old, stated)
+        incoming = self._item.document
+        is_relabelled = merging.states_other_labels(old, incoming)
         if not (merging.is_edited(old) or self._is_endorsed):
-            new = merging.with_labels(self._new, stated, self._args)
+            new = merging.with_labels(self._new, incoming, self._args)
             if not self._undoes_threats(new):
                 self._new = new
                 if is_relabelled and merging.is_reviewed(old) and not self._args.reviewed:
                     self.obstacle = _NEEDS_REVIEW
-                return "annotations" in stated
+                return "annotations" in incoming
             self._item.note("keeps the threats that were corrected after filing; the input differs")
-        elif is_relabelled or (merging.is_reviewed(stated) and not merging.is_reviewed(old)):
+        elif is_relabelled or (merging.is_reviewed(incoming) and not merging.is_reviewed(old)):
             self._item.note("keeps the labels that were edited or reviewed at the node; the input differs")
         return False
 

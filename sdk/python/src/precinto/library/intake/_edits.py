@@ -33,7 +33,7 @@ class Past:
         ]
 
     def labels(self) -> ScanLabels | None:
-        """Returns the table that the scan denoted when it was filed, and the meanings of its labels."""
+        """Returns the label table that the scan was stored with, and the meanings of its labels."""
         return self.client.library.scan(self.id).labels if self.client else None
 
 

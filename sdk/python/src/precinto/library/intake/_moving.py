@@ -1,4 +1,4 @@
-"""Moves a stored scan to another label table, which happens only if the user names that table."""
+"""Moves a stored scan to another label table. This happens only if the user specifies that table."""
 
 from __future__ import annotations
 
@@ -56,11 +56,13 @@ def unstated_meanings(
 
     Only codes that both `old` and `new` use are checked.
     """
-    stored = _codes(old)
-    # The validation refuses a code that the table lacks.
-    kept = stored & _codes(new) & table.classes.keys()
+    stored_codes = _codes(old)
+    # Skip codes that the table lacks, because validation refuses them anyway.
+    shared_codes = stored_codes & _codes(new) & table.classes.keys()
     problems = []
-    for code in sorted(kept - set(getattr(asked, "redefine", ())) - _reassigned(stored, asked.rename)):
+    for code in sorted(
+        shared_codes - set(getattr(asked, "redefine", ())) - _reassigned(stored_codes, asked.rename)
+    ):
         if cause := _difference(table, {code}, labels):
             source = next((label for label, it in asked.rename if it == code), code)
             problems.append(
@@ -74,10 +76,10 @@ def _codes(scan: Document) -> set[str]:
     return {it["label"] for it in scan["annotations"]}
 
 
-def _reassigned(stored: set[str], renames: list[tuple[str, str]]) -> set[str]:
+def _reassigned(stored_codes: set[str], renames: list[tuple[str, str]]) -> set[str]:
     """Returns the stored codes that `--rename` takes from one label and gives to another, as in a swap."""
     renamed = {label_form(label): it for label, it in renames}
-    moves = {code: new for code in stored if (new := renamed.get(label_form(code), code)) != code}
+    moves = {code: new for code in stored_codes if (new := renamed.get(label_form(code), code)) != code}
     return moves.keys() & moves.values()
 
 

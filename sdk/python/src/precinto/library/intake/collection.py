@@ -71,7 +71,7 @@ class Item:
     document: dict[str, Any] = field(default_factory=dict)
     """The scan as the input states it."""
     correction: dict[str, Any] | None = None
-    """The version to file instead of `document`, if the scan is on record."""
+    """The version to submit instead of `document`, if the scan is already stored."""
 
     @property
     def would_be_corrected(self) -> bool:
@@ -95,7 +95,7 @@ class Item:
 
 
 class Collection:
-    """The images below a directory, and the annotated images that are not there."""
+    """The images below a directory. An annotation that matches no image is listed as an invalid item."""
 
     def __init__(self, root: Path) -> None:
         self.root = root
@@ -137,22 +137,24 @@ class Collection:
         `name` may have more or fewer leading directories than the image's path. The rest must match.
         """
         parts = [it for it in folded(name).split("/") if it not in ("", ".", "..")] or [""]
-        found = [it for it in self._by_file_name.get(parts[-1], ()) if _has_path_suffix(parts, it)]
-        beside = folded(os.path.abspath(source.parent / name.replace("\\", "/")))
+        candidates = [it for it in self._by_file_name.get(parts[-1], ()) if _has_path_suffix(parts, it)]
+        path_from_source = folded(os.path.abspath(source.parent / name.replace("\\", "/")))
         preferences: tuple[Callable[[Item], bool], ...] = (
-            lambda it: folded(os.path.abspath(it.path)) == beside,
+            lambda it: folded(os.path.abspath(it.path)) == path_from_source,
             lambda it: folded(it.name) == "/".join(parts),
             lambda it: it.name.endswith(name),
-            # The images of instances_val2017.json are in val2017.
+            # By COCO's convention, the images of instances_val2017.json are in the directory val2017.
             lambda it: f"_{folded(source.stem)}".endswith(f"_{folded(it.path.parent.name)}"),
         )
         for prefers in preferences:
-            found = (len(found) > 1 and list(filter(prefers, found))) or found
-        if len(found) == 1:
-            return found[0]
-        if found:
-            problem = f"several images have this name, such as {found[0].name} and {found[1].name}"
-            for it in found:
+            candidates = (len(candidates) > 1 and list(filter(prefers, candidates))) or candidates
+        if len(candidates) == 1:
+            return candidates[0]
+        if candidates:
+            problem = (
+                f"several images have this name, such as {candidates[0].name} and {candidates[1].name}"
+            )
+            for it in candidates:
                 it.refuse(f"{source} names {name}, which can be this image or another; add the directories")
         else:
             problem = f"no such image is below {self.root}"
@@ -161,10 +163,10 @@ class Collection:
 
 
 def _has_path_suffix(parts: list[str], item: Item) -> bool:
-    own = folded(os.path.abspath(item.path)).split("/")
+    item_parts = folded(os.path.abspath(item.path)).split("/")
     # An image directly in the collection's directory must match that directory's name too.
     length = min(len(parts), max(item.name.count("/") + 1, 2))
-    return own[-length:] == parts[-length:]
+    return item_parts[-length:] == parts[-length:]
 
 
 def walk(root: Path) -> Iterator[Path]:
@@ -195,15 +197,15 @@ def in_parallel(items: Sequence[Item], work: Callable[[Item], None]) -> Iterator
         for position, item in enumerate(items, 1):
             queue.append((item, pool.submit(work, item)))
             while len(queue) > (2 * WORKERS if position < len(items) else 0):
-                oldest, done = queue.popleft()
-                done.result()
+                oldest, future = queue.popleft()
+                future.result()
                 yield oldest
     finally:
         pool.shutdown(cancel_futures=True)
 
 
 def read_images(collection: Collection, bit_depth: int | None, on_record: Container[str]) -> None:
-    """Measures each image. A file whose digest is not on record is also decoded, to detect damage."""
+    """Measures each image. A file that the node does not know yet is also decoded, to detect damage."""
 
     def read(item: Item) -> None:
         try:
@@ -223,14 +225,17 @@ def read_images(collection: Collection, bit_depth: int | None, on_record: Contai
         except (ImageError, OSError) as error:
             item.refuse(getattr(error, "strerror", None) or str(error))
 
-    # The readers change the warning filters, which all threads share.
+    # Save and restore the warning filters here: the image readers change them, and all threads share them.
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
         for_each("images read", collection.having(Result.NEW), read)
 
 
 def _depth(item: Item, picture: Picture, stated: int | None, *, is_decoded: bool) -> int:
-    """Returns an image's bit depth. A 16-bit file needs `stated`, because scanners may use fewer bits."""
+    """Returns an image's bit depth.
+
+    For a 16-bit file the user must state it, because scanners may use fewer bits.
+    """
     if picture.bits <= BYTE_BITS:
         # The samples of a palette image are only positions in a table of 8-bit colours.
         return BYTE_BITS if picture.image.mode == "P" else picture.bits

@@ -34,23 +34,27 @@ class _Warnings(logging.Handler):
             self.first.append(": ".join(filter(None, (getattr(record, "item", ""), record.getMessage()))))
 
     def lines(self) -> list[str]:
-        more = self.kinds.total() - len(self.first)
-        return [*self.first, *([f"{more} more warnings of the same kinds"] if more else [])]
+        omitted_count = self.kinds.total() - len(self.first)
+        return [
+            *self.first,
+            *([f"{omitted_count} more warnings of the same kinds"] if omitted_count else []),
+        ]
 
 
 def run(client: Client, asked: Namespace) -> int:
-    """Files a collection, and returns the exit status."""
+    """Imports a directory of images, and returns the exit status."""
     warnings = _Warnings()
     with ExitStack() as stack:
         LOG.addHandler(warnings)
         stack.callback(LOG.removeHandler, warnings)
         try:
-            with ExitStack() as writing:
-                # A report that cannot be written must stop the command before it files anything.
-                report = writing.enter_context(staged(asked.report)) if asked.report else None
+            with ExitStack() as report_stack:
+                # Create the report first, so that an unwritable path stops the command before it stores
+                # anything.
+                report = report_stack.enter_context(staged(asked.report)) if asked.report else None
                 summary = file_directory(client, asked)
                 if report:
-                    summary.write_report(writing.enter_context(report.open("w", encoding="ascii")))
+                    summary.write_report(report_stack.enter_context(report.open("w", encoding="ascii")))
         except AnnotationError as error:
             show_problems(error.problems)
             return 1

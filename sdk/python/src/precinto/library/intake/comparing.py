@@ -67,18 +67,22 @@ class OnRecord:
         `table` and `default` are as in the function `compare`.
         """
         digest = item.file["sha256"]
-        named = self.by_reference.get(str(item.reference))
-        stored = named if named and has_file(named.document, digest) else self.by_digest.get(digest)
+        reference_match = self.by_reference.get(str(item.reference))
+        stored = (
+            reference_match
+            if reference_match and has_file(reference_match.document, digest)
+            else self.by_digest.get(digest)
+        )
         if (
             stored
-            and stored is not named
+            and stored is not reference_match
             and stored.result is Result.WITHDRAWN
             and item.reference != derived_reference(item)
         ):
             stored = None  # With a new, explicit reference, a withdrawn image can be filed again.
         if stored:
             compare(item, stored, asked, correct=asked.correct, table=table, default=default)
-        elif named:
+        elif reference_match:
             item.refuse(f"the record {item.reference} exists, with another image")
 
 

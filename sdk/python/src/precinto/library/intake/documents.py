@@ -56,36 +56,38 @@ def translate_labels(
     *,
     recorded: Mapping[str, set[str]] | None = None,
 ) -> list[str]:
-    """Replaces the labels by the table's codes. Returns a line for each label that has no code.
+    """Replaces the labels by the table's codes. Returns a message for each label that has no code.
 
-    `recorded` has the codes that a file has on record, by digest. They stay valid for that file, even if a
-    newer version of the table lacks them.
+    `recorded` maps a file's digest to the codes in its stored scan. These codes stay valid for that file,
+    even if a newer version of the table lacks them.
     """
     recorded = recorded or {}
-    named = [("--rename", it) for _, it in asked.rename] + [
+    option_codes = [("--rename", it) for _, it in asked.rename] + [
         ("--irregularity", it) for it, _ in asked.irregularity
     ]
-    named += [("--redefine", it) for it in getattr(asked, "redefine", ())]
-    for option, code in named:
+    option_codes += [("--redefine", it) for it in getattr(asked, "redefine", ())]
+    for option, code in option_codes:
         if code not in table.classes and not any(code in it for it in recorded.values()):
             raise BuildError(f"{option}: {code} is not a label of {table}")
     renamed = {label_form(old): it for old, it in asked.rename}
     codes = {label_form(it): it for it in table.classes} | renamed
     unknown: Counter[str] = Counter()
     for item in collection.having(Result.NEW):
-        drawn = item.annotations or []
-        kept = {label_form(it): it for it in recorded.get(item.file["sha256"], ())}
-        valid = ChainMap(renamed, kept, codes)
-        if missing := sorted({it.label for it in drawn if label_form(it.label) not in valid}):
+        annotations = item.annotations or []
+        stored_codes = {label_form(it): it for it in recorded.get(item.file["sha256"], ())}
+        valid_codes = ChainMap(renamed, stored_codes, codes)
+        if missing := sorted({it.label for it in annotations if label_form(it.label) not in valid_codes}):
             unknown.update(missing)
             item.refuse(f"{table} has no label {', '.join(missing)}")
         else:
-            item.annotations = [replace(it, label=valid[label_form(it.label)]) for it in drawn]
+            item.annotations = [replace(it, label=valid_codes[label_form(it.label)]) for it in annotations]
     lines = []
-    for label, images in unknown.most_common():
-        near = get_close_matches(label_form(label), codes, n=1, cutoff=0.5)
-        remedy = f"--rename '{label}={codes[near[0]] if near else 'CODE'}'"
-        lines.append(f"label {label} ({images} images) is not in {table}; use {remedy}, or --clean-label")
+    for label, image_count in unknown.most_common():
+        close_matches = get_close_matches(label_form(label), codes, n=1, cutoff=0.5)
+        remedy = f"--rename '{label}={codes[close_matches[0]] if close_matches else 'CODE'}'"
+        lines.append(
+            f"label {label} ({image_count} images) is not in {table}; use {remedy}, or --clean-label"
+        )
     return lines
 
 
@@ -134,19 +136,21 @@ def write_documents(
 
 def _goods(item: Item, irregularities: list[tuple[str, str]]) -> Document:
     labels = {it.label for it in item.annotations or () if it.review is not Review.REJECTED}
-    shown = sorted({kind for label, kind in irregularities if label in labels})
-    return {"irregularities": shown} if shown or item.is_clean else {}
+    kinds = sorted({kind for label, kind in irregularities if label in labels})
+    return {"irregularities": kinds} if kinds or item.is_clean else {}
 
 
-def _annotations(drawn: list[Annotation], person: str, *, reviewed: bool) -> list[Document]:
+def _annotations(annotations: list[Annotation], person: str, *, reviewed: bool) -> list[Document]:
     entries = []
-    for it in drawn:
-        review = Review.ACCEPTED if reviewed and it.review is Review.PROPOSED else it.review
-        entries.append(annotation_json(replace(it, author=it.author or person, review=review)))
+    for annotation in annotations:
+        review = Review.ACCEPTED if reviewed and annotation.review is Review.PROPOSED else annotation.review
+        entries.append(
+            annotation_json(replace(annotation, author=annotation.author or person, review=review))
+        )
     return entries
 
 
-def _unnamed(item: Item) -> Document:
+def _without_file_name(item: Item) -> Document:
     return {name: it for name, it in item.document.items() if name != "file_name"}
 
 
@@ -156,7 +160,9 @@ def _find_repetitions(collection: Collection) -> None:
         by_digest[item.file["sha256"]].append(item)
     by_reference: dict[str | None, list[Item]] = defaultdict(list)
     for first, *copies in by_digest.values():
-        if other := next((it for it in copies if _unnamed(it) != _unnamed(first)), None):
+        if other := next(
+            (it for it in copies if _without_file_name(it) != _without_file_name(first)), None
+        ):
             for it in (first, *copies):
                 it.refuse(
                     f"{first.name} and {other.name} are the same file, with different labels or facts"

@@ -1,4 +1,4 @@
-"""Validates a collection at the node, uploads its files, and files its records."""
+"""Validates a collection of images at the node, uploads the images, and submits their records."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ from precinto.records import Filing
 from precinto.records.progress import shown
 
 BATCH = 50
-"""Records that are filed together, after their files were uploaded."""
+"""Number of records that are submitted together, after their images were uploaded."""
 _CONFLICT_SECONDS = 10
 """Time to wait for the record of a concurrent run to become readable."""
 
 
 def file_directory(client: Client, asked: Namespace) -> Summary:
-    """Files a collection. Nothing changes before all of it is validated."""
+    """Imports a collection. Nothing changes before all of it is validated."""
     collection = Collection(asked.directory)
     member = client.status().member
-    person = client.library.pseudonym()
+    pseudonym = client.library.pseudonym()
     on_record = OnRecord(client, member)
-    # A correction of the bit depth is checked against the pixels.
+    # With `--correct`, decode the stored images too, to check a new bit depth against the pixels.
     read_images(collection, asked.bit_depth, () if asked.correct else on_record.by_digest)
     read_annotations(collection, asked)
     documents.settle_empty(collection, asked)
@@ -42,9 +42,11 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
     table = None
     if any(it.annotations for it in collection.having(Result.NEW)) or (is_table_named and recorded):
         table = find_labels(client, member, asked.table, asked.table_version)
-        kept = None if is_table_named else recorded
-        summary.unknown_labels = documents.translate_labels(collection, table, asked, recorded=kept)
-    documents.write_documents(collection, table, asked, person)
+        retained_codes = None if is_table_named else recorded
+        summary.unknown_labels = documents.translate_labels(
+            collection, table, asked, recorded=retained_codes
+        )
+    documents.write_documents(collection, table, asked, pseudonym)
     omit_if_refused(client, collection.having(Result.NEW))
     compared = collection.having(Result.NEW)
     for item in shown("scans compared", compared, len(compared)):
@@ -54,7 +56,7 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
     if not summary.is_refused:
         _warn(collection.having(Result.NEW))
     if not summary.is_refused and not asked.dry_run:
-        # A record that was filed by hand can still lack its file.
+        # Upload the images of existing records too, because a record created by hand can lack its image.
         present = collection.having(Result.PRESENT, Result.PROPOSED)
         for_each("files checked", present, lambda it: _attach(client, it))
         new = collection.having(Result.NEW)
@@ -66,13 +68,17 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
 def _recorded_codes(items: Sequence[Item], on_record: OnRecord) -> dict[str, set[str]]:
     """Returns the labels that the node already stores for the items' files, by digest."""
     digests = {it.file["sha256"] for it in items} & on_record.by_digest.keys()
-    drawn = {it: on_record.by_digest[it].document.get("annotations", ()) for it in digests}
-    return {digest: {it["label"] for it in found} for digest, found in drawn.items() if found}
+    by_digest = {it: on_record.by_digest[it].document.get("annotations", ()) for it in digests}
+    return {
+        digest: {it["label"] for it in annotations}
+        for digest, annotations in by_digest.items()
+        if annotations
+    }
 
 
 def _check(client: Client, items: Sequence[Item]) -> None:
-    filed = (it.correction or it.document for it in items)
-    checked = client.reference_data.file_each(filed, mode=BatchMode.CHECK)
+    to_submit = (it.correction or it.document for it in items)
+    checked = client.reference_data.file_each(to_submit, mode=BatchMode.CHECK)
     for item, filing in shown("records validated", zip(items, checked, strict=True), len(items)):
         if filing.outcome is Outcome.REFUSED:
             item.refuse(*_problems(filing))
@@ -81,19 +87,19 @@ def _check(client: Client, items: Sequence[Item]) -> None:
 
 
 def _problems(filing: Filing) -> Iterator[str]:
-    for it in filing.faults:
-        is_format = it.pointer == "/images/0/format"
+    for fault in filing.faults:
+        is_format = fault.pointer == "/images/0/format"
         hint = "; JPEG needs a node that files under the schema reference-data/2" if is_format else ""
-        yield f"{it.pointer} {it.hint}{hint} [{it.code}]"
+        yield f"{fault.pointer} {fault.hint}{hint} [{fault.code}]"
     if filing.error:
         yield str(filing.error)
 
 
 def _warn(items: Sequence[Item]) -> None:
-    filed = [it.correction or it.document for it in items]
-    if count := sum("annotations" in it and not it["goods"] for it in filed):
+    to_submit = [it.correction or it.document for it in items]
+    if count := sum("annotations" in it and not it["goods"] for it in to_submit):
         LOG.warning("%d annotated scans state no threat; --irregularity assigns one to a label", count)
-    if count := sum("identifiers" not in it for it in filed):
+    if count := sum("identifiers" not in it for it in to_submit):
         LOG.warning("%d scans name no consignment, so views of one cargo can fall into both splits", count)
 
 
@@ -108,10 +114,13 @@ def _attach(client: Client, item: Item) -> None:
         item.end(Result.FAILED, error.strerror or str(error))
 
 
-def _file_each(client: Client, member: str, items: Sequence[Item], asked: Namespace) -> Iterator[Item]:
-    """Files the items in batches. Uploads come first, so that no partner sees a record without its file."""
-    rest = iter(items)
-    while batch := list(islice(rest, BATCH)):
+def _file_each(client: Client, member: str, items: Sequence[Item], args: Namespace) -> Iterator[Item]:
+    """Submits the items in batches.
+
+    Uploads come first, so that no partner sees a record without its image.
+    """
+    remaining = iter(items)
+    while batch := list(islice(remaining, BATCH)):
         yield from in_parallel(batch, lambda it: _attach(client, it))
         batch = [it for it in batch if it.result is Result.NEW]
         filings = client.reference_data.file(
@@ -123,7 +132,7 @@ def _file_each(client: Client, member: str, items: Sequence[Item], asked: Namesp
         for item, filing in zip(batch, filings, strict=True):
             code = filing.error.code if filing.error else None
             if code == "not-newest":
-                _compare_with_winner(client, member, item, asked, deadline)
+                _compare_with_winner(client, member, item, args, deadline)
             elif code == "pending-exists" and item.correction:
                 item.end(Result.FAILED, "another change of the record awaits approval")
             elif code == "pending-exists" or filing.outcome is Outcome.PROPOSED:
@@ -138,22 +147,24 @@ def _file_each(client: Client, member: str, items: Sequence[Item], asked: Namesp
                 item.end(Result.CORRECTED if item.follows else Result.FILED)
 
 
-def _compare_with_winner(
-    client: Client, member: str, item: Item, asked: Namespace, deadline: float
-) -> None:
-    """Sets the outcome of an item whose record another person wrote since the listing."""
+def _compare_with_winner(client: Client, member: str, item: Item, args: Namespace, deadline: float) -> None:
+    """Sets an item's outcome after a conflict, in which another person wrote its record first."""
     while True:
-        for it in client.reference_data.find(member=member, reference=str(item.reference)):
-            if it.document and it.version > item.follows:
-                if not has_file(it.document, item.file["sha256"]):
+        for record in client.reference_data.find(member=member, reference=str(item.reference)):
+            if record.document and record.version > item.follows:
+                if not has_file(record.document, item.file["sha256"]):
                     return item.end(
                         Result.FAILED, f"the record {item.reference} exists, with another image"
                     )
-                result = Result.WITHDRAWN if it.withdrawn else Result.PRESENT
+                result = Result.WITHDRAWN if record.withdrawn else Result.PRESENT
                 stored = Stored(
-                    it.document, it.version, result, it.endorsed_by, Past(client, it.id, it.version)
+                    record.document,
+                    record.version,
+                    result,
+                    record.endorsed_by,
+                    Past(client, record.id, record.version),
                 )
-                return compare(item, stored, asked, correct=False)
+                return compare(item, stored, args, correct=False)
         if time.monotonic() > deadline:
             return item.end(Result.FAILED, f"another person is filing {item.reference}")
         time.sleep(0.2)

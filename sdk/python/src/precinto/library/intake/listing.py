@@ -31,7 +31,7 @@ def record_time(text: str) -> str | None:
 
 
 def read_list(path: Path, collection: Collection) -> dict[Item, list[str]] | None:
-    """Stores the facts in the items, and returns their labels if the file has that column.
+    """Copies the CSV file's values into the items. Returns each item's labels if there is a column `label`.
 
     An image can have several rows, for several labels or identifiers.
     """

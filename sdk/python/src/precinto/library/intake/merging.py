@@ -1,4 +1,4 @@
-"""Merges the input into a scan on record, without losing the work that was done at the node."""
+"""Merges the input into a stored scan, without losing the work that was done at the node."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ Document = dict[str, Any]
 
 _VOLATILE_FIELDS = ("entered", "author", "by", "id")
 """Fields that can differ between two runs on the same input."""
-_LABELS = ("taxonomy", "annotations", "answers")
+_LABEL_FIELDS = ("taxonomy", "annotations", "answers")
 
 
 def with_import_ids(document: Document) -> Document:
@@ -22,10 +22,12 @@ def with_import_ids(document: Document) -> Document:
 
     A later run uses the ids to detect edits by any client, and to recognize the labels that it imported.
     """
-    if not (drawn := document.get("annotations")):
+    if not (annotations := document.get("annotations")):
         return document
-    state = _digest([_without_volatile_fields(drawn), document["goods"].get("irregularities")])
-    numbered = [{**it, "id": f"{_prefix(drawn)}{state}:{n}"} for n, it in enumerate(drawn, 1)]
+    state_digest = _digest([_without_volatile_fields(annotations), document["goods"].get("irregularities")])
+    numbered = [
+        {**it, "id": f"{_id_prefix(annotations)}{state_digest}:{n}"} for n, it in enumerate(annotations, 1)
+    ]
     return {**document, "annotations": numbered}
 
 
@@ -45,9 +47,9 @@ def is_edited(scan: Document) -> bool:
 def states_other_labels(old: Document, stated: Document) -> bool:
     """Whether the input's labels, or its claim that the scan is clean, differ from what was filed."""
     before = old.get("annotations", [])
-    if drawn := stated.get("annotations"):
-        prefix = _prefix(drawn)
-        return _prefix(before) != prefix and not any(it["id"].startswith(prefix) for it in before)
+    if annotations := stated.get("annotations"):
+        prefix = _id_prefix(annotations)
+        return _id_prefix(before) != prefix and not any(it["id"].startswith(prefix) for it in before)
     return _is_clean(stated) and bool(before or old["goods"].get("irregularities"))
 
 
@@ -60,8 +62,11 @@ def is_reviewed(scan: Document) -> bool:
 
 
 def with_facts(old: Document, stated: Document) -> Document:
-    """Returns a scan with the stated facts. The labels, the goods and all other fields are kept."""
-    new = {**old, **{name: it for name, it in stated.items() if name not in (*_LABELS, "goods")}}
+    """Updates the scan `old` with the metadata of the input `stated`.
+
+    Labels, goods and fields that the input lacks are kept.
+    """
+    new = {**old, **{name: it for name, it in stated.items() if name not in (*_LABEL_FIELDS, "goods")}}
     for name in ("device", "anonymization", "licence"):
         new[name] = {**old[name], **stated[name]}
     new["images"] = [{**old["images"][0], **stated["images"][0]}]
@@ -75,7 +80,10 @@ def with_facts(old: Document, stated: Document) -> Document:
 
 
 def with_labels(old: Document, stated: Document, asked: Namespace) -> Document:
-    """Returns an unedited scan with the stated labels. Unchanged labels keep their author and review."""
+    """Applies the input's labels to a scan that nobody has edited.
+
+    Unchanged labels keep their author and review.
+    """
     if "annotations" not in stated and not _is_clean(stated):
         return old
     goods = dict(old["goods"])
@@ -83,8 +91,8 @@ def with_labels(old: Document, stated: Document, asked: Namespace) -> Document:
         goods.pop("irregularities", None)
     new = {**old, "goods": goods | stated["goods"]}
     if states_other_labels(old, stated):
-        new = {name: it for name, it in new.items() if name not in _LABELS}
-        new |= {name: stated[name] for name in _LABELS if name in stated}
+        new = {name: it for name, it in new.items() if name not in _LABEL_FIELDS}
+        new |= {name: stated[name] for name in _LABEL_FIELDS if name in stated}
     elif "annotations" in stated:
         reviews = {_annotation_digest(it): it["review"] for it in stated["annotations"]}
         new["annotations"] = [
@@ -117,8 +125,8 @@ def _is_clean(scan: Document) -> bool:
     return bool(scan["goods"].get("irregularities") == [])
 
 
-def _prefix(drawn: list[Document]) -> str:
-    return f"import:{_digest(sorted(map(_annotation_digest, drawn)))}:"
+def _id_prefix(annotations: list[Document]) -> str:
+    return f"import:{_digest(sorted(map(_annotation_digest, annotations)))}:"
 
 
 def _annotation_digest(annotation: Document) -> str:

@@ -118,7 +118,7 @@ def _add_facts(command: argparse.ArgumentParser) -> None:
     add("--model", required=True, help="model of the scanner, or name of the program")
     add(
         "--captured",
-        type=_time,
+        type=_parse_time,
         metavar="TIME",
         help="time of capture, unless --list has it for each image",
     )
@@ -146,19 +146,19 @@ def _add_facts(command: argparse.ArgumentParser) -> None:
     )
 
 
-def _add_pairs(group: argparse._ArgumentGroup, name: str, shown: str, text: str) -> None:
+def _add_pairs(group: argparse._ArgumentGroup, name: str, metavar: str, text: str) -> None:
     def pair(value: str) -> tuple[str, str]:
         left, _, right = value.rpartition("=")
         if not (left.strip() and right.strip()):
-            raise argparse.ArgumentTypeError(f"{value}: expected {shown}")
+            raise argparse.ArgumentTypeError(f"{value}: expected {metavar}")
         return left.strip(), right.strip()
 
     group.add_argument(
-        name, type=pair, action="append", default=[], metavar=shown, help=f"{text}; repeatable"
+        name, type=pair, action="append", default=[], metavar=metavar, help=f"{text}; repeatable"
     )
 
 
-def _time(text: str) -> str:
+def _parse_time(text: str) -> str:
     if time := record_time(text):
         return time
     raise argparse.ArgumentTypeError(f"{text}: expected {TIME_EXAMPLE}")

@@ -34,13 +34,13 @@ from precinto.library.plan import BuildError
 from precinto.records.progress import shown
 
 _NOT_LABELS = ("train", "val", "valid", "test", "trainval", "readme", "license", "licence", "notes")
-"""Text files of YOLO data sets that belong to no image, by the name before the first dot."""
+"""Names (up to the first dot) of the text files in a YOLO data set that are not label files."""
 
 
 def read_annotations(collection: Collection, asked: Namespace) -> None:
     """Stores the annotations, and the facts of `--list`, in the items."""
-    listed = read_list(asked.list, collection) if asked.list else None
-    if listed is not None and (asked.coco or asked.yolo or asked.label_directories):
+    labels_by_item = read_list(asked.list, collection) if asked.list else None
+    if labels_by_item is not None and (asked.coco or asked.yolo or asked.label_directories):
         raise BuildError(f"{asked.list}: has the column label, but another option supplies the labels")
     for path in asked.coco or ():
         _read_coco(path, collection, asked)
@@ -48,8 +48,8 @@ def read_annotations(collection: Collection, asked: Namespace) -> None:
         _read_yolo(collection, asked)
     if level := asked.label_directories:
         folders = {it: it.name.split("/")[:-1] for it in collection.items}
-        listed = {item: [it[level - 1]] for item, it in folders.items() if len(it) >= level}
-    for item, labels in (listed or {}).items():
+        labels_by_item = {item: [it[level - 1]] for item, it in folders.items() if len(it) >= level}
+    for item, labels in (labels_by_item or {}).items():
         if item.image:
             box = whole_image(item.image.width, item.image.height)
             item.annotations = [Annotation("", 0, it, box, tool=asked.tool) for it in labels]
@@ -57,19 +57,20 @@ def read_annotations(collection: Collection, asked: Namespace) -> None:
         for item in collection.having(Result.NEW):
             if "/" not in item.name:
                 item.refuse("is in no subdirectory, which --consignment-directories requires")
-            elif item.path.parent.name not in (known := item.identifiers.setdefault(scheme, [])):
-                known.append(item.path.parent.name)
-    # A word such as `n/a` or `train` is a valid UCR, and would join unrelated scans of all members.
+            elif item.path.parent.name not in (identifiers := item.identifiers.setdefault(scheme, [])):
+                identifiers.append(item.path.parent.name)
+    # Require a digit. A word such as `n/a` or `train` is a valid Unique Consignment Reference (UCR), and
+    # would link unrelated scans of all members.
     for item in collection.having(Result.NEW):
         for word in (it for it in item.identifiers.get("ucr", ()) if not any(map(str.isdigit, it))):
             item.refuse(f"has the ucr {word!r}, which has no digit and so identifies no consignment")
 
 
-def _read_coco(path: Path, collection: Collection, asked: Namespace) -> None:
+def _read_coco(path: Path, collection: Collection, args: Namespace) -> None:
     root = read_file(path, read_json)
-    images, categories, drawn = (root[it].items() for it in ("images", "categories", "annotations"))
+    images, categories, annotations = (root[it].items() for it in ("images", "categories", "annotations"))
     by_image: dict[str | None, list[Any]] = defaultdict(list)
-    for it in drawn:
+    for it in annotations:
         by_image[it["image_id"].key()].append(it.value)
     ids = [it["id"].key() for it in images]
     names = [it["file_name"].text() for it in images]
@@ -79,7 +80,7 @@ def _read_coco(path: Path, collection: Collection, asked: Namespace) -> None:
         raise AnnotationError([f"{path}: {it}" for it in root.problems])
     for unknown in sorted(map(str, by_image.keys() - set(ids))):
         collection.add_stray(f"{path}: image_id {unknown}", "has annotations, and is not among the images")
-    kinds = [it.value for it in categories]
+    category_values = [it.value for it in categories]
     for source, key, name in shown("annotated images", zip(images, ids, names, strict=True), len(ids)):
         item = collection.find(str(name), path)
         if item is None or item.image is None:
@@ -87,16 +88,20 @@ def _read_coco(path: Path, collection: Collection, asked: Namespace) -> None:
         if item.annotations is not None:
             item.refuse(f"is listed a second time in {path}")
         with _converting(item, path):
-            # The converter numbers the annotations of this image from 0.
-            own = [{**it, "id": n} for n, it in enumerate(by_image[key])]
-            part = json.dumps(
-                {"images": [source.value], "categories": kinds, "annotations": own}, default=float
+            # Give this image's annotations new ids from 0, matching the indexes in the converter's
+            # messages.
+            image_annotations = [{**it, "id": n} for n, it in enumerate(by_image[key])]
+            single_image_json = json.dumps(
+                {"images": [source.value], "categories": category_values, "annotations": image_annotations},
+                default=float,
             )
             image = replace(item.image, name=str(name))
-            if own and not _size_shows_orientation(source, image):
-                image = _as_annotated(image, asked.orientation)
-            found = from_coco(part, images=[image], boxes=asked.boxes, tool=asked.tool, clip=asked.clip)
-            item.annotations = list(found.annotations)
+            if image_annotations and not _size_shows_orientation(source, image):
+                image = _as_annotated(image, args.orientation)
+            converted = from_coco(
+                single_image_json, images=[image], boxes=args.boxes, tool=args.tool, clip=args.clip
+            )
+            item.annotations = list(converted.annotations)
 
 
 def _size_shows_orientation(source: Value, image: Image) -> bool:
@@ -114,45 +119,45 @@ def _as_annotated(image: Image, orientation: str | None) -> Image:
     return replace(image, orientation=1) if orientation == "stored" else image
 
 
-def _read_yolo(collection: Collection, asked: Namespace) -> None:
+def _read_yolo(collection: Collection, args: Namespace) -> None:
     images: dict[tuple[str, ...], list[Item]] = defaultdict(list)
     for item in collection.items:
         if item.path != collection.root:
             images[_yolo_key(item.name)].append(item)
-    classes_of: Callable[[Path], Classes] = cache(read_classes if asked.classes else find_classes)
-    paths = [it for it in walk(asked.yolo) if it.suffix.lower() == ".txt" and it.name not in CLASS_FILES]
-    labelled = set()
+    classes_of: Callable[[Path], Classes] = cache(read_classes if args.classes else find_classes)
+    paths = [it for it in walk(args.yolo) if it.suffix.lower() == ".txt" and it.name not in CLASS_FILES]
+    labelled_directories = set()
     for path in shown("label files", paths, len(paths)):
-        key = _yolo_key(path.relative_to(asked.yolo).as_posix())
+        key = _yolo_key(path.relative_to(args.yolo).as_posix())
         if key not in images:
-            is_classes = asked.classes and path.samefile(asked.classes)
+            is_classes = args.classes and path.samefile(args.classes)
             if not is_classes and key[-1].partition(".")[0] not in _NOT_LABELS:
                 collection.add_stray(str(path), f"no image below {collection.root} has this name and path")
             continue
-        labelled.add(key[:-1])
-        classes = classes_of(asked.classes or path.parent)
-        columns = asked.columns or ("box" if classes.keypoints else None)
+        labelled_directories.add(key[:-1])
+        classes = classes_of(args.classes or path.parent)
+        columns = args.columns or ("box" if classes.keypoints else None)
         for item in images[key]:
             if len(images[key]) > 1 or item.annotations is not None:
                 item.refuse(f"shares its name with another image or label file, so {path} is ambiguous")
             elif item.image:
                 with _converting(item, path.parent):
                     text = read_file(path, str)
-                    image = _as_annotated(item.image, asked.orientation) if text.strip() else item.image
-                    found = from_yolo(
+                    image = _as_annotated(item.image, args.orientation) if text.strip() else item.image
+                    converted = from_yolo(
                         {f"{path.stem}.txt": text},
                         [image],
                         classes=classes.names,
                         columns=columns,
-                        tool=asked.tool,
-                        clip=asked.clip,
+                        tool=args.tool,
+                        clip=args.clip,
                     )
-                    item.annotations = list((found.boxes() if asked.boxes else found).annotations)
-    if not labelled:
-        raise BuildError(f"{asked.yolo}: has no label file of an image below {collection.root}")
+                    item.annotations = list((converted.boxes() if args.boxes else converted).annotations)
+    if not labelled_directories:
+        raise BuildError(f"{args.yolo}: has no label file of an image below {collection.root}")
     # An image without objects needs no label file. A directory without any label files is not annotated.
     for key, items in images.items():
-        if key[:-1] in labelled and items[0].annotations is None:
+        if key[:-1] in labelled_directories and items[0].annotations is None:
             items[0].annotations = []
 
 

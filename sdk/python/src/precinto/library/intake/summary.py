@@ -41,8 +41,8 @@ class Summary:
         for item in self.collection.having(Result.INVALID, Result.DIFFERS, Result.FAILED):
             for detail in item.details:
                 names[detail].append(item.name)
-        more = {it: f" and {len(files) - 1} more" if files[1:] else "" for it, files in names.items()}
-        return [*self.unknown_labels, *(f"{files[0]}{more[it]}: {it}" for it, files in names.items())]
+        suffixes = {it: f" and {len(files) - 1} more" if files[1:] else "" for it, files in names.items()}
+        return [*self.unknown_labels, *(f"{files[0]}{suffixes[it]}: {it}" for it, files in names.items())]
 
     def failure(self) -> str | None:
         """Returns the reason for the exit status 1."""
@@ -64,7 +64,7 @@ class Summary:
             "directory": str(self.collection.root),
             "dry_run": self.dry_run,
             "outcomes": {it: counts[it] for it in Result if counts[it]},
-            "would_correct": self._corrections(),
+            "would_correct": self._correction_count(),
             "labels": dict(self._labels()),
         }
 
@@ -72,7 +72,7 @@ class Summary:
         """Returns the output for people."""
         counts = self._counts()
         yield f"{self.collection.root}{' (dry run)' if self.dry_run else ''}:"
-        if corrections := self._corrections():
+        if corrections := self._correction_count():
             counts[Result.NEW] -= corrections
             yield f"  {corrections:>6}  would be corrected: on record, and would get a new version"
         yield from (f"  {counts[it]:>6}  {it}: {_EXPLANATIONS[it]}" for it in Result if counts[it])
@@ -81,16 +81,20 @@ class Summary:
 
     def write_report(self, file: IO[str]) -> None:
         """Writes a JSON line for each file."""
-        for it in self.collection.items:
-            line: dict[str, object] = {"file": it.name, "outcome": it.result, "reference": it.reference}
-            line |= {"sha256": it.file.get("sha256"), "detail": "; ".join(it.details)}
-            line |= {"would_correct": it.would_be_corrected}
+        for item in self.collection.items:
+            line: dict[str, object] = {
+                "file": item.name,
+                "outcome": item.result,
+                "reference": item.reference,
+            }
+            line |= {"sha256": item.file.get("sha256"), "detail": "; ".join(item.details)}
+            line |= {"would_correct": item.would_be_corrected}
             file.write(json.dumps({name: value for name, value in line.items() if value}) + "\n")
 
     def _counts(self) -> Counter[Result]:
         return Counter(it.result for it in self.collection.items)
 
-    def _corrections(self) -> int:
+    def _correction_count(self) -> int:
         return sum(it.would_be_corrected for it in self.collection.items)
 
     def _labels(self) -> Counter[str]:
