@@ -286,8 +286,7 @@ impl Delivery {
                 Err(error) => (reason(&error.without_url()), None),
             };
             let webhook = &self.webhook.id;
-            let url = &self.webhook.url;
-            tracing::warn!(webhook, url, problem, "failed to deliver to a webhook; retrying");
+            tracing::warn!(webhook, problem, "failed to deliver to a webhook; retrying");
             self.progress.refused(problem);
             sleep(with_jitter(pause).max(requested_pause.unwrap_or_default())).await;
             pause = (pause * 2).min(LONGEST_PAUSE);
