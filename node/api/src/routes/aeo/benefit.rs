@@ -146,7 +146,7 @@ pub(crate) async fn benefit(
         tag: operator.tag,
         role: fields::named("role", &params.role).map_err(FieldError::parameter)?,
         aeo_type: fields::named("type", &params.aeo_type).map_err(FieldError::parameter)?,
-        as_of: times::as_of(params.date.as_deref(), params.known.as_deref())?,
+        as_of: times::on_date(params.date.as_deref(), params.known.as_deref())?,
     };
     for (field, id) in [("member", &query.member), ("partner", &query.partner)] {
         if !is_member_id(id) {

@@ -71,7 +71,7 @@ pub(crate) async fn eligibility(
     ApiQuery(params): ApiQuery<EligibilityParams>,
 ) -> Result<Json<EligibilityAnswer>, ApiError> {
     let node = state.node.clone();
-    let as_of = times::as_of(params.date.as_deref(), params.known.as_deref())?;
+    let as_of = times::on_date(params.date.as_deref(), params.known.as_deref())?;
     let audit_details = json!({ "member": member, "number": number });
     let query = NumberQuery { member, number, as_of };
     let (standing, read_at) = by_number(&*node, query, params.consistency).await?;

@@ -53,6 +53,14 @@ pub(in crate::routes) fn as_of(
     parse_both(("effective", effective), known).map_err(FieldError::parameter)
 }
 
+/// Like [`as_of`], for the query parameters `date` and `known`.
+pub(in crate::routes) fn on_date(
+    date: Option<&str>,
+    known: Option<&str>,
+) -> Result<Option<aeo::AsOf>, ApiError> {
+    parse_both(("date", date), known).map_err(FieldError::parameter)
+}
+
 /// Like [`as_of`], for the fields `date` and `known` of a request body.
 pub(in crate::routes) fn in_body(
     date: Option<&str>,
