@@ -158,7 +158,7 @@ def models(root):
     }
     learner = {
         "feature_names": re.findall(
-            r'feature\("(\w+)"', (root / "node/analytics/src/features.rs").read_text()
+            r'(?:rate|amount)\(\s*"(\w+)"', (root / "node/analytics/src/features.rs").read_text()
         ),
         "gradient_booster": {"name": "gbtree", "model": {"trees": [tree]}},
         "learner_model_param": {"base_score": "[2E-1]"},

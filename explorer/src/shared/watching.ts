@@ -44,7 +44,8 @@ const LATE_RECORD_MS = 300_000;
 export const NOTICE_COUNTS = {
   ...statusChanges(0),
   refetchInterval({ state: { data } }: Query<Notices, Error, Notices, (string | number)[]>): number {
-    // A node that is cut off cannot list findings until it has caught up.
+    // `total_results` is absent while the node cannot list findings. Retry soon, but less often if the node is cut off,
+    // because it must catch up first.
     return data && data.total_results === undefined ? REREAD_MS * (data.cut_off ? 15 : 1) : LATE_RECORD_MS;
   },
 };

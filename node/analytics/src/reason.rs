@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_show_no_more_digits_than_they_have() {
+    fn formatting_rounds_decimals_and_keeps_integer_digits() {
         let ratios = [0.0712, 0.71, 0.999, 1.04, 19440.5].map(|it| format_significant(it, 2));
         assert_eq!(ratios, ["0.071", "0.71", "1.0", "1.0", "19440"]);
     }

@@ -80,7 +80,7 @@ impl<L: LogStore> Replica<L> {
                 let mut light_ready = self.raw.advance_append(ready);
                 assert!(
                     light_ready.commit_index().is_none() && light_ready.messages().is_empty(),
-                    "nothing was persisted, so nothing can follow from it"
+                    "a Ready without a write must not commit entries or produce further messages"
                 );
                 self.deliver(committed);
                 self.deliver(light_ready.take_committed_entries());

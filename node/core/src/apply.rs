@@ -111,8 +111,8 @@ pub enum ApplyError {
     Registry(#[from] ViewError),
 }
 
-/// The result of a job whose effects are now in the ledger. The caller must report the fields in
-/// their declared order.
+/// The result of a job whose effects are now in the ledger. Call `settle` first, then pass `inputs`
+/// to the replica, and only then publish `nodes` and `height`.
 pub struct JobResult {
     /// The registry's nodes, if the job may have changed them. The replica receives them first.
     pub nodes: Option<Vec<Node>>,

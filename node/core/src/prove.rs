@@ -140,7 +140,7 @@ impl SignedVersion {
         let is_leaving = |(member, key): (MemberId, StateKey)| {
             has_changed(&key) || (trie.prefix_count(&key) > 0 && is_signer(signers, &member))
         };
-        if former_keys(&bundle).any(is_leaving)
+        if member_removal_keys(&bundle).any(is_leaving)
             || (is_older && bundle.may_differ(block.time_ms, requested.block.time_ms))
         {
             return Err(ProveError::Outdated(block.height));
@@ -165,7 +165,7 @@ impl SignedVersion {
             });
         }
         let mut bundle = ProofBundle::new(self.seals()?, self.head()?, claims);
-        for (member, key) in former_keys(&bundle) {
+        for (member, key) in member_removal_keys(&bundle) {
             if !is_signer(self.version.signers()?, &member)
                 || self.version.trie.prefix_count(&key) > 0
             {
@@ -319,7 +319,7 @@ pub fn dated_seals(view: &LedgerView) -> Result<Vec<DatedSeal>, ProveError> {
 
 /// Returns the members that appear in a bundle, each with the registry key under which its removal
 /// would be recorded.
-fn former_keys(bundle: &ProofBundle) -> impl Iterator<Item = (MemberId, StateKey)> + use<> {
+fn member_removal_keys(bundle: &ProofBundle) -> impl Iterator<Item = (MemberId, StateKey)> + use<> {
     let members = bundle.named_members().into_iter();
     members.filter_map(|id| RegistryKey::former_member(&id).ok().map(|key| (id, key)))
 }

@@ -25,7 +25,7 @@ use crate::{
     secrets::Secrets,
     vault_key::VaultKey,
 };
-pub use channel::{node_of, read_layered_settings};
+pub use channel::{parent_node_dir, read_layered_settings};
 
 /// Name of the configuration file in a node's directory.
 pub const NODE_FILE: &str = "node.toml";
@@ -190,13 +190,14 @@ impl NodeConfig {
     /// All validation errors of the file, reported together.
     pub fn read(file: &Path) -> Result<NodeConfig, Problems> {
         let base = file.parent().unwrap_or(Path::new("."));
-        let node = node_of(base).map(|it| NodeConfig::read(&it.join(NODE_FILE))).transpose()?;
+        let main_config =
+            parent_node_dir(base).map(|it| NodeConfig::read(&it.join(NODE_FILE))).transpose()?;
         let config =
             Self::of_settings(read_layered_settings(file)?.table, base).map_err(|problems| {
                 Problems::check(file, problems).expect_err("a refused file has problems")
             })?;
-        Ok(match node {
-            Some(node) => config.with_process_settings(&node),
+        Ok(match main_config {
+            Some(main_config) => config.with_process_settings(&main_config),
             None => config,
         })
     }
@@ -571,7 +572,7 @@ mod tests {
     }
 
     #[test]
-    fn what_needs_approval_is_a_type_of_records_that_are_filed() {
+    fn approval_accepts_only_record_types_that_can_be_filed() {
         let read = |types: &str| {
             let text = format!("{GOOD}\n[records]\napproval = [{types}]\n");
             NodeConfig::parse(&text, Path::new("")).map(|config| config.approval)

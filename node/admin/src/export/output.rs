@@ -126,8 +126,8 @@ impl Output {
         if is_importable {
             let part = self.parts.entry(record_type).or_default();
             let path = format!("{directory}/{record_type}-{:04}.jsonl", part.finished + 1);
-            part.lines = part.lines + 1;
-            part.bytes = part.bytes + entry.text.len();
+            part.lines += 1;
+            part.bytes += entry.text.len();
             line["path"] = json!(path);
             line["line"] = json!(part.lines);
             let is_full = part.bytes >= PART_BYTES;

@@ -13,7 +13,7 @@ use precinto_exchange::Vault;
 use precinto_server::{
     files,
     key_source::KeySource,
-    node_config::{NODE_FILE, NodeConfig, node_of},
+    node_config::{NODE_FILE, NodeConfig, parent_node_dir},
     secrets::Secrets,
 };
 use precinto_storage::ChannelDirectory;
@@ -30,7 +30,7 @@ use super::{backup::contents::list, handover};
 /// is changed in either case.
 pub fn protect(dir: &Path, source: Option<&KeySource>) -> anyhow::Result<Vec<PathBuf>> {
     ensure!(
-        node_of(dir).is_none(),
+        parent_node_dir(dir).is_none(),
         "{} is an additional channel: specify its node's directory",
         dir.display()
     );

@@ -30,7 +30,7 @@ use precinto_server::{
     keyfile,
     node::{ChannelFiles, boot},
     node_config::{
-        AUDIT_DIRECTORY, CHANNELS_DIRECTORY, NODE_FILE, NodeConfig, USERS_FILE, node_of,
+        AUDIT_DIRECTORY, CHANNELS_DIRECTORY, NODE_FILE, NodeConfig, USERS_FILE, parent_node_dir,
         read_layered_settings,
     },
     secrets::Secrets,
@@ -211,7 +211,7 @@ pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Success
             &NewNode { api, key_source, ..new.clone() },
             "code",
         )?;
-        if node_of(from).is_none() {
+        if parent_node_dir(from).is_none() {
             let succession =
                 Succession { old_node: old_node.node, node: new.node, backup_ms: None };
             succession.note(&staging_dir.join(AUDIT_DIRECTORY))?;
@@ -299,7 +299,8 @@ fn create_successor(
             table.insert(name.into(), Value::String(address.to_string()));
         }
     }
-    if let Some(source) = new.key_source.as_ref().filter(|_| node_of(staging_dir).is_none()) {
+    if let Some(source) = new.key_source.as_ref().filter(|_| parent_node_dir(staging_dir).is_none())
+    {
         Secrets::checked(source)?;
         table.insert("key_source".into(), source.setting());
     }

@@ -9,7 +9,7 @@ use serde_json::json;
 use utoipa::IntoParams;
 
 use super::{
-    records::{check_reader, finding::read},
+    records::{check_reader, search::read},
     register::watch,
 };
 use crate::{

@@ -4,9 +4,9 @@
 //! The majority then contradicts the nodes that hold those blocks, although they did nothing wrong.
 //! Therefore:
 //!
-//! * Every node regularly sends its peers the header of the block that it signed last. A node that
-//!   executed other blocks is not outvoted; a node that computed another root from the same blocks
-//!   is.
+//! * Every node regularly sends its peers the header of the block that it signed last. The
+//!   majority's checkpoints are evidence against a node (`Misconduct::Outvoted`) if it computed a
+//!   different root from the same blocks, but not if it executed different blocks.
 //! * Nodes with different histories exchange the signatures that they hold, which exposes a node
 //!   that signed both.
 

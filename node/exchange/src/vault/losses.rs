@@ -2,8 +2,6 @@
 //! Marks are persisted, so that a lost record does not block exports again while its owner or a
 //! partner is offline.
 
-use std::collections::BTreeMap;
-
 use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash, identity::MemberId};
 use rocksdb::{DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, WriteBatch};
 

@@ -37,7 +37,7 @@ pub use difference::{Amendment, Change, FirstDay, RecordedAuthorization, Verdict
 pub use ledger::Ledger;
 pub use list::List;
 pub use missing::{Completeness, MissingAuthorizations};
-pub use naming::{NameRefusal, NamedRecord, Naming};
+pub use naming::{DetailsRecordState, NameRefusal, Naming};
 pub use plan::{Facts, Plan, PlanOptions, Refusal};
 pub(crate) use proposing::AuthorizationTarget;
 pub use row::{ListedTerms, Omissions, Row};

@@ -7,7 +7,7 @@ use super::{Holder, details::with_legal_name, row::Row};
 
 /// The state of an operator's `aeo` record on this node.
 #[derive(Clone, Copy, Debug)]
-pub enum NamedRecord<'a> {
+pub enum DetailsRecordState<'a> {
     /// A version with this document awaits approval.
     Proposed(&'a Value),
     /// A withdrawal awaits approval.
@@ -58,24 +58,24 @@ impl Naming {
     ///
     /// # Errors
     /// If filing the name is impossible, or could overwrite another change.
-    pub fn of(row: &Row, record: NamedRecord<'_>) -> Result<Naming, NameRefusal> {
+    pub fn of(row: &Row, record: DetailsRecordState<'_>) -> Result<Naming, NameRefusal> {
         let Some(name) = &row.name else { return Ok(Naming::Unchanged) };
         let may_be_truncated = row.omissions.end_of_name;
         let refuse = |code: &str, reason: &str, hint| {
             Err(NameRefusal { code: code.into(), reason: reason.into(), hint })
         };
         match (record, row.details()) {
-            (NamedRecord::Proposed(it), _)
+            (DetailsRecordState::Proposed(it), _)
                 if with_legal_name(it, name, may_be_truncated).is_none() =>
             {
                 Ok(Naming::Proposed)
             }
-            (NamedRecord::Proposed(_) | NamedRecord::Withdrawing, _) => refuse(
+            (DetailsRecordState::Proposed(_) | DetailsRecordState::Withdrawing, _) => refuse(
                 "pending-change",
                 "another change of the operator's record awaits approval",
                 "approve or decline that change, then import the file again",
             ),
-            (NamedRecord::Filed(filed), _) => {
+            (DetailsRecordState::Filed(filed), _) => {
                 let from = filed["names"][0]["name"].as_str().unwrap_or_default().to_owned();
                 let changed = with_legal_name(filed, name, may_be_truncated);
                 Ok(changed.map_or(Naming::Unchanged, |document| Naming::Renamed { from, document }))
@@ -83,13 +83,13 @@ impl Naming {
             // Refuse until the node has caught up: one of the records that it lacks may be this
             // operator's. This check precedes the identifier check, because only a new record needs
             // an identifier.
-            (NamedRecord::Absent { is_behind: true }, _) => refuse(
+            (DetailsRecordState::Absent { is_behind: true }, _) => refuse(
                 "not-caught-up",
                 "this node does not have all of your administration's aeo records",
                 "import the file again later, or at another node",
             ),
-            (NamedRecord::Absent { .. }, Some(document)) => Ok(Naming::New(document)),
-            (NamedRecord::Absent { .. }, None) => refuse(
+            (DetailsRecordState::Absent { .. }, Some(document)) => Ok(Naming::New(document)),
+            (DetailsRecordState::Absent { .. }, None) => refuse(
                 "no-identifier",
                 "a new record needs the operator's identifier",
                 "add scheme and identifier",
@@ -101,7 +101,7 @@ impl Naming {
     #[must_use]
     pub fn with_merged_identifiers(
         mut self,
-        record: NamedRecord<'_>,
+        record: DetailsRecordState<'_>,
         identifiers: &[(Scheme, String)],
     ) -> Naming {
         let add_identifiers = |document: &mut Value| {
@@ -115,7 +115,7 @@ impl Naming {
             (Naming::New(document) | Naming::Renamed { document, .. }, _) => {
                 add_identifiers(document)
             }
-            (Naming::Unchanged, NamedRecord::Filed(filed)) => {
+            (Naming::Unchanged, DetailsRecordState::Filed(filed)) => {
                 let mut document = filed.clone();
                 add_identifiers(&mut document);
                 if document != *filed {

@@ -212,14 +212,16 @@ fn a_name_is_not_filed_over_a_change_that_awaits_approval_or_a_missing_record() 
     let same = row.details().unwrap();
     let other = json!({ "names": [{ "name": "Hilos SA" }] });
     let reason = |row: &Row, record| Naming::of(row, record).unwrap_err().reason;
-    let absent = NamedRecord::Absent { is_behind: false };
+    let absent = DetailsRecordState::Absent { is_behind: false };
     assert_eq!(Naming::of(&row, absent), Ok(Naming::New(same.clone())));
-    assert_eq!(Naming::of(&row, NamedRecord::Proposed(&same)), Ok(Naming::Proposed));
-    assert!(reason(&row, NamedRecord::Proposed(&other)).contains("awaits approval"));
-    assert!(reason(&row, NamedRecord::Withdrawing).contains("awaits approval"));
+    assert_eq!(Naming::of(&row, DetailsRecordState::Proposed(&same)), Ok(Naming::Proposed));
+    assert!(reason(&row, DetailsRecordState::Proposed(&other)).contains("awaits approval"));
+    assert!(reason(&row, DetailsRecordState::Withdrawing).contains("awaits approval"));
     row.identifier = None;
     assert!(reason(&row, absent).contains("needs the operator's identifier"));
-    assert!(reason(&row, NamedRecord::Absent { is_behind: true }).contains("does not have all"));
+    assert!(
+        reason(&row, DetailsRecordState::Absent { is_behind: true }).contains("does not have all")
+    );
 }
 
 #[test]
@@ -235,10 +237,13 @@ fn a_name_becomes_a_record_and_changes_nothing_else_of_an_existing_one() {
     assert_eq!(record, expected);
     let decomposed = only_row(&csv(",Name", &format!("{GOOD},Pen\u{303}a")));
     assert_eq!(decomposed.name.as_deref(), Some("Peña"));
-    assert_eq!(Naming::of(&only_row(&text), NamedRecord::Filed(&record)), Ok(Naming::Unchanged));
+    assert_eq!(
+        Naming::of(&only_row(&text), DetailsRecordState::Filed(&record)),
+        Ok(Naming::Unchanged)
+    );
     let other = only_row(&csv(",Name", &format!("{GOOD},Lanas SA")));
     let Ok(Naming::Renamed { from, document: changed }) =
-        Naming::of(&other, NamedRecord::Filed(&record))
+        Naming::of(&other, DetailsRecordState::Filed(&record))
     else {
         panic!("the name is not changed")
     };
@@ -259,10 +264,12 @@ fn the_record_of_a_merged_operator_keeps_both_identifiers() {
     let new = Row { identifier: Some((Scheme::Duns, "150483782".into())), ..old.clone() };
     let both = [old.identifier.unwrap(), new.identifier.clone().unwrap()];
     let naming = |record| Naming::of(&new, record).unwrap().with_merged_identifiers(record, &both);
-    let Naming::Merged(merged) = naming(NamedRecord::Filed(&filed)) else { panic!("not merged") };
+    let Naming::Merged(merged) = naming(DetailsRecordState::Filed(&filed)) else {
+        panic!("not merged")
+    };
     assert_eq!(Holder::of(&merged).identifiers, both);
-    assert_eq!(naming(NamedRecord::Filed(&merged)), Naming::Unchanged);
-    let Naming::New(first) = naming(NamedRecord::Absent { is_behind: false }) else {
+    assert_eq!(naming(DetailsRecordState::Filed(&merged)), Naming::Unchanged);
+    let Naming::New(first) = naming(DetailsRecordState::Absent { is_behind: false }) else {
         panic!("not new")
     };
     assert_eq!(Holder::of(&first).identifiers.len(), 2);

@@ -5,7 +5,7 @@ use std::io::Cursor;
 use precinto_import::{
     Error,
     aeo::{
-        Holder, Ledger, List, ListedTerms, NamedRecord, Naming, RecordedAuthorization, Row,
+        DetailsRecordState, Holder, Ledger, List, ListedTerms, Naming, RecordedAuthorization, Row,
         Verdict, disagreement, wco::Writer,
     },
 };
@@ -223,7 +223,7 @@ fn a_written_message_is_read_as_unchanged() {
         );
         assert_eq!(disagreement(&row, Some(standing), Date(0)), None);
         assert_eq!(row.name.as_ref().unwrap().chars().count(), 70);
-        assert_eq!(Naming::of(&row, NamedRecord::Filed(&record)), Ok(Naming::Unchanged));
+        assert_eq!(Naming::of(&row, DetailsRecordState::Filed(&record)), Ok(Naming::Unchanged));
         let codes: Vec<&str> = writer.notices().iter().map(|it| it.code).collect();
         let is_replaced = matches!(standing, Standing::Withdrawn | Standing::Annulled);
         assert_eq!(codes.contains(&"statuses-without-code"), is_replaced);

@@ -17,7 +17,7 @@ pub(crate) fn generate(rng: &mut Rng, template: &str, is_valid: impl Fn(&str) ->
         let drawn: String = body.chars().map(draw).collect();
         let candidates = (0..10_u32.pow(check_digits as u32)).map(|end| match check_digits {
             0 => drawn.clone(),
-            _ => format!("{drawn}{end:0checks$}"),
+            _ => format!("{drawn}{end:0check_digits$}"),
         });
         // If no check digit is valid for this number, draw another. Real registers skip such
         // numbers too.

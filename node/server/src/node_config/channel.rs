@@ -10,7 +10,7 @@ use crate::{fields::Problems, files, key_source::KeySource, settings::Layered, v
 
 /// If `dir` is an additional channel's directory, returns the directory of the node that runs the
 /// channel.
-pub fn node_of(dir: &Path) -> Option<PathBuf> {
+pub fn parent_node_dir(dir: &Path) -> Option<PathBuf> {
     // Try the path without resolving symbolic links first, because the channel's directory may be a
     // link to another disk.
     let candidates = [std::path::absolute(dir.join(".")), dir.join(".").canonicalize()];
@@ -31,7 +31,7 @@ pub fn read_layered_settings(file: &Path) -> Result<Layered, Problems> {
         table.map_err(|problem| Problems::one(file, problem))
     };
     let dir = file.parent().unwrap_or(Path::new("."));
-    let node = node_of(dir).map(|it| read(&it.join(NODE_FILE))).transpose()?;
+    let node = parent_node_dir(dir).map(|it| read(&it.join(NODE_FILE))).transpose()?;
     let mut settings = Layered::new(read(file)?, node.as_ref());
     // If the channel has its own vault key file, do not inherit the node's key source: that key
     // would not open the vault.

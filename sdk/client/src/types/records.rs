@@ -298,8 +298,8 @@ pub struct RecordVersion {
     /// The version.
     #[serde(flatten)]
     pub version: KeptRecord,
-    /// The author and the method of the assessment; absent if the document omits them, or the node
-    /// lacks the document.
+    /// The `author` field of the document, which says who produced its content and by which method;
+    /// absent if the document omits them, or the node lacks the document.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub author: Option<Value>,
     /// The differences from the previous version; absent if the node does not have both documents.
@@ -484,7 +484,7 @@ pub struct ToldReading {
     /// Reads that were not reported before. Only records that the responding node's member owns are
     /// included.
     pub reads: Vec<ToldReads>,
-    /// The notarized root of the record's salted hash tree.
+    /// The notarized root of the tree that holds this period's lists of reads, one for each owner.
     pub root: String,
     /// The list of reads as it was delivered: hex-encoded CBOR.
     pub list: String,

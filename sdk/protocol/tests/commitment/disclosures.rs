@@ -65,8 +65,9 @@ fn every_size_of_record_can_be_shown_whole() {
 #[test]
 fn padding_differs_from_leaf_to_leaf_and_record_to_record() {
     let beside = |secret| record("[0,1,2,3,4]").disclose(secret, &["/4"]).unwrap().hashes;
-    let one = beside(&secret());
-    let another = beside(&Secret::new([8; 32]));
+    let secrets = [secret(), Secret::new([8; 32])];
+    let one = beside(&secrets[0]);
+    let another = beside(&secrets[1]);
     assert_eq!(one.len(), 3);
     assert_ne!(one[0], another[0]);
     assert_ne!(one[1], another[1]);

@@ -28,8 +28,8 @@ impl Model {
 
     /// Executes a recovery block.
     pub fn recover(&mut self, recovery: &Recovery) {
-        self.height = self.height + 1;
-        self.time_ms = self.time_ms + 1;
+        self.height += 1;
+        self.time_ms += 1;
         self.recovering = true;
         self.ballots.recovered(recovery);
         recovery.successors.iter().for_each(|node| self.register(node, self.time_ms));

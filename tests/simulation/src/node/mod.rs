@@ -7,9 +7,9 @@
 //! * [`execute`] (verify, apply): entries run in sequence, and each takes simulated time.
 //! * [`snapshots`]: built, fetched in chunks, staged, installed.
 //! * [`serve`] (clients and peers): admission, forwarding, reads, status.
-//! * [`attest`]: attestation.
+//! * [`attest`]: the signing of checkpoints.
 //! * [`prove`]: proofs and receipts.
-//! * [`backfill`]: history.
+//! * [`backfill`]: the execution of the blocks before a snapshot.
 //! * [`exchange`]: private records.
 //! * [`governance_tasks`]: governance tasks.
 

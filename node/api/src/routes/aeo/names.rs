@@ -104,7 +104,7 @@ impl Names {
             id: it.id,
         };
         let records = self.0.values().map(record).collect();
-        state.records.report_reads(ReadContext::keys(caller), Content::Document, records).await?;
+        state.records.report_reads(ReadContext::of(caller), Content::Document, records).await?;
         Ok(self)
     }
 

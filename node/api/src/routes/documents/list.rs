@@ -38,9 +38,8 @@ use crate::{
         },
         filters::{check_member, check_range, check_words},
         records::{
-            check_reader,
-            finding::{first_ms, last_ms},
-            report_reads,
+            check_reader, report_reads,
+            search::{first_ms, last_ms},
         },
     },
 };

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_import::aeo::{Change, Facts, NameRefusal, NamedRecord, Naming, Row};
+use precinto_import::aeo::{Change, DetailsRecordState, Facts, NameRefusal, Naming, Row};
 use precinto_protocol::identity::Role;
 use precinto_records::{RecordType, Terms};
 use serde_json::Value;
@@ -163,10 +163,10 @@ impl<'a> Names<'a> {
         }
         let (version, existing) = self.existing(&row.number).await?.unzip();
         let named_record = match (self.pending.get(&row.number), &existing) {
-            (Some(Some(proposed)), _) => NamedRecord::Proposed(proposed),
-            (Some(None), _) => NamedRecord::Withdrawing,
-            (None, Some(filed)) => NamedRecord::Filed(filed),
-            (None, None) => NamedRecord::Absent { is_behind: self.is_behind },
+            (Some(Some(proposed)), _) => DetailsRecordState::Proposed(proposed),
+            (Some(None), _) => DetailsRecordState::Withdrawing,
+            (None, Some(filed)) => DetailsRecordState::Filed(filed),
+            (None, None) => DetailsRecordState::Absent { is_behind: self.is_behind },
         };
         let mut naming = Naming::of(row, named_record);
         if facts.is_merged() {

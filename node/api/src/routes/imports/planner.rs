@@ -255,7 +255,7 @@ impl Planner<'_> {
         let mut present = present.map(|it| it.authorization);
         let mut facts = Facts::new(query.number, tag, as_of.time_ms, self.renews);
         facts.operator = present.as_ref().map(|it| it.operator);
-        if let Some(tag) = facts.listed(row).filter(|it| Some(*it) != facts.operator) {
+        if let Some(tag) = facts.row_operator_tag(row).filter(|it| Some(*it) != facts.operator) {
             let find = FindQuery { tag, viewer: None, as_of: None };
             let (found, _): (FindAnswer, _) =
                 query_aeo(node, "find", &find, ConsistencyParam::Local).await?;

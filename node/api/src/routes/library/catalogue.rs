@@ -18,7 +18,7 @@ use crate::{
     routes::{
         common::fields::read_limit,
         filters::{check_known, check_member},
-        records::{check_reader, finding::read},
+        records::{check_reader, search::read},
     },
     state::AppState,
 };

@@ -6,7 +6,7 @@ use axum::{Json, extract::State};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::{check_reader, finding::read, read_type};
+use super::{check_reader, read_type, search::read};
 use crate::{
     access::auth::Caller,
     error::ApiError,

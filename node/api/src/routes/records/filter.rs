@@ -10,7 +10,7 @@ use precinto_records::{CodeList, CodedField, RecordType, Terms};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::finding::read;
+use super::search::read;
 use crate::{
     error::{ApiError, Cause},
     routes::{

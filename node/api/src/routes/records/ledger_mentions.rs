@@ -10,7 +10,7 @@ use precinto_protocol::{
 use precinto_register::Firm;
 use precinto_wire::mentions::{AnswerPart, LedgerMention};
 
-use super::answering::{Scope, time};
+use super::subject_access::{Scope, time};
 use crate::{
     error::ApiError,
     grounds::{self, Place},

@@ -11,9 +11,9 @@ use precinto_wire::mentions::{MentionAnswer, MentionParams, MentionsAnswer};
 use serde_json::{json, value::RawValue};
 
 use super::{
-    answering::{COLUMNS, Scope},
-    finding::{read, read_identifiers},
     ledger_mentions,
+    search::{read, read_identifiers},
+    subject_access::{COLUMNS, Scope},
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},

@@ -1,22 +1,22 @@
 //! Routes for private records, such as control results. The module `filing` writes the member's own
-//! records, and `finding` searches both those and the records received from partners. Handlers
+//! records, and `search` finds both those and the records received from partners. Handlers
 //! check the caller's role, and then call `RecordsPort` (`ports::records`).
 
-pub(crate) mod agreeing;
-mod answering;
 pub(crate) mod answers;
 pub(crate) mod approving;
 pub(crate) mod comparison;
+pub(crate) mod confirm_annotations;
 pub(crate) mod coverage;
 pub(crate) mod erasing;
 pub(crate) mod filing;
 mod filter;
-pub(crate) mod finding;
 pub(crate) mod history;
 mod ledger_mentions;
 pub(crate) mod mentions;
 pub(crate) mod opening;
 pub(crate) mod proving;
+pub(crate) mod search;
+mod subject_access;
 pub(crate) mod summary;
 
 use precinto_protocol::{

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{check_reader, finding::read};
+use super::{check_reader, search::read};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
