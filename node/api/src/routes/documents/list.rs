@@ -110,11 +110,11 @@ pub(crate) async fn list(
         Some(text) => {
             check_reader(&caller, RecordType::Document)?;
             check_words(text)?;
-            Source::ByText { records_port: &*records_port, caller: &caller, text }
+            Source::Text { records_port: &*records_port, caller: &caller, text }
         }
         None => match filter.holder {
-            Some(holder) => Source::ByHolder(holder),
-            None => Source::ByIssuer(params.issuer.unwrap_or_else(|| node.member())),
+            Some(holder) => Source::Holder(holder),
+            None => Source::Issuer(params.issuer.unwrap_or_else(|| node.member())),
         },
     };
     let mut after = params.cursor.unwrap_or_else(|| source.start(filter.from_ms));
@@ -189,16 +189,16 @@ impl Filter {
 /// The index from which candidates are read. The handler picks the most selective index that the
 /// filters allow.
 enum Source<'a> {
-    ByIssuer(String),
-    ByHolder([u8; 32]),
-    ByText { records_port: &'a dyn RecordsPort, caller: &'a Caller, text: &'a str },
+    Issuer(String),
+    Holder([u8; 32]),
+    Text { records_port: &'a dyn RecordsPort, caller: &'a Caller, text: &'a str },
 }
 
 impl Source<'_> {
     /// Returns the initial cursor. In the index by issuer, it skips the documents that were issued
     /// before `from_ms`.
     fn start(&self, from_ms: u64) -> String {
-        let Source::ByIssuer(issuer) = self else { return String::new() };
+        let Source::Issuer(issuer) = self else { return String::new() };
         let key = StateKey::new(1).component(ISSUED);
         let key = key.and_then(|key| key.component(issuer.as_bytes()));
         let key = key.and_then(|key| key.component(&from_ms.to_be_bytes()));
@@ -207,7 +207,7 @@ impl Source<'_> {
 
     /// Whether all remaining documents were issued after `until_ms`.
     fn is_past(&self, last: Option<&Document>, until_ms: u64) -> bool {
-        matches!(self, Source::ByIssuer(_)) && last.is_some_and(|it| it.issued_ms > until_ms)
+        matches!(self, Source::Issuer(_)) && last.is_some_and(|it| it.issued_ms > until_ms)
     }
 
     /// Returns up to `max` documents after a cursor, and the next cursor, which is empty after the
@@ -226,15 +226,15 @@ impl Source<'_> {
             })
         };
         let (page, _): (DocumentPage, AsOf) = match self {
-            Source::ByIssuer(issuer) => {
+            Source::Issuer(issuer) => {
                 let query = IssuedQuery { issuer: issuer.clone(), after: key()?, limit };
                 query_contract(node, (CONTRACT, "issued"), &query, local).await?
             }
-            Source::ByHolder(holder) => {
+            Source::Holder(holder) => {
                 let query = HeldQuery { holder: *holder, after: key()?, limit };
                 query_contract(node, (CONTRACT, "held"), &query, local).await?
             }
-            Source::ByText { records_port, caller, text } => {
+            Source::Text { records_port, caller, text } => {
                 let after = Some(after).filter(|it| !it.is_empty());
                 return search_records(node, *records_port, caller, text_query(text, after, max))
                     .await;

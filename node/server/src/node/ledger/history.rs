@@ -162,7 +162,7 @@ impl History {
 pub(in crate::node) fn serve(ledger: &LedgerCell, request: Request, from: u64, max_bytes: u32) {
     match read_block_range(&ledger.view(), from, max_bytes.min(MAX_REPLY_BYTES) as usize) {
         Ok(BlockRead::Available(range)) => {
-            drop(request.respond.respond(cbor::encode(&range.blocks)))
+            request.respond.respond(cbor::encode(&range.blocks)).ok();
         }
         Ok(BlockRead::BeforeSnapshot { .. }) => {}
         Err(error) => tracing::error!(%error, from, "failed to read blocks for a peer"),
