@@ -144,7 +144,7 @@ pub fn report(error: &anyhow::Error, json: bool) -> ExitCode {
     ExitCode::from(error_report.exit)
 }
 
-/// Finds the first manual page (`docs/....md`) mentioned in `text`, and returns the URL path at
+/// Finds the first path of a manual page mentioned in `text`, and returns the URL path at
 /// which nodes serve it.
 fn served_page(text: &str) -> Option<String> {
     let words = text.split(|c: char| c.is_whitespace() || c == '(');
