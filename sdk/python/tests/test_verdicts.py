@@ -19,7 +19,7 @@ import pytest
 
 from network import CONTRACTS, ROOT, Network, eventually
 from precinto.verify import Trust, verify, verify_list
-from verdict_story import ISSUER, PARTY, PAST, Account, Story, form_of
+from verdict_story import BACKDATED, ISSUER, PARTY, PAST, TERMS, Account, Story, cnpj, form_of
 
 SEEDS = range(int(os.environ.get("VERDICT_SEEDS", "4")))
 STEPS = 18
@@ -284,6 +284,36 @@ def test_every_route_gives_one_verdict_whatever_the_issuer_does(network, tmp_pat
             it.get("unrecorded") for it in accounts[2].get("aeo/withholdings", limit=1000)["withholdings"]
         )
         verify_elsewhere(network, routes, pool)
+        check_link_after_lifting(accounts[0], accounts[2])
+
+
+def check_link_after_lifting(issuer, party):
+    """A branch that is certified after the lifting is withheld on the past days, also at another node."""
+    identifiers = {number: form_of(("br-cnpj", cnpj(40_000_000, number))) for number in (1, 2)}
+
+    def certify(branch):
+        form = {**identifiers[branch], **TERMS, "consent": True, "publish": True}
+        issuer.commit("aeo/authorizations", number=f"LATE-{branch}", **form)
+        party.get("aeo/mras/south", consistency="linearizable")
+
+    def reason(**time):
+        return issuer.get("aeo/benefit", **BENEFIT, **identifiers[2], **time)["reason"]
+
+    def notices():
+        extensions = party.get("aeo/changes")["extensions"]
+        return [it for it in extensions if it["authorizations"][0]["number"] == "LATE-2"]
+
+    certify(1)
+    decision = {"number": "LATE-1", "class": "security"}
+    party.commit("aeo/withholdings", **decision, effective=BACKDATED.isoformat())
+    party.commit("aeo/withholdings/lift", **decision)
+    certify(2)
+    eventually("the extension", lambda: reason(date=PAST.isoformat()) == "withheld")
+    assert reason() == "due"
+    [notice] = eventually("the notice", notices)
+    dismissal = {key: notice[key] for key in ("party", "operator", "recorded_ms")}
+    party.checked(party.http.post("aeo/changes/dismiss", json={"withholdings": [dismissal]}))
+    assert not notices()
 
 
 def is_enacted(account, proposal):

@@ -180,7 +180,13 @@ pub(crate) async fn dismiss(
     state.watching.change(caller.name(), |watch: &mut Watch| {
         for &DismissedWithholding { ref party, ref operator, recorded_ms } in &form.withholdings {
             let as_of = aeo::AsOf { effective_ms: recorded_ms, recorded_ms };
-            let found = withholdings.deciding(&fields::hash("operator", operator)?, party, as_of);
+            let operator = fields::hash("operator", operator)?;
+            // The notice of an extension that the ledger still lacks names an implied entry.
+            let recorded = withholdings
+                .log(&operator, party)
+                .iter()
+                .find(|entry| entry.recorded_ms == recorded_ms);
+            let found = recorded.or_else(|| withholdings.deciding(&operator, party, as_of));
             let unknown = || ApiError::field("withholdings", "names no recorded decision");
             let found = found.ok_or_else(unknown)?;
             let seen_ms = watch.withholdings.entry(withholdings::key(found)).or_default();

@@ -213,7 +213,8 @@ fn print_changes(notices: &ChangesAnswer) {
     withholding::print(&notices.withholdings, false);
     if !notices.extensions.is_empty() {
         output::line(format_args!(
-            "Your withholdings extend to these linked operators. If one is another firm, release it with `precinto aeo lift`."
+            "Your withholdings extend to these linked operators. If one is another firm, release it with `precinto aeo lift`. \
+             For an extension that has ended, add --effective with its first day."
         ));
         // If an extension has ended, print the history. The last entry alone would not show when
         // the extension applied.

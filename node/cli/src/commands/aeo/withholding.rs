@@ -108,12 +108,14 @@ fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms:
         }
     }
     warn_of_unrecorded(rows.iter().filter(|it| it.last.extends.as_ref() == source));
-    let Some(source) = released_from(decided_row) else { return };
-    let is_released = |it: &&WithholdingRow| {
-        released_from(it) == Some(source) && Some(it.last.recorded_ms) >= time_ms
-    };
-    for row in rows.iter().filter(is_released) {
-        let since = output::time(row.last.effective_ms);
+    let release = release_since(decided_row, time_ms).filter(|_| decided_row.last.action == "lift");
+    let Some((source, _)) = release else { return };
+    for row in rows {
+        let release = release_since(row, time_ms).filter(|(from, _)| *from == source);
+        let Some((_, effective_ms)) = release.filter(|_| row.last.action == "lift") else {
+            continue;
+        };
+        let since = output::time(effective_ms);
         output::notice(format_args!(
             "{} is released from {since} UTC",
             titles(&row.authorizations)
@@ -126,11 +128,17 @@ fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms:
     }
 }
 
-/// Returns the lookup tag of the operator whose withholding was extended to this row's operator.
-/// Returns `None` unless the row's last decision lifted that extension.
-fn released_from(row: &WithholdingRow) -> Option<&String> {
-    let is_lifting = row.last.action == "lift" && row.last.extends.is_none();
-    row.earlier.last().filter(|_| is_lifting)?.extends.as_ref()
+/// Finds a release of the row's operator that was recorded at or after `time_ms`. Returns the
+/// lookup tag of the extension's source, and the effective time of the release.
+fn release_since(row: &WithholdingRow, time_ms: Option<u64>) -> Option<(&String, u64)> {
+    let following = row.earlier.iter().skip(1).chain([&row.last]);
+    let (extension, release) = row
+        .earlier
+        .iter()
+        .zip(following)
+        .find(|(_, next)| Some(next.recorded_ms) >= time_ms && next.action == "lift")?;
+    let source = extension.extends.as_ref().filter(|_| release.extends.is_none())?;
+    Some((source, release.effective_ms))
 }
 
 /// The arguments of `aeo erase-grounds`.
