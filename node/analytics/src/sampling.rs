@@ -113,13 +113,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn small_needs_are_met_and_large_ones_share_the_rest() {
+    fn divide_grants_small_demands_and_splits_the_rest_among_large_ones() {
         assert_eq!(divide(100, &[500, 10, 45, 0]), [45, 10, 45, 0]);
         assert_eq!(divide(usize::MAX, &[500, 10]), [500, 10]);
     }
 
     #[test]
-    fn the_newest_cases_fill_the_bound() {
+    fn the_oldest_cases_are_skipped_to_fit_the_row_limit() {
         let first = |max_rows| oldest_to_skip([5, 1, 3, 2].into_iter(), max_rows);
         assert_eq!([1, 4, 5, 10, 11].map(first), [4, 3, 2, 1, 0]);
     }

@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_authorization_that_is_not_yet_valid_has_no_start_of_its_status() {
+    fn status_since_is_a_dash_for_a_not_yet_valid_authorization() {
         let shown = ["not-yet-valid", "valid"].map(|it| status_since(it, 0));
         assert_eq!(shown, ["-", "1970-01-01 00:00:00"]);
     }

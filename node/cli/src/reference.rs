@@ -21,7 +21,7 @@ error. Progress is shown only on a terminal. The target node is the node that a 
 ";
 
 #[test]
-fn the_reference_is_what_the_program_says() {
+fn the_cli_reference_is_up_to_date() {
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/using/CLI.md");
     let expected = markdown();
     if std::env::var_os("UPDATE_CLI").is_some() {

@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn unpersisted_entries_hide_what_they_replace() {
+    fn unpersisted_entries_shadow_the_entries_that_they_replace() {
         let mut log = log();
         assert_eq!(log.append(1, vec![entry(5, 1, 10)]), None);
         let replacing = vec![entry(3, 2, TAIL_BYTES), entry(4, 2, TAIL_BYTES)];

@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_of_members_at_one_size_refutes() {
+    fn the_verdict_is_refuted_when_a_majority_contradicts_at_one_size() {
         let mut compare = compare(&["uy", "br", "br", "pe", "cl", "co"]);
         compare.record_contradiction(checkpoint(2, 7));
         compare.record_contradiction(checkpoint(3, 7));
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn half_of_the_members_split_until_a_majority_backs_this_node() {
+    fn the_verdict_is_split_when_half_contradict_until_a_majority_agrees() {
         let mut compare = compare(&["uy", "br", "pe", "cl"]);
         compare.record_agreement(4, 9);
         compare.record_contradiction(checkpoint(2, 7));

@@ -398,7 +398,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_oldest_replay_entries_go_first_and_not_all_at_once() {
+    fn expired_replay_entries_are_pruned_oldest_first_up_to_a_limit() {
         let key = |ms: u64| SystemKey::replay(ms, &TransactionId(Hash([0; 32])));
         let entry = Entry::plain(&[]);
         let count = MAX_PRUNED as u64 + 10;

@@ -44,7 +44,7 @@ mod tests {
     }
 
     #[test]
-    fn a_typing_error_offers_what_was_meant_and_nonsense_nothing() {
+    fn a_typo_gets_a_suggestion_and_unrelated_text_gets_none() {
         assert_eq!(schemes("br-cnjp"), ["br-cnpj"]);
         assert_eq!(schemes("euri"), ["eori"]);
         assert!(schemes("").is_empty() && schemes("passport").is_empty());

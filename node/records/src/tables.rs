@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn the_version_of_the_day_counts() {
+    fn codes_are_checked_against_the_table_version_in_force_on_the_date() {
         let day = |text| Date::parse(text).unwrap();
         let codes = |code: &str| [code.to_owned()];
         let tables = Tables::default().with("countries", day("2011-07-09"), codes("SS"));

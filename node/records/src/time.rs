@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn zones_count() {
+    fn utc_offsets_are_applied() {
         let utc = parse("2026-03-01T02:30:00Z").unwrap();
         assert_eq!(utc, Date::parse("2026-03-01").unwrap().start_ms() + 9_000_000);
         assert_eq!(parse("2026-02-28T23:30:00-03:00"), Some(utc));
@@ -45,7 +45,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_else_is_a_time() {
+    fn malformed_and_out_of_range_times_are_refused() {
         for text in [
             "",
             "2026-03-01",

@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn every_schema_stands_in_the_manifest_of_its_contract() {
+    fn every_schema_is_listed_in_the_manifest_of_its_contract() {
         for (name, manifest) in shipped_manifests() {
             let manifest: Table = std::fs::read_to_string(manifest).unwrap().parse().unwrap();
             let listed = manifest.get("schemas").and_then(toml::Value::as_array);

@@ -513,7 +513,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_file_does_not_say_has_its_default() {
+    fn omitted_settings_get_their_defaults() {
         let config = NodeConfig::parse(GOOD, Path::new("")).unwrap();
         assert_eq!((config.log_format, config.disk_reserve), (LogFormat::Text, 256 * MIB));
         let text = GOOD.to_owned() + "[disk]\nreserve_mib = 64\n[log]\nformat = \"json\"\n";
@@ -522,7 +522,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_in_tables_are_named_with_their_place() {
+    fn errors_in_tables_name_the_path_of_the_setting() {
         let bad = "[log]\nformat = \"xml\"\nlevel = \"loud=very\"\nlevle = 1\n[disk]\nreserve_mib = 1\n\
                    [metrics]\nopen_on_loopback = \"yes\"\n";
         let problems = NodeConfig::parse(&(GOOD.to_owned() + bad), Path::new("")).unwrap_err();
@@ -551,7 +551,7 @@ mod tests {
     }
 
     #[test]
-    fn three_mistakes_are_three_problems() {
+    fn each_invalid_setting_is_reported_separately() {
         let bad = GOOD.replace("node = 1", "node = 0").replace("127.0.0.1:8701", "localhost")
             + "[sessions]\nminutes = 0";
         let problems = NodeConfig::parse(&bad, Path::new("")).unwrap_err();
@@ -562,7 +562,7 @@ mod tests {
     }
 
     #[test]
-    fn bad_rules_of_endorsement_are_named() {
+    fn invalid_endorsement_rules_are_reported() {
         let rules = "[endorsement]\nrefuse = [\"aeo.annul\", \"aeo\", 3]\nallow = []\n";
         let problems = NodeConfig::parse(&(GOOD.to_owned() + rules), Path::new("")).unwrap_err();
         assert_eq!(problems.len(), 3, "{problems:?}");

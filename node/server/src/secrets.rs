@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_beside_the_encrypted_ones_is_exposed() {
+    fn unencrypted_secrets_are_listed_when_encryption_is_configured() {
         let directory = tempfile::tempdir().unwrap();
         let path_of = |name: &str| directory.path().join(name);
         std::fs::create_dir(path_of("c")).unwrap();

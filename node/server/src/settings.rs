@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn the_document_is_what_the_table_says() {
+    fn the_settings_reference_is_up_to_date() {
         if std::env::var_os("UPDATE_DOCS").is_some() {
             std::fs::write(DOCUMENT, reference()).unwrap();
         }
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_file_sets_what_was_given_and_shows_the_defaults() {
+    fn the_template_sets_specified_values_and_comments_out_defaults() {
         let text = template(&[("node", "3".to_owned())].into());
         assert!(
             text.contains("\nnode = 3\n") && text.contains("\n# format = \"text\"\n"),

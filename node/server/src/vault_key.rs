@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_file_takes_the_place_of_the_old_one_wherever_the_node_stops() {
+    fn key_file_rotation_recovers_from_a_crash_at_any_step() {
         let (_node, key, directory) = fixture("file");
         let file = |name| fs::read_to_string(key.keys.join(name)).ok();
         let vault = key.open(&directory).unwrap();
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn both_keys_are_kept_when_nobody_knows_which_one_the_vault_has() {
+    fn both_key_files_are_kept_when_the_outcome_of_a_rotation_is_unknown() {
         let (_node, key, directory) = fixture("file");
         let files = || [FILE, FILE_BEFORE].map(|name| fs::read(key.keys.join(name)).ok());
         let vault = key.open(&directory).unwrap();
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_gives_the_key_and_another_one_when_it_is_time() {
+    fn a_program_key_source_opens_the_vault_and_supports_rotation() {
         let (node, mut key, directory) = fixture("file");
         let printed = node.path().join("key");
         let print = |byte: &str| fs::write(&printed, byte.repeat(32)).unwrap();
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn sources_are_written_in_words() {
+    fn a_key_source_parses_and_malformed_sources_are_refused() {
         for bad in ["", "file x", "variable", "variable A B", "program", "vault.key"] {
             assert!(bad.parse::<KeySource>().is_err(), "{bad}");
         }

@@ -319,7 +319,7 @@ mod tests {
     const BOTH: &[Role] = &[Role::Officer, Role::Supervisor];
 
     #[test]
-    fn the_owner_alone() {
+    fn an_owner_policy_needs_exactly_one_signer_with_the_role() {
         assert!(met("owner.officer", &[("uy", OFFICER)]));
         assert!(!met("owner.officer", &[("uy", SUPERVISOR)]));
         assert!(!met("owner.officer", &[("uy", OFFICER), ("uy", OFFICER)]), "surplus");
@@ -344,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn others_are_not_the_owner() {
+    fn others_excludes_signers_of_the_owner() {
         let policy = "owner.officer and 1 of others";
         assert!(met(policy, &[("uy", OFFICER), ("py", &[Role::Node])]));
         assert!(

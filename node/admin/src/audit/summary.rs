@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_summary_is_read_back_only_as_it_was_signed() {
+    fn a_signed_summary_round_trips_and_a_modified_one_is_refused() {
         let key = SigningKey::from_seed(&[1; 32]);
         let note = summary().sign(&key);
         let auditor = Some(hex::encode(key.public().to_bytes()));

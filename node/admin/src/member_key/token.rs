@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_never_has_the_pin() {
+    fn the_display_name_omits_the_pin() {
         for name in ["pkcs11:object=a?pin-value=1234", "pkcs11:object=a;pin-value=1234"] {
             assert_eq!(display_name(name.as_ref()), "pkcs11:object=a");
         }

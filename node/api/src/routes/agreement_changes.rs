@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn a_successor_adds_what_it_begins_to_share_and_removes_what_it_begins_to_withhold() {
+    fn changes_list_added_and_removed_fields_and_categories() {
         let narrow = share(&["/author", "/place"], &[Category::Narcotics]);
         let wide = share(&[Share::WITH_PHOTOS, "/author/remarks", "/place"], &[]);
         assert_eq!(

@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_event_with_a_subject_names_it() {
+    fn the_subject_comes_from_the_last_event_that_has_one() {
         let events = vec![
             event("governance", "governance.proposal", proposal(3)),
             event("governance", "governance.proposal", proposal(4)),

@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_child_is_bounded_and_its_end_is_explained() {
+    async fn child_failures_timeouts_and_excess_output_are_reported_with_the_cause() {
         let failing_script =
             r#"echo '{"error":{"detail":"none","code":"no-results","exit":1}}' >&2; exit 1"#;
         assert_eq!(failure(failing_script, LONG).await, ("no-results".into(), "none".into()));

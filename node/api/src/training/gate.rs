@@ -111,7 +111,7 @@ mod tests {
     use crate::access::accounts::{Account, SessionLimits};
 
     #[tokio::test]
-    async fn a_job_acts_only_with_its_token_and_while_the_analyst_may() {
+    async fn a_job_needs_its_own_token_and_an_enabled_analyst_account() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("users.json");
         let ana = Account::new("ana", [Role::Analyst, Role::Officer].into()).unwrap();

@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_published_vector_is_met() {
+    fn the_signature_matches_the_published_test_vector() {
         // The test vector of the specification's reference libraries.
         let signature = sign(
             "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",

@@ -440,7 +440,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_field_is_withheld_of_the_types_that_have_it() {
+    fn a_withheld_field_applies_to_the_record_types_that_have_it() {
         let types = [RecordType::ControlResult, RecordType::ReferenceData];
         let fields = ["/result", "/nonsense"].map(str::to_owned);
         assert_eq!(withheld(&fields, &types, types[0]), fields);

@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_proof_comes_back_from_its_text_and_nothing_else_does() {
+    fn qr_text_decodes_to_the_proof_and_other_input_is_refused() {
         let proof = b"\x83any bytes\0\xff";
         let text = format!("{PREFIX}{}\n", base45::encode(proof));
         assert_eq!(read(text.as_bytes()).as_deref(), Some(&proof[..]));
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn what_fits_is_an_image_and_what_does_not_is_refused() {
+    fn a_proof_is_written_as_svg_only_up_to_the_size_limit() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("proof.svg");
         // Zeros become runs of digits, which must not be split off as numeric segments.

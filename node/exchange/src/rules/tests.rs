@@ -157,7 +157,7 @@ fn transfer(
 }
 
 #[test]
-fn an_owner_hears_of_each_version_that_has_come() {
+fn each_received_version_is_acknowledged_to_the_owner() {
     let mut state = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
@@ -238,7 +238,7 @@ fn fields_that_become_shared_during_a_transfer_are_fetched() {
 }
 
 #[test]
-fn what_is_no_longer_agreed_when_it_arrives_is_not_taken() {
+fn a_record_is_dropped_if_its_agreement_is_suspended_during_the_transfer() {
     let mut state = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
@@ -253,7 +253,7 @@ fn what_is_no_longer_agreed_when_it_arrives_is_not_taken() {
 }
 
 #[test]
-fn a_full_answer_puts_off_the_rest() {
+fn records_over_the_reply_size_or_the_quota_are_deferred() {
     let mut state = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
@@ -332,7 +332,7 @@ fn a_shortened_retention_period_erases_the_copy() {
 
 /// The vault and the in-memory store keep the same delivery bookkeeping.
 #[test]
-fn both_stores_keep_what_is_noted() {
+fn the_vault_and_the_memory_store_record_deliveries_alike() {
     let directory = tempdir().unwrap();
     let vault = Vault::open(directory.path(), &[7; 32]).unwrap();
     let memory = MemoryStore::default();
@@ -388,7 +388,7 @@ fn keeps_what_is_noted(store: &impl Store, holders: impl Fn(&RecordId) -> Vec<De
 }
 
 #[test]
-fn only_the_owner_gets_a_copy_back_and_only_a_whole_one_that_is_not_erased() {
+fn only_the_owner_can_reclaim_a_copy_and_only_if_complete_and_not_erased() {
     for withheld in [&[][..], &["/b"]] {
         let mut state = TestLedger::default();
         let uy = MemoryStore::default();

@@ -83,7 +83,7 @@ fn on_disk(directory: &Path, bytes: &[u8]) -> bool {
 }
 
 #[test]
-fn one_proposal_about_a_record_waits_until_it_is_decided() {
+fn the_latest_proposal_per_record_persists_until_it_is_removed() {
     let (directory, vault) = new_vault();
     let by = OnBehalf { pseudonym: [1; 16], role: Role::Inspector };
     let proposal = |record_type, id, commitment| {
@@ -120,7 +120,7 @@ fn one_proposal_about_a_record_waits_until_it_is_decided() {
 }
 
 #[test]
-fn a_record_comes_back_after_a_restart_and_not_under_another_key() {
+fn records_survive_a_restart_and_a_wrong_key_is_refused() {
     let (directory, vault) = new_vault();
     let one = entry(1, 5, &["a"]);
     let other = entry(2, 6, &["b"]);
@@ -133,7 +133,7 @@ fn a_record_comes_back_after_a_restart_and_not_under_another_key() {
 }
 
 #[test]
-fn nothing_private_is_on_the_disk_and_what_was_destroyed_is_gone_for_ever() {
+fn no_plaintext_is_on_disk_and_erasure_wipes_the_record_key() {
     let (directory, vault) = new_vault();
     let kept = entry(1, 5, &["drugs"]);
     vault.put(&[kept.clone(), entry(2, 6, &["drugs", "cocaine"])]).unwrap();
@@ -155,7 +155,7 @@ fn nothing_private_is_on_the_disk_and_what_was_destroyed_is_gone_for_ever() {
 }
 
 #[test]
-fn a_damaged_record_is_told_from_a_missing_one() {
+fn a_damaged_record_is_reported_as_damaged_not_missing() {
     let (_directory, vault) = new_vault();
     vault.put(&[entry(1, 5, &[])]).unwrap();
     vault.db.put_cf(vault.table(RECORDS), [1; 32], b"something else").unwrap();
@@ -216,7 +216,7 @@ fn wanted(number: u8) -> VersionRef {
 }
 
 #[test]
-fn an_owner_knows_who_has_a_record_and_what_became_of_it() {
+fn holders_lists_the_delivery_and_ack_of_each_node() {
     let (_directory, vault) = new_vault();
     let release = |number, member: &str| DeliveryEntry {
         record: wanted(number),
@@ -248,7 +248,7 @@ fn an_owner_knows_who_has_a_record_and_what_became_of_it() {
 }
 
 #[test]
-fn receipts_are_kept_until_their_owner_has_heard_them() {
+fn received_records_queue_acks_per_owner_and_are_listed_as_arrivals() {
     let (directory, vault) = new_vault();
     let owner = "br".to_owned();
     let other = "br-rfb".to_owned();
@@ -275,7 +275,7 @@ fn receipts_are_kept_until_their_owner_has_heard_them() {
 }
 
 #[test]
-fn a_node_that_was_given_a_vault_says_that_it_has_what_is_in_it() {
+fn acks_of_stored_records_are_queued_again_for_a_new_node_id() {
     let (_directory, vault) = new_vault();
     let owner = "br-rfb".to_owned();
     let receipts = [1, 2].map(|it| DeliveryAck { record: wanted(it), fault: None });
@@ -298,7 +298,7 @@ fn image() -> (Hash, Vec<u8>) {
 }
 
 #[test]
-fn a_file_comes_in_chunks_goes_on_after_a_restart_and_is_sealed() {
+fn a_chunked_upload_resumes_after_a_restart_and_is_encrypted() {
     let (directory, vault) = new_vault();
     let (digest, content) = image();
     let chunks: Vec<&[u8]> = content.chunks(CHUNK_BYTES).collect();
@@ -323,7 +323,7 @@ fn a_file_comes_in_chunks_goes_on_after_a_restart_and_is_sealed() {
 }
 
 #[test]
-fn a_file_that_was_there_but_not_checked_when_the_node_stopped_ends_with_its_last_chunk() {
+fn a_file_left_unverified_by_a_crash_completes_when_its_last_chunk_is_resent() {
     let (directory, vault) = new_vault();
     let content = [vec![1; CHUNK_BYTES], vec![2; CHUNK_BYTES]];
     let digest = sha256(&[&content[0], &content[1]]);
@@ -341,7 +341,7 @@ fn a_file_that_was_there_but_not_checked_when_the_node_stopped_ends_with_its_las
 }
 
 #[test]
-fn another_file_than_was_announced_is_not_kept() {
+fn a_file_with_a_wrong_digest_is_not_stored() {
     let (_directory, vault) = new_vault();
     let digest = Hash([7; 32]);
     assert!(matches!(vault.add_chunk(&digest, 3, 0, b"abc"), Err(VaultError::Digest(_))));
@@ -349,7 +349,7 @@ fn another_file_than_was_announced_is_not_kept() {
 }
 
 #[test]
-fn a_file_goes_with_the_last_record_that_has_it() {
+fn a_file_is_erased_with_the_last_record_that_references_it() {
     let (directory, vault) = new_vault();
     let digest = sha256(&[b"abc"]);
     vault.add_chunk(&digest, 3, 0, b"abc").unwrap();
@@ -363,7 +363,7 @@ fn a_file_goes_with_the_last_record_that_has_it() {
 }
 
 #[test]
-fn references_to_files_are_listed_one_after_the_other() {
+fn file_references_are_listed_in_order_from_a_cursor() {
     let (_directory, vault) = new_vault();
     let first = Hash([3; 32]);
     let second = Hash([4; 32]);
@@ -394,7 +394,7 @@ fn reads(record: u8, count: u32) -> Reads {
 }
 
 #[test]
-fn what_was_read_is_in_one_list_and_the_lists_are_there_after_a_restart() {
+fn reads_are_reported_once_and_reports_persist_for_a_month() {
     let (directory, vault) = new_vault();
     let [owner, other] = ["br", "br-rfb"].map(str::to_owned);
     let owners = BTreeSet::from([owner.clone(), other.clone()]);
@@ -424,7 +424,7 @@ fn what_was_read_is_in_one_list_and_the_lists_are_there_after_a_restart() {
 }
 
 #[test]
-fn an_owner_finds_who_read_a_record_that_it_has_given() {
+fn access_reports_list_readers_only_for_delivered_records() {
     let (_directory, vault) = new_vault();
     let member = "br-rfb".to_owned();
     let node = 7;
@@ -465,7 +465,7 @@ fn an_owner_finds_who_read_a_record_that_it_has_given() {
 }
 
 #[test]
-fn far_more_reads_than_usual_are_noticed_until_they_are_usual() {
+fn a_spike_in_reads_is_flagged_until_the_baseline_adapts() {
     let mut progress = ReportProgress::default();
     let mut is_noticed = |count| progress.add_report(1, &[reads(1, count)]);
     assert!(!is_noticed(1_000), "too few to matter");
@@ -498,7 +498,7 @@ fn all_stored_versions_are_found_and_copies_expire() {
 }
 
 #[test]
-fn a_file_whose_size_was_wrong_begins_anew_and_a_crash_leaves_no_content() {
+fn an_upload_restarts_after_a_wrong_size_and_orphan_files_are_removed() {
     let (directory, vault) = new_vault();
     let (digest, content) = image();
     vault.add_chunk(&digest, u64::MAX >> 30, 0, &content[..CHUNK_BYTES]).unwrap();
@@ -515,7 +515,7 @@ fn a_file_whose_size_was_wrong_begins_anew_and_a_crash_leaves_no_content() {
 }
 
 #[test]
-fn the_key_is_replaced_while_records_come_and_go_and_the_rest_is_done_after_a_restart() {
+fn key_rotation_allows_writes_and_rewrapping_resumes_after_a_restart() {
     const NEXT: [u8; 32] = [8; 32];
     let (directory, vault) = new_vault();
     let ids_key = vault.own_id_key(1, 0);

@@ -400,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_nobody_has_is_new_and_the_same_terms_are_unchanged() {
+    fn an_unknown_number_is_new_and_identical_terms_are_unchanged() {
         let row = row();
         assert_eq!(Verdict::of(&row, Some(TAG), &Ledger::new(), None), Verdict::New);
         for standing in
@@ -426,7 +426,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_done_is_a_conflict() {
+    fn a_row_that_cannot_be_applied_is_a_conflict_with_a_reason() {
         let reason = |row: &Row, recorded: RecordedAuthorization| match verdict(row, recorded) {
             Verdict::Conflict { reason, .. } => reason,
             other => panic!("{other:?}"),

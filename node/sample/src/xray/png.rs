@@ -66,7 +66,7 @@ mod tests {
 
     /// Check values of the standards.
     #[test]
-    fn sums_are_those_of_the_standards() {
+    fn crc32_and_adler32_match_known_test_vectors() {
         assert_eq!(crc32(b"123456789"), 0xcbf4_3926);
         assert_eq!(adler32(b"Wikipedia"), 0x11e6_0398);
     }

@@ -71,7 +71,7 @@ pub(crate) fn table_files(directory: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn a_block_that_the_disk_changed_is_not_served() {
+fn a_corrupt_block_is_not_served() {
     let backend = OnDisk::default();
     let marked = b"a block with bytes to find in a file";
     let (log, ledger) = backend.new_node();
@@ -113,7 +113,7 @@ fn overwrite(
 }
 
 #[test]
-fn another_blocks_bytes_are_not_served_in_its_place() {
+fn a_block_stored_at_the_wrong_height_is_reported_as_corrupt() {
     let backend = OnDisk::default();
     let (log, ledger) = backend.new_node();
     commit_all(&ledger, &chain(2).blocks);
@@ -181,7 +181,7 @@ fn a_flipped_bit_in_the_write_ahead_log_does_not_shorten_the_raft_log() {
 }
 
 #[test]
-fn a_newer_releases_data_is_refused_by_name() {
+fn a_newer_format_is_refused_with_its_version() {
     let backend = OnDisk::default();
     drop(backend.new_node());
     overwrite(&backend, "raft", RAFT_TABLES, Table::RaftMeta, meta::IDENTITY, &[9, 0, 0]);
@@ -294,7 +294,7 @@ fn storage_in_use_is_not_opened_a_second_time() {
 }
 
 #[test]
-fn views_outlive_the_handles_and_the_compaction_of_what_they_show() {
+fn a_view_stays_valid_after_deletions_and_after_the_ledger_is_dropped() {
     let backend = OnDisk::default();
     let (_, ledger) = backend.new_node();
     let mut chain = chain(2);

@@ -34,7 +34,7 @@ fn a_power_failure_loses_a_suffix_of_the_unsynced_writes() {
 }
 
 #[test]
-fn what_a_restart_reports_as_synced_survives_a_power_failure() {
+fn writes_reported_as_synced_after_a_restart_survive_a_power_failure() {
     let backend = InMemory::default();
     let (_, ledger) = backend.new_node();
     commit_all(&ledger, &chain(4).blocks);
@@ -57,7 +57,7 @@ fn a_synced_append_survives_and_an_unsynced_one_may_not() {
 }
 
 #[test]
-fn a_compaction_that_was_lost_loses_nothing() {
+fn a_crash_that_undoes_a_compaction_loses_no_entries() {
     let backend = InMemory::default();
     let (log, _) = backend.new_node();
     log.append(&[entries(1..=5, 1), committed(1, 5)]).unwrap();
@@ -67,7 +67,7 @@ fn a_compaction_that_was_lost_loses_nothing() {
 }
 
 #[test]
-fn after_a_failed_write_there_is_no_other_until_restart() {
+fn a_failed_write_disables_writes_until_a_restart() {
     let backend = InMemory::default();
     let (log, ledger) = backend.new_node();
     let chain = chain(2);
@@ -91,7 +91,7 @@ fn after_a_failed_write_there_is_no_other_until_restart() {
 }
 
 #[test]
-fn a_power_failure_takes_writes_back_in_their_order() {
+fn a_power_failure_loses_the_newest_unsynced_writes_first() {
     let backend = InMemory::default();
     let (log, _) = backend.new_node();
     log.append(&[LogBatch { sync: false, ..entries(1..=3, 1) }]).unwrap();

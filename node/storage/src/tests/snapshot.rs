@@ -57,7 +57,7 @@ fn large(chain: &mut Chain, ledger: &Ledger) {
 }
 
 #[test]
-fn both_engines_cut_the_same_bytes_and_each_loads_the_other() {
+fn both_engines_build_identical_snapshots_that_load_correctly() {
     let on_disk = OnDisk::default();
     let in_memory = InMemory::default();
     let (_, real) = on_disk.new_node();

@@ -149,7 +149,7 @@ fn a_snapshot_that_fails_its_check_changes_nothing() {
 }
 
 #[test]
-fn a_snapshot_that_the_node_is_past_is_refused() {
+fn a_snapshot_behind_the_commit_index_is_refused() {
     let (node, log, ledger) = lagging_node();
     log.append(&[entries(8..=20, 1), committed(1, 17)]).unwrap();
     let refused = node.staged().activate(&log, &ledger);

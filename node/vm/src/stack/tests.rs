@@ -158,7 +158,7 @@ fn assert_result(body: &str, argument: i64, expected: i64) {
 }
 
 #[test]
-fn every_way_out_of_a_function_keeps_its_meaning() {
+fn instrumentation_preserves_the_result_of_every_function_exit() {
     let nested = "block (result i64)
             loop
                 local.get $x i64.const 1 i64.sub local.tee $x i64.const 5 i64.eq

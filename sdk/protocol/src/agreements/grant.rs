@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn one_party_or_one_replacement_keeps_an_agreement_from_binding_all() {
+    fn binds_all_needs_active_parties_a_valid_date_and_no_replacement() {
         let now_ms = FIRST.start_ms();
         let mut three = agreement("a", &[]);
         three.parties.push(Party::new("za".into()));
@@ -435,7 +435,7 @@ mod tests {
     }
 
     #[test]
-    fn details_of_operators_go_by_the_types_and_roles_of_their_authorization() {
+    fn a_share_covers_operator_details_by_aeo_type_and_role() {
         let share = Share {
             record_type: RecordType::Aeo,
             withheld: Vec::new(),

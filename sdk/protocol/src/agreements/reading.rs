@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn every_owner_can_open_its_own_list_and_no_other_one_under_the_root() {
+    fn an_access_report_opens_only_for_its_owner_and_root() {
         let lists = lists();
         let (root, reports) = tell(&lists);
         for (owner, report) in &reports {

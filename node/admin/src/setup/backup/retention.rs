@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_backup_is_kept_per_day_and_an_incomplete_backup_never_replaces_a_complete_one() {
+    fn retention_keeps_one_backup_per_day_and_prefers_complete_backups() {
         let files = [
             "node-4-20260105T080000Z.lacking-ab.backup",
             "node-4-20260105T070000Z.backup",

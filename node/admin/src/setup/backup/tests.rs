@@ -288,7 +288,7 @@ fn an_archive_has_no_secrets_and_no_node_gets_the_copied_storage() {
 
 #[test]
 #[expect(deprecated, reason = "the age-keygen of Debian 12 creates only X25519 keys")]
-fn only_a_backup_that_reads_back_counts_and_replaces_older_ones() {
+fn only_a_verified_backup_is_recorded_and_replaces_older_backups() {
     let fixture = Fixture::new();
     let place = fixture.root.path().join("backups");
     let data = fixture.old.join("data");
@@ -396,7 +396,7 @@ fn protected_keys_are_in_no_file_or_backup_and_a_restore_needs_their_source() {
 }
 
 #[test]
-fn no_weaker_backup_replaces_the_one_that_counts() {
+fn an_unverified_backup_does_not_replace_the_last_verified_backup() {
     let fixture = Fixture::new();
     let place = fixture.root.path().join("backups");
     fs::create_dir(&place).unwrap();
@@ -419,7 +419,7 @@ fn no_weaker_backup_replaces_the_one_that_counts() {
 }
 
 #[test]
-fn a_backup_respects_the_disk_reserve_and_counts_only_with_a_check_and_the_ledger() {
+fn a_backup_respects_the_disk_reserve_and_is_recorded_only_if_full_and_verified() {
     let fixture = Fixture::new();
     for (with_ledger, check_in) in [(true, None), (false, Some(fixture.root.path()))] {
         let target = Target::File(&fixture.file);

@@ -24,7 +24,7 @@ fn refusal(joined: anyhow::Result<JoinStatus>) -> String {
 }
 
 #[test]
-fn a_draft_goes_round_until_every_member_has_the_same_channel() {
+fn members_that_join_a_draft_get_the_same_channel_and_lookup_key() {
     let root = tempfile::tempdir().unwrap();
     let network = development_network(root.path());
     let [uruguay, brazil, peru] = [1, 2, 3].map(|node| node_dir(&network, node));

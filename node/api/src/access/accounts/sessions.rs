@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_further_login_ends_the_least_used_session_of_the_same_account_alone() {
+    fn a_login_over_the_limit_evicts_the_accounts_least_recently_used_session() {
         let (mut sessions, start) = sessions();
         let (others, _) = sessions.begin("beto", start);
         let tokens: Vec<_> = (0..MAX_PER_ACCOUNT)
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn ending_the_others_keeps_ones_own() {
+    fn end_others_keeps_the_current_session() {
         let (mut sessions, now) = sessions();
         let (mine, _) = sessions.begin("ana", now);
         let (other, _) = sessions.begin("ana", now);

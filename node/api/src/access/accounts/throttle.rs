@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn delays_double_up_to_the_longest_and_another_account_is_free() {
+    fn delays_double_up_to_the_maximum_without_affecting_other_accounts() {
         let mut throttle = Throttle::default();
         let mut now = Instant::now();
         for _ in 0..ACCOUNT.free_attempts {
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn a_corrected_name_is_forgiven_unless_it_is_a_colleagues() {
+    fn a_corrected_typo_is_not_counted_unless_it_names_an_existing_account() {
         for (typed, exists, is_forgiven) in [
             ("dsek", false, true),
             (" DESK", false, true),
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn success_forgives_the_account() {
+    fn a_successful_login_resets_the_account_throttle() {
         let mut throttle = Throttle::default();
         let now = Instant::now();
         for _ in 0..ACCOUNT.free_attempts {

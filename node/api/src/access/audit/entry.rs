@@ -244,7 +244,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn every_change_of_a_trail_is_found_and_the_line_named() {
+    fn tampering_is_reported_with_the_line_number() {
         let intact = trail(5);
         assert_eq!(check(&intact).unwrap(), 5);
         assert_eq!(check(&intact[2..]).unwrap(), 3, "a later file alone");

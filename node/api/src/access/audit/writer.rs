@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn the_chain_goes_on_after_a_restart_and_after_a_torn_line() {
+    fn the_chain_continues_after_a_restart_and_a_torn_line() {
         let root = tempfile::tempdir().unwrap();
         let directory = root.path().join("audit");
         write(&directory, &["ana", "beto"]);
@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_chain_is_a_problem_at_a_node_that_has_run() {
+    fn a_missing_trail_is_flagged_only_if_the_node_has_run_before() {
         for has_run in [false, true] {
             let root = tempfile::tempdir().unwrap();
             for has_run_now in [has_run, true] {
@@ -381,7 +381,7 @@ mod tests {
     }
 
     #[test]
-    fn a_successor_begins_a_file_with_the_gap_once() {
+    fn a_replacement_node_records_the_trail_gap_once_in_a_new_file() {
         // Three cases: a restore from a backup, a new node without a trail, and a new node to which
         // the operator has copied the trail.
         for (backup_ms, before, expected) in
@@ -407,7 +407,7 @@ mod tests {
     }
 
     #[test]
-    fn a_changed_last_line_stops_the_node_from_going_on() {
+    fn a_trail_with_a_modified_last_line_fails_to_open() {
         let root = tempfile::tempdir().unwrap();
         let directory = root.path().join("audit");
         write(&directory, &["ana", "beto"]);
@@ -418,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn acts_beyond_the_queue_are_refused() {
+    fn entries_are_refused_when_the_queue_is_full() {
         let root = tempfile::tempdir().unwrap();
         let directory = root.path().join("audit");
         let (trail, writer) = Trail::open(&directory, false).unwrap();

@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn goods_are_an_item_and_its_pieces() {
+    fn goods_parse_as_an_item_number_and_a_piece_count() {
         assert_eq!(goods("2:15"), Ok(Goods { item: 2, pieces: 15 }));
         for bad in ["", "2", "2:", "2:-1", "a:1", "1:2:3"] {
             assert!(goods(bad).is_err(), "{bad}");

@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn one_document_may_span_lines_and_many_have_one_each() {
+    fn input_is_one_json_document_or_json_lines() {
         assert_eq!(documents("\u{feff}{\n \"a\": 1\n}\n"), [(1, "{\n \"a\": 1\n}".to_owned())]);
         assert_eq!(
             documents("{\"a\":1}\n\n{\"b\":\r\n"),

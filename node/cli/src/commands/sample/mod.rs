@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_sample_has_a_good_list_of_operators() {
+    fn the_sample_operator_file_has_no_invalid_rows() {
         let folder = tempfile::tempdir().unwrap();
         let from = Date(20_000);
         let until = Date(20_365);

@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_does_not_tell_rows_apart_is_refused() {
+    fn a_missing_or_non_unique_key_is_refused() {
         let table = "from,to,rate\nUYU,USD,1\nUYU,EUR,1\nBRL,USD,1\n";
         let refused = |key: &[&str]| difference(table, table, key).unwrap_err().to_string();
         assert!(refused(&["from"]).contains("more than one row has from = UYU"));

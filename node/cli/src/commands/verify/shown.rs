@@ -518,7 +518,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn that_one_member_granted_nothing_says_nothing_of_the_others() {
+    fn the_coverage_text_names_the_queried_issuer_and_number() {
         let covered = |by: Option<&str>, number: Option<&str>| {
             let [by, number] = [by, number].map(|it| it.map(str::to_owned));
             let operator = String::new();

@@ -148,7 +148,7 @@ fn file_named(vectors: &Value, name: &str) -> Vec<u8> {
 }
 
 #[test]
-fn the_check_follows_the_stored_question_and_an_option_replaces_its_part() {
+fn check_uses_the_stored_query_and_options_override_its_fields() {
     let (vectors, trusted) = questions();
     let passes = |file: &[u8], more: &[&str]| {
         let result = verify(file, &trusted, &[&["--check"], more].concat());
@@ -174,7 +174,7 @@ fn the_check_follows_the_stored_question_and_an_option_replaces_its_part() {
 }
 
 #[test]
-fn the_time_in_a_file_does_not_pass_the_question_of_the_options() {
+fn query_options_do_not_inherit_the_effective_time_of_the_file() {
     let (vectors, trusted) = questions();
     let time =
         |name| ProofFile::decode(&file_named(&vectors, name)).unwrap().question.unwrap().as_of;
@@ -193,7 +193,7 @@ fn the_time_in_a_file_does_not_pass_the_question_of_the_options() {
 }
 
 #[test]
-fn the_cut_off_in_a_file_does_not_pass_the_question_of_the_options() {
+fn query_options_do_not_inherit_the_recorded_time_of_the_file() {
     let (vectors, trusted) = questions();
     let read = |name| ProofFile::decode(&file_named(&vectors, name)).unwrap();
     let before = read("the same number before its suspension").question.unwrap().as_of.effective_ms;

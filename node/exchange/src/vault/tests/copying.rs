@@ -1,7 +1,7 @@
 use super::*;
 
 #[test]
-fn a_copy_keeps_its_moment_and_an_interrupted_upload_starts_again() {
+fn a_copy_ignores_later_changes_and_restarts_partial_uploads() {
     let (directory, vault) = new_vault();
     let whole = vec![1; 100];
     let partial = vec![2; CHUNK_BYTES + 1];

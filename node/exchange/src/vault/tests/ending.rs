@@ -19,7 +19,7 @@ fn erasing_records_removes_files_without_other_references() {
 }
 
 #[test]
-fn a_file_that_comes_when_its_record_is_gone_is_not_kept() {
+fn a_fetched_file_is_stored_only_if_a_record_references_it() {
     let (_directory, vault) = new_vault();
     let digest = sha256(&[b"abc"]);
     let fetched = || {
@@ -32,7 +32,7 @@ fn a_file_that_comes_when_its_record_is_gone_is_not_kept() {
 }
 
 #[test]
-fn a_record_that_was_found_damaged_is_lacking_until_it_comes_again() {
+fn a_record_found_damaged_counts_as_missing_until_it_is_stored_again() {
     let (_directory, vault) = new_vault();
     let record = entry(1, 5, &[]);
     let is_stored = || vault.missing_fields(&record.commitment).unwrap().is_some();
@@ -46,7 +46,7 @@ fn a_record_that_was_found_damaged_is_lacking_until_it_comes_again() {
 
 /// RocksDB itself refuses to read a corrupted block.
 #[test]
-fn searches_pass_over_what_the_disk_has_changed() {
+fn searches_skip_corrupt_records() {
     let (directory, vault) = new_vault();
     for number in [1, 2] {
         vault.put(&[entry(number, 5, &[])]).unwrap();

@@ -21,7 +21,7 @@ fn visible(directory: &TempDir, traces: &[Vec<u8>; 2]) -> [bool; 2] {
 }
 
 #[test]
-fn no_file_keeps_key_or_tokens_whatever_step_a_restart_follows() {
+fn a_wipe_removes_the_key_and_tokens_despite_a_restart_at_any_step() {
     for (records, restarts) in [1, 40].into_iter().flat_map(|n| (0..8).map(move |it| (n, it))) {
         let (directory, mut vault) = new_vault();
         let restart = |vault: Vault, step: u8| {
@@ -80,7 +80,7 @@ fn a_vault_of_an_earlier_release_is_wiped_once() {
 }
 
 #[test]
-fn a_damaged_record_takes_its_tokens_and_its_file_along() {
+fn erasing_a_damaged_record_removes_its_tokens_and_its_file() {
     let (directory, vault) = new_vault();
     let digest = sha256(&[b"abc"]);
     vault.add_chunk(&digest, 3, 0, b"abc").unwrap();

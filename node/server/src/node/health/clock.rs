@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_clock_is_right_again_once_a_voter_agrees_and_not_because_one_is_silent() {
+    fn the_wrong_clock_flag_clears_when_a_voter_agrees_but_not_on_silence() {
         assert!(off(&[(2, HOUR)], true));
         assert!(off(&[], true));
         assert!(!off(&[(2, 0)], true));

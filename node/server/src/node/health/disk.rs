@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_without_the_reserve_is_full_from_the_start_and_a_stray_ballast_goes() {
+    fn a_disk_below_the_reserve_opens_as_full_and_stale_ballast_is_deleted() {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join(BALLAST), b"cut short").unwrap();
         let disk = Disk::open(dir.path(), NEVER_FREE).unwrap();

@@ -233,7 +233,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_dispute_stops_writes_until_it_is_settled_and_a_halt_for_ever() {
+    fn a_dispute_stops_writes_until_settled_and_a_halt_stops_them_permanently() {
         let dir = tempfile::tempdir().unwrap();
         let halt = Halt::open(dir.path()).unwrap();
         assert_eq!(halt.writes_stopped(), None);
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_and_a_wrong_clock_pass() {
+    fn fitness_recovers_after_a_full_disk_and_a_wrong_clock() {
         let dir = tempfile::tempdir().unwrap();
         let halt = Halt::open(dir.path()).unwrap();
         assert_eq!(halt.fitness(), Fitness::Lead);

@@ -78,7 +78,7 @@ mod tests {
     use super::{super::metrics::ALARMS, *};
 
     #[test]
-    fn every_alarm_is_a_problem_that_ends_unless_a_condition_takes_its_place() {
+    fn alarms_are_expiring_problems_unless_a_condition_covers_them() {
         let listed = ALARMS.iter().filter(|kind| {
             let problems = Problems::default();
             problems.alarm(kind);

@@ -317,7 +317,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replies_settle_at_a_tenth_of_a_second_of_the_link() {
+    fn the_reply_size_converges_to_100_ms_of_link_bandwidth() {
         for (bytes_per_s, expected) in
             [(1_000, MIN_REPLY_BYTES), (250_000, 25_000), (1 << 30, MAX_REPLY_BYTES)]
         {

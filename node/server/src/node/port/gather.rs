@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_loaded_node_gathers_and_it_stops_soon_after_the_load() {
+    fn batching_starts_under_load_and_stops_soon_after_the_load_ends() {
         let batcher = Batcher::<()>::default();
         let start = Instant::now();
         let at = |ms, load, interval_ms| {

@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_has_its_committed_transaction_for_a_day() {
+    fn a_key_maps_to_its_committed_transaction_for_the_retention_period() {
         let mut index = KeyIndex::default();
         for (time_ms, key, call) in [
             (5, 1, Call { id: id(1), is_committed: false }),

@@ -524,7 +524,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_has_a_record_of_a_member_whose_name_is_too_long() {
+    fn a_lookup_with_an_overlong_member_name_finds_no_record() {
         let ledger = notarized(&[]);
         for length in [3, 128, 1000] {
             let record_type = RecordType::ControlResult;
@@ -537,7 +537,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_goes_by_the_agreements_that_it_has_signed() {
+    fn a_members_agreements_include_only_those_that_it_signed() {
         let agreement = |id: &str, parties: [(&str, Option<u64>); 2]| Agreement {
             id: id.into(),
             terms: Terms {

@@ -264,7 +264,7 @@ fn a_ledger_differs_from_its_replay_where_it_was_changed() {
 }
 
 #[test]
-fn a_replay_may_word_the_messages_of_outcomes_otherwise() {
+fn replay_comparison_ignores_outcome_messages() {
     let intact = intact();
     let differing = |change: fn(&mut OutcomeRecord)| {
         let copy = StorageCopy::of(&intact);

@@ -22,7 +22,7 @@ fn rebuilt(copy: &StorageCopy, blocks: u64) -> Result<std::path::PathBuf, Storag
 }
 
 #[test]
-fn a_rebuilt_ledger_takes_over_with_what_was_signed() {
+fn a_rebuilt_ledger_keeps_the_signed_checkpoint_and_the_evidence() {
     let copy = StorageCopy::of(&intact());
     copy.put(Table::State, plain_key(3).as_bytes(), b"another value");
     copy.delete(Table::Blocks, &n(2));
@@ -47,7 +47,7 @@ fn a_rebuilt_ledger_takes_over_with_what_was_signed() {
 }
 
 #[test]
-fn a_ledger_that_is_not_the_signed_one_never_takes_over() {
+fn a_rebuilt_ledger_must_match_the_signed_checkpoint() {
     let copy = StorageCopy::of(&intact());
     let refused = rebuilt(&copy, BLOCKS - 1);
     assert!(matches!(refused, Err(StorageError::ContradictsSigned { signed: 24, requested: 20 })));
@@ -58,7 +58,7 @@ fn a_ledger_that_is_not_the_signed_one_never_takes_over() {
 }
 
 #[test]
-fn a_ledger_below_the_raft_log_never_takes_over() {
+fn a_rebuilt_ledger_that_ends_before_the_raft_log_starts_is_refused() {
     let copy = StorageCopy::of(&intact());
     let mark = SnapshotMark { index: 12, term: 3 };
     copy.put(Table::RaftMeta, meta::MARK, &cbor::encode(&mark));
@@ -92,7 +92,7 @@ fn index_and_log_nodes_are_recomputed_from_a_genesis_or_a_snapshot() {
 }
 
 #[test]
-fn an_index_is_not_computed_from_damage() {
+fn reindexing_refuses_a_corrupt_ledger() {
     let copy = StorageCopy::of(&intact());
     copy.delete(Table::Leaves, &keys::page(&[], 8));
     let refused = copy.backend.channel().reindex(&identity());

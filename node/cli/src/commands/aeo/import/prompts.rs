@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_column_needs_a_yes() {
+    fn every_unknown_column_needs_confirmation() {
         let columns =
             ["Tel", "Obs"].map(|it| UnknownColumn { heading: it.into(), samples: Vec::new() });
         assert!(ask_columns(&columns, &b"y\nYes\n"[..]).is_ok());

@@ -35,7 +35,7 @@ fn verifies(signed: &SignedCheckpoint) -> bool {
 }
 
 #[tokio::test]
-async fn a_new_height_is_signed_and_safe_before_a_peer_hears_of_it() {
+async fn a_checkpoint_is_signed_and_durable_before_it_is_sent() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
     fixture.grow();
     let expected = fixture.grow();
@@ -53,7 +53,7 @@ async fn a_new_height_is_signed_and_safe_before_a_peer_hears_of_it() {
 }
 
 #[tokio::test]
-async fn after_a_restart_it_tells_the_same_and_signs_only_larger_ones() {
+async fn a_restarted_node_resends_its_checkpoint_and_signs_only_larger_sizes() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
     let first = fixture.grow();
     let before = fixture.receive(2, first.size).await;
@@ -73,7 +73,7 @@ async fn after_a_restart_it_tells_the_same_and_signs_only_larger_ones() {
 }
 
 #[tokio::test]
-async fn what_storage_refuses_to_sign_halts_the_node() {
+async fn a_conflict_with_its_own_earlier_checkpoint_halts_the_node() {
     for lie in [|c| false_root(c, 9), |c: Checkpoint| Checkpoint { size: c.size + 1, ..c }] {
         let mut storage = TestLedger::new();
         let executed = storage.grow();
@@ -106,7 +106,7 @@ async fn agreeing_checkpoints_are_kept_and_those_ahead_wait() {
 }
 
 #[tokio::test]
-async fn a_minority_that_contradicts_is_on_record_and_the_node_goes_on() {
+async fn a_contradicting_minority_is_recorded_and_attestation_continues() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3]).await;
     let size = fixture.grow();
     fixture.receive(3, size.size).await;
@@ -139,7 +139,7 @@ async fn equivocation_is_proven_by_the_signers_own_checkpoints() {
 }
 
 #[tokio::test]
-async fn what_contradicts_is_passed_on_once() {
+async fn only_the_first_contradicting_checkpoint_of_a_node_is_forwarded() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3]).await;
     let first = fixture.grow();
     let second = fixture.grow();
@@ -160,7 +160,7 @@ async fn what_contradicts_is_passed_on_once() {
 }
 
 #[tokio::test]
-async fn a_lie_is_proven_by_a_later_truth() {
+async fn a_false_checkpoint_and_a_later_correct_one_prove_equivocation() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
     let sizes: Vec<Checkpoint> = (0..5).map(|_| fixture.grow()).collect();
     fixture.send(2, false_root(sizes[1], 9));
@@ -174,7 +174,7 @@ async fn a_lie_is_proven_by_a_later_truth() {
 }
 
 #[tokio::test]
-async fn two_lies_about_one_size_contradict_each_other() {
+async fn two_false_roots_at_one_size_prove_equivocation() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
     let size = fixture.grow();
     fixture.send(2, false_root(size, 8));
@@ -200,7 +200,7 @@ async fn a_consistent_false_history_is_outvoted_by_a_majority() {
 }
 
 #[tokio::test]
-async fn what_a_liar_signed_counts_no_more() {
+async fn checkpoints_of_an_equivocating_node_no_longer_count() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
     let first = fixture.grow();
     fixture.receive(3, first.size).await;
@@ -255,7 +255,7 @@ async fn evidence_against_one_node_is_kept_once_across_restarts() {
 }
 
 #[tokio::test]
-async fn a_majority_that_contradicts_halts_the_node_for_good() {
+async fn a_contradicting_majority_halts_the_node_permanently() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
     let size = fixture.grow();
     fixture.receive(2, size.size).await;
@@ -277,7 +277,7 @@ async fn a_majority_that_contradicts_halts_the_node_for_good() {
 }
 
 #[tokio::test]
-async fn with_half_of_the_members_against_it_nothing_is_signed_until_a_majority_backs_it() {
+async fn an_even_split_suspends_signing_until_a_majority_agrees() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
     let size = fixture.grow();
     fixture.receive(4, size.size).await;
@@ -312,7 +312,7 @@ async fn a_dispute_is_over_when_a_node_that_contradicts_is_replaced() {
 }
 
 #[tokio::test]
-async fn bad_gossip_is_dropped_and_counted_and_nothing_more() {
+async fn invalid_gossip_is_dropped_and_counted_without_evidence_or_a_halt() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
     let within = fixture.storage.ahead_by(1);
     let size = fixture.grow();
@@ -347,7 +347,7 @@ async fn bad_gossip_is_dropped_and_counted_and_nothing_more() {
 }
 
 #[tokio::test]
-async fn gossip_before_the_first_height_and_between_two_is_not_lost() {
+async fn gossip_is_processed_before_the_first_block_and_between_blocks() {
     let mut fixture = Fixture::connected(TestLedger::new(), &[2, 3]).await;
     let ahead = fixture.storage.ahead();
     fixture.send(2, ahead);
@@ -369,7 +369,7 @@ async fn gossip_before_the_first_height_and_between_two_is_not_lost() {
 }
 
 #[tokio::test]
-async fn while_a_snapshot_takes_the_ledgers_place_nothing_is_signed_and_nothing_ends() {
+async fn signing_pauses_during_a_snapshot_install_and_then_resumes() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
     let first = fixture.grow();
     fixture.receive(2, first.size).await;
@@ -431,7 +431,7 @@ fn a_boundary_is_found_at_any_distance_from_the_head() {
 
 /// Uses a ledger of three blocks, and a ledger loaded from its snapshot with one more block.
 #[test]
-fn a_size_is_found_at_a_boundary_or_nowhere() {
+fn boundary_classifies_log_sizes_before_and_after_a_snapshot() {
     let mut storage = TestLedger::new();
     let sizes: Vec<Checkpoint> = (0..3).map(|_| storage.grow()).collect();
     let view = storage.ledger.view();

@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_refuses_what_it_names_and_nothing_else() {
+    fn a_rule_refuses_only_matching_calls() {
         let rules = rules(&["aeo.annul", "aeo.* of br-rfb", "*.revoke of pe-sunat"]);
         let refused = |contract, method, member| rules.refusal(contract, method, member);
         assert_eq!(refused("aeo", "annul", "uy-dna").as_deref(), Some("aeo.annul"));
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_that_are_no_rules_are_refused() {
+    fn malformed_rules_are_refused() {
         for bad in ["", "aeo", "aeo.", ".annul", "aeo.annul of ", "aeo.annul by br", "Aeo.annul"] {
             assert_eq!(bad.parse::<Rule>(), Err(ParseRuleError), "{bad}");
         }

@@ -147,7 +147,7 @@ fn the_two_newest_snapshots_are_served_and_the_newest_again_after_a_restart() {
 }
 
 #[test]
-fn a_snapshot_of_the_same_moment_is_not_made_again() {
+fn a_snapshot_at_the_same_mark_is_not_rebuilt() {
     let storage = TestLedger::new();
     let parent = storage.directory.snapshots();
     let serving = SnapshotServer::default();
@@ -176,7 +176,7 @@ fn a_damaged_snapshot_is_an_error_once_and_can_be_made_again() {
 }
 
 #[test]
-fn a_snapshot_is_of_one_moment_while_the_ledger_goes_on() {
+fn a_snapshot_ignores_commits_after_its_view_was_taken() {
     let storage = TestLedger::new();
     storage.advance(1);
     let view = storage.ledger.view();
@@ -189,7 +189,7 @@ fn a_snapshot_is_of_one_moment_while_the_ledger_goes_on() {
 }
 
 #[test]
-fn only_what_is_staged_is_handed_out_and_only_once() {
+fn a_staged_snapshot_is_taken_only_once_and_only_by_its_mark() {
     let storage = TestLedger::new();
     let staging = Staging::<()>::default();
     let install = storage.begin(&staging, 5);
@@ -205,7 +205,7 @@ fn only_what_is_staged_is_handed_out_and_only_once() {
 }
 
 #[test]
-fn a_manifest_of_another_entry_or_group_is_false() {
+fn a_manifest_with_a_different_mark_or_membership_is_refused() {
     let storage = TestLedger::new();
     storage.advance(5);
     let (manifest, _) = storage.snapshot_at(5);
@@ -229,7 +229,7 @@ fn only_the_sender_of_an_invalid_snapshot_is_avoided() {
 }
 
 #[test]
-fn a_new_download_ends_the_one_before_and_leaves_nothing_of_it() {
+fn a_new_download_cancels_and_removes_the_previous_download() {
     let storage = TestLedger::new();
     let staging = Staging::<()>::default();
     // One download is abandoned, the next is staged, and a third is staged at the same entry.
@@ -265,7 +265,7 @@ fn leftovers_of_a_failed_download_are_removed() {
 }
 
 #[test]
-fn the_replaced_ledger_is_removed_after_a_while_and_a_download_never() {
+fn a_sweep_removes_the_old_ledger_after_the_grace_period_but_no_active_download() {
     let storage = TestLedger::new();
     let staging = Staging::<()>::default();
     let sweep = |grace| staging.sweep(&storage.directory, grace).unwrap();
@@ -305,7 +305,7 @@ async fn network(node: NodeId) -> (NetworkHandle, Inbox) {
 }
 
 #[tokio::test]
-async fn a_chunk_is_asked_for_again_until_it_comes_or_is_gone() {
+async fn a_chunk_request_is_retried_until_it_succeeds_or_the_snapshot_is_gone() {
     let (asker, _unread) = network(1).await;
     let (server, mut inbox) = network(2).await;
     let peers: Vec<Peer> = [(1, &asker), (2, &server)]

@@ -360,7 +360,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_withheld_with_its_digest_however_that_is_written() {
+    fn a_file_is_withheld_by_any_path_that_covers_its_digest() {
         let files = [Hash([1; 32]), Hash([2; 32])];
         let entry = Entry {
             commitment: Hash::ZERO,

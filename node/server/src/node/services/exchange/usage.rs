@@ -280,7 +280,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn withheld_places_are_removed_at_any_depth() {
+    fn withheld_paths_are_removed_at_any_depth() {
         let mut document = json!({
             "author": {"remarks": "x"}, "result": "A1", "via": ["PA", "CO"],
             "lines": [{"hs": "08", "value": {"amount": "1"}}, {"hs": "09"}],

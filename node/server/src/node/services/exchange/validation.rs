@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn a_vault_takes_little_more_room_than_its_records() {
+    fn the_vault_size_stays_within_the_disk_budget() {
         let until = Date(20_800);
         let sample = Sample::new(Options {
             seed: 1,

@@ -433,7 +433,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_halves_keep_the_order_of_the_list() {
+    fn in_halves_preserves_item_order() {
         for length in [0, 1, MIN_PARALLEL - 1, MIN_PARALLEL + 1] {
             let items: Vec<usize> = (0..length).collect();
             assert_eq!(in_halves(&items, |half| half.to_vec()).concat(), items);

@@ -81,7 +81,7 @@ impl Collection {
 }
 
 #[test]
-fn as_many_are_asked_as_the_policy_needs_and_no_member_twice() {
+fn requests_go_to_only_as_many_distinct_members_as_the_policy_needs() {
     let mut two = collection("2 of members", &["br", "br", "py"]);
     assert_eq!(two.step(), Step::Request(vec![1]));
     two.endorsed_by(1);
@@ -90,7 +90,7 @@ fn as_many_are_asked_as_the_policy_needs_and_no_member_twice() {
 }
 
 #[test]
-fn what_is_attached_is_sorted_signed_and_nothing_more() {
+fn collected_endorsements_are_sorted_and_the_transaction_round_trips() {
     let mut three = collection("3 of members", &["br", "py", "bo"]);
     assert_eq!(three.step(), Step::Request(vec![1, 2]));
     three.endorsed_by(2);
@@ -118,7 +118,7 @@ fn an_endorsement_that_became_surplus_is_left_out() {
 }
 
 #[test]
-fn a_silent_node_is_replaced_by_another_a_refusing_one_by_another_member() {
+fn no_reply_falls_back_to_another_node_and_a_refusal_to_another_member() {
     let mut silent = collection("2 of members", &["br", "br"]);
     silent.unanswered_by(1);
     assert_eq!(silent.step(), Step::Request(vec![2]));
@@ -131,7 +131,7 @@ fn a_silent_node_is_replaced_by_another_a_refusing_one_by_another_member() {
 }
 
 #[test]
-fn a_failure_names_every_member_and_passes_only_if_one_was_silent() {
+fn a_failure_names_the_failed_members_and_is_retryable_only_after_no_reply() {
     let mut all = collection("3 of members", &["br", "br", "py", "bo"]);
     all.unanswered_by(1);
     all.unanswered_by(2);
@@ -172,7 +172,7 @@ fn a_policy_that_no_node_can_meet_fails_at_once() {
 }
 
 #[test]
-fn answers_nobody_asked_for_change_nothing() {
+fn an_outcome_from_an_unrequested_node_is_ignored() {
     let mut two = collection("2 of members", &["br"]);
     two.unanswered_by(8);
     assert_eq!(two.step(), Step::Request(vec![1]));
