@@ -29,6 +29,6 @@ pub fn log_path(
         (_, Some(error)) => Err(error),
         (Ok(path), None) => Ok(Some(path)),
         (Err(LogProofError::MissingNode { .. }), None) => Ok(None),
-        (Err(error), None) => panic!("callers ask within the log: {error}"),
+        (Err(error), None) => panic!("the requested path must be inside the log: {error}"),
     }
 }

@@ -80,7 +80,7 @@ impl Store for MemoryStore {
         Ok(self.0.lock().contents.entries.get(commitment).cloned())
     }
 
-    fn missing_fields(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError> {
+    fn withheld_if_stored(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError> {
         Ok(self.0.lock().contents.entries.get(commitment).map(|entry| entry.withheld.clone()))
     }
 

@@ -69,7 +69,7 @@ pub trait Store {
 
     /// Returns the fields that were withheld from the stored copy of a record, in the notation of
     /// agreements. Returns `None` if no usable copy is stored.
-    fn missing_fields(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError>;
+    fn withheld_if_stored(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError>;
 
     /// See [`Vault::record_deliveries`].
     fn record_deliveries(&self, releases: &[DeliveryEntry]) -> Result<(), VaultError>;
@@ -103,7 +103,7 @@ impl Store for Vault {
         Vault::get(self, commitment)
     }
 
-    fn missing_fields(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError> {
+    fn withheld_if_stored(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError> {
         let is_stored = self.has(commitment)? && !self.is_damaged(commitment);
         is_stored.then(|| self.withheld(commitment)).transpose()
     }

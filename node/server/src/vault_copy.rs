@@ -11,7 +11,7 @@
 //! vault/backup-copy/<id>             the node's reply: empty, or the reason for a failure
 //! ```
 //! The copy holds record keys that an erasure must wipe. The node therefore removes the copy as
-//! soon as the lock is released, and declares no erasure until then.
+//! soon as the lock is released, and does not declare any record destroyed until then.
 //!
 //! A ledger is requested in the same way, with `data/snapshots/` instead of `vault/`.
 
@@ -52,8 +52,8 @@ const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time in which the node must finish the copy.
 const FINISH_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
-/// Maximum lifetime of a copy. The node declares no erasure while a copy exists, so this limits the
-/// delay that a backup can cause.
+/// Maximum lifetime of a copy. The node does not declare any record destroyed while a copy exists,
+/// so this limits the delay that a backup can cause.
 const RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Whether a copy, or a part of one, is in the vault's directory.
@@ -108,8 +108,8 @@ fn serve_in(
 }
 
 /// Returns the id of the request, if a command holds the lock on the request file.
-fn active_request_id(vault: &Path) -> io::Result<Option<String>> {
-    let file = match File::open(vault.with_file_name(REQUEST_FILE)) {
+fn active_request_id(location: &Path) -> io::Result<Option<String>> {
+    let file = match File::open(location.with_file_name(REQUEST_FILE)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         opened => opened?,
     };
@@ -134,17 +134,17 @@ struct Request {
 }
 
 impl Request {
-    fn new(vault: &Path) -> io::Result<Request> {
-        let location = vault.with_file_name(REQUEST_FILE);
+    fn new(location: &Path) -> io::Result<Request> {
+        let request_path = location.with_file_name(REQUEST_FILE);
         let id = keyfile::random::<16>();
-        let paths = [location.clone(), vault.join(COPY_DIRECTORY)].map(Temporary::adopt);
-        let unfinished = Temporary::at(location.with_extension("request.new"))?;
+        let paths = [request_path.clone(), location.join(COPY_DIRECTORY)].map(Temporary::adopt);
+        let unfinished = Temporary::at(request_path.with_extension("request.new"))?;
         let mut file = File::create_new(unfinished.path())?;
         // Make the file readable for everyone, because the node may run as another user.
         file.set_permissions(Permissions::from_mode(0o644))?;
         file.write_all(&id)?;
         file.lock()?;
-        unfinished.publish(&location)?;
+        unfinished.publish(&request_path)?;
         Ok(Request { id: hex::encode(id), _paths: paths, _locked: file })
     }
 }

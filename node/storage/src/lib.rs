@@ -18,8 +18,9 @@
 //! # Invariants
 //! * The Raft log has no gaps. Committed and compacted entries are never overwritten. Term, vote
 //!   and commit index never move backwards.
-//! * Blocks are committed in order, and the log and the record logs are append-only. A caller that
-//!   violates this rule or the previous one has an unrecoverable bug, so assertions enforce both.
+//! * Blocks are committed in order, and the ledger's Merkle log and the record logs (the histories
+//!   of single state keys) are append-only. A caller that violates this rule or the previous one
+//!   has an unrecoverable bug, so assertions enforce both.
 //! * A node never stores a checkpoint of its own that is smaller than one it has signed, or that
 //!   conflicts with it.
 //! * The caller compacts the Raft log only as far as the ledger is synced ([`Ledger::synced`],

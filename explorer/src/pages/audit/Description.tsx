@@ -10,7 +10,7 @@ import {
   type Description as FileDescription,
   type Fact,
   type Section as Part,
-  type Table as Rows,
+  type Table as TableData,
   type Trust,
   Words,
 } from "precinto";
@@ -39,8 +39,8 @@ export function Description({ name, checked, trust }: { name: string; checked: C
   const w = useWords();
   const [query, setQuery] = useState<Asked>({});
   const content = describe(checked, trust, w, query);
-  const head = checked.result === "verified" && (checked.proven ?? checked.list);
-  const members = head ? [...new Set(head.signers.signers.map(({ member }) => member))] : [];
+  const proven = checked.result === "verified" && (checked.proven ?? checked.list);
+  const members = proven ? [...new Set(proven.signers.signers.map(({ member }) => member))] : [];
   return (
     <>
       <Stack>
@@ -48,7 +48,7 @@ export function Description({ name, checked, trust }: { name: string; checked: C
         <Verdict tone={content.verdict.tone ?? "neutral"} then={content.verdict.detail}>
           {content.verdict.text}
         </Verdict>
-        {head && (
+        {proven && (
           <Values
             of={[
               [w.t("subject"), { text: content.subject }],
@@ -57,7 +57,7 @@ export function Description({ name, checked, trust }: { name: string; checked: C
           />
         )}
         <div className={css.signed} data-tone="neutral">
-          {head && <Ring arcs={members.map((id) => head.signedBy.some(({ member }) => member === id))} size={56} />}
+          {proven && <Ring arcs={members.map((id) => proven.signedBy.some(({ member }) => member === id))} size={56} />}
           <p>{content.signed}</p>
         </div>
         {content.notices.map((text) => (
@@ -77,7 +77,7 @@ export function Description({ name, checked, trust }: { name: string; checked: C
       {content.sections.map((part, index) => (
         <Content key={index} of={part} />
       ))}
-      {head && (
+      {proven && (
         <Section title={w.t("limits")}>
           <ul>
             {content.limits.map((text) => (
@@ -153,7 +153,13 @@ function Content({ of: { title, verdict, texts = [], facts, table } }: { of: Par
 }
 
 /** A paginated table. */
-function PagedTable({ label, of: { columns, rows: allRows, groups = [] } }: { label: string; of: Rows }): ReactElement {
+function PagedTable({
+  label,
+  of: { columns, rows: allRows, groups = [] },
+}: {
+  label: string;
+  of: TableData;
+}): ReactElement {
   const w = useWords();
   const [{ group, start }, setView] = useState({ group: "", start: 0 });
   const rows = (group ? groups[Number(group)]?.rows : undefined) ?? allRows;

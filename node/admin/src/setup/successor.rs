@@ -155,7 +155,7 @@ pub fn restore(
             successor.warnings.extend(channel.shortfall());
             if source != KeySource::File {
                 successor.warnings.push(format!(
-                    "the vault key of channel {} is not in the backup: {source} must supply the key of the backup's time",
+                    "the vault key of channel {} is not in the backup: {source} must supply the key that was in use when the backup was made",
                     channel.name
                 ));
             }

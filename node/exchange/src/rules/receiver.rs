@@ -78,7 +78,7 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
         };
         let is_withheld =
             |field: &String| grant.is_some_and(|grant| grant.share.withheld.contains(field));
-        match self.store.missing_fields(&version.commitment)? {
+        match self.store.withheld_if_stored(&version.commitment)? {
             Some(missing) if missing.iter().all(is_withheld) => Ok(RequiredAction::Nothing),
             _ => {
                 let id = version.id;

@@ -377,9 +377,12 @@ fn keeps_what_is_noted(store: &impl Store, holders: impl Fn(&RecordId) -> Vec<De
 
     let part =
         Entry { withheld: vec!["/a".into()], ..entry(&version(1), Opening::Secret([1; 32]), "") };
-    assert_eq!(store.missing_fields(&version(1).commitment).unwrap(), None);
+    assert_eq!(store.withheld_if_stored(&version(1).commitment).unwrap(), None);
     store.store_received(&owner, std::slice::from_ref(&part), &[receipt(version(1))], 5).unwrap();
-    assert_eq!(store.missing_fields(&version(1).commitment).unwrap(), Some(part.withheld.clone()));
+    assert_eq!(
+        store.withheld_if_stored(&version(1).commitment).unwrap(),
+        Some(part.withheld.clone())
+    );
     assert_eq!(store.get(&version(1).commitment).unwrap(), Some(part));
     store.store_received(&owner, &[], &[receipt(version(2))], 5).unwrap();
     assert_eq!(store.receipts(&owner, 9).unwrap(), [receipt(version(2))], "one of each record");

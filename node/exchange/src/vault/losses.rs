@@ -45,7 +45,7 @@ impl Vault {
         for &VersionRef { record_type, id, commitment } in versions {
             let record = RecordRef { owner: owner.clone(), record_type, id };
             if losses.get(&record) != Some(&commitment)
-                && self.missing_fields(&commitment)?.is_none()
+                && self.withheld_if_stored(&commitment)?.is_none()
             {
                 batch.put(key(&record), cbor::encode(&(&record, commitment)));
                 marked.push((record, commitment));

@@ -3,7 +3,8 @@
 //!
 //! A Merkle path needs one hash from each level, and the database stores each level separately. A
 //! tile saves reads: its 16 lowest hashes are read together, and the three levels above them are
-//! computed. A complete node never changes, so all views of a ledger share the tiles.
+//! computed. The hash of a complete subtree never changes, so all views of a ledger share the
+//! tiles.
 
 use std::collections::BTreeMap;
 
@@ -46,9 +47,9 @@ impl Tile {
 pub(super) struct Tiles(Mutex<BTreeMap<(u8, u64), Tile>>);
 
 impl Tiles {
-    /// Returns the hash of a complete node, or `None` if a hash that is needed to compute it is not
-    /// stored. `read(level, first)` must return up to [`WIDTH`] consecutive hashes of that level,
-    /// starting at index `first`.
+    /// Returns the hash of a complete subtree, or `None` if a hash that is needed to compute it is
+    /// not stored. `read(level, first)` must return up to [`WIDTH`] consecutive hashes of that
+    /// level, starting at index `first`.
     pub(super) fn node(
         &self,
         (level, index): (u8, u64),

@@ -28,7 +28,7 @@ const MAX_DESCRIBED_DEFECTS: usize = 5;
 /// The vault's key is held outside the backup, and was not supplied.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "its key comes from {0}: pass the key of the backup's time with --key-source SOURCE or --vault-key FILE"
+    "its key comes from {0}: pass the key that was in use when the backup was made with --key-source SOURCE or --vault-key FILE"
 )]
 struct ExternalKeyMissing(KeySource);
 

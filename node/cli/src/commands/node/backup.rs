@@ -202,7 +202,7 @@ pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
         summary += &format!("\n{}", output::plain(&line));
     }
     let failure = if vaults.iter().any(|it| matches!(it, VaultCheck::Unreadable { .. })) {
-        let hint = "supply the key_source and the vault key of the backup's time, or run `precinto fsck` on the node and create a new backup";
+        let hint = "supply the key_source and the vault key that were in use when the backup was made, or run `precinto fsck` on the node and create a new backup";
         Some(Failure::failed(
             "vault-unreadable",
             format!("private records in {file} cannot be read"),

@@ -35,7 +35,7 @@ fn a_fetched_file_is_stored_only_if_a_record_references_it() {
 fn a_record_found_damaged_counts_as_missing_until_it_is_stored_again() {
     let (_directory, vault) = new_vault();
     let record = entry(1, 5, &[]);
-    let is_stored = || vault.missing_fields(&record.commitment).unwrap().is_some();
+    let is_stored = || vault.withheld_if_stored(&record.commitment).unwrap().is_some();
     vault.put(std::slice::from_ref(&record)).unwrap();
     vault.db.put_cf(vault.table(RECORDS), [1; 32], b"something else").unwrap();
     assert!(is_stored(), "nobody has looked at it");

@@ -48,7 +48,7 @@ impl Shared {
         let (arrived, _) = watch::channel(vault.newest_arrival());
         let exchange = Arc::new(Exchange {
             arrived,
-            own_arrived: Notify::new(),
+            file_scan_needed: Notify::new(),
             own_missing: Notify::new(),
             recovery: watch::Sender::new(None),
             lost_files: parking_lot::Mutex::default(),

@@ -38,7 +38,7 @@ pub(super) async fn copy(exchange: Arc<Exchange>) {
     loop {
         let (scan_time, is_complete) = exchange.copy_files().await;
         sleep(scan_time * PAUSE_FACTOR).await;
-        let arrival = exchange.own_arrived.notified();
+        let arrival = exchange.file_scan_needed.notified();
         match is_complete {
             true => arrival.await,
             false => drop(timeout(REPEAT_AFTER, arrival).await),
@@ -72,7 +72,7 @@ impl Exchange {
                     Err(error) if error.code == codes::UNKNOWN_FILE => {}
                     // Retry if the member has another node, which may still get the file.
                     Err(error) if error.code == codes::FILE_LOST => {
-                        is_complete &= self.nodes_of(&self.member).is_empty()
+                        is_complete &= self.other_nodes_of(&self.member).is_empty()
                     }
                     Err(error) => {
                         tracing::debug!(%error, file = %it.reference.0, "a file is not copied yet");

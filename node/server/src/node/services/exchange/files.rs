@@ -201,7 +201,7 @@ impl Exchange {
         self.check_space_for(&owner)?;
         let is_own = owner == self.member;
         let mut requests: Vec<_> =
-            self.nodes_of(&owner).into_iter().map(|it| (it, false)).collect();
+            self.other_nodes_of(&owner).into_iter().map(|it| (it, false)).collect();
         // Decide this before reading the holders, because a running recovery may still add some.
         let mut is_lost = is_own && self.may_be_lost(&wanted.record)?;
         if is_own {
@@ -255,7 +255,7 @@ impl Exchange {
     /// Returns the member's other nodes, and the active nodes to which `record` was delivered.
     fn active_holders(&self, record: &VersionRef) -> Result<BTreeSet<NodeId>, NodeError> {
         let deliveries = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
-        let nodes = deliveries.iter().map(|it| it.node).chain(self.nodes_of(&self.member));
+        let nodes = deliveries.iter().map(|it| it.node).chain(self.other_nodes_of(&self.member));
         Ok(nodes.filter(|it| *it != self.node && self.member_of(*it).is_some()).collect())
     }
 

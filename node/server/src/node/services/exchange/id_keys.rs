@@ -129,7 +129,8 @@ impl Exchange {
         }
         let message = "this node cannot recognize its member's references yet";
         let mut error = NodeError::new(codes::NOT_CAUGHT_UP, message).retryable();
-        if let Some(node) = self.nodes_of(&self.member).into_iter().find(|it| *it < self.node) {
+        if let Some(node) = self.other_nodes_of(&self.member).into_iter().find(|it| *it < self.node)
+        {
             error.hint = Some(format!(
                 "A new node must reach an older node of its member once. Start node {node}, or retire it if it is lost."
             ));
@@ -163,7 +164,7 @@ impl Exchange {
                 .borrow()
                 .as_ref()
                 .is_some_and(|it| it.missing == 0 || start.elapsed() > MAX_RECOVERY_WAIT);
-            for node in self.nodes_of(&self.member) {
+            for node in self.other_nodes_of(&self.member) {
                 let known_keys = self.ids.known();
                 if offered.get(&node).is_some_and(|(keys, offered_at)| {
                     *keys == known_keys && offered_at.elapsed() < REPEAT_AFTER

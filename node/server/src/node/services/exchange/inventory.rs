@@ -79,7 +79,7 @@ impl Exchange {
                             "the vault is missing own records or is damaged; see `precinto exchange status`, then stop the node and run `precinto fsck`"
                         );
                         self.own_missing.notify_one();
-                        self.own_arrived.notify_one();
+                        self.file_scan_needed.notify_one();
                     }
                     missing_gauge.set(now_missing);
                     damaged_gauge.set(now_damaged);
@@ -94,13 +94,13 @@ impl Exchange {
     }
 
     fn count_missing(&self) -> Result<i64, NodeError> {
-        let is_alone = self.nodes_of(&self.member).is_empty();
+        let is_alone = self.other_nodes_of(&self.member).is_empty();
         let now_ms = wall_clock_ms();
         let mut missing_count = 0;
         each_expected(self.ledger.view(), &self.member, |it| {
             let should_be_here = is_alone || it.recorded_ms + COPIED_WITHIN_MS < now_ms;
             if should_be_here
-                && self.vault.missing_fields(&it.commitment).map_err(vault_error)?.is_none()
+                && self.vault.withheld_if_stored(&it.commitment).map_err(vault_error)?.is_none()
             {
                 // The record may have been withdrawn and erased since the comparison began.
                 let newest = LedgerState::newest(&self.ledger)?.version(&it.record)?;

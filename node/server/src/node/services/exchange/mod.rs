@@ -142,7 +142,7 @@ pub(in crate::node) struct Exchange {
     /// The arrival number of the newest record received from another member.
     pub arrived: watch::Sender<u64>,
     /// Notified when records of this member have arrived from another node.
-    pub own_arrived: Notify,
+    pub file_scan_needed: Notify,
     /// Notified when the number of this member's missing or damaged records grows.
     pub own_missing: Notify,
     /// The result of the last pass of the [`recovery`]; `None` before the first has ended.
@@ -246,7 +246,7 @@ impl Exchange {
     /// partners' records.
     pub(in crate::node) async fn check_own_records(&self) -> Result<(), NodeError> {
         let is_alone =
-            || self.member_of(self.node).is_some() && self.nodes_of(&self.member).is_empty();
+            || self.member_of(self.node).is_some() && self.other_nodes_of(&self.member).is_empty();
         self.check_caught_up().await.or_else(|error| if is_alone() { Ok(()) } else { Err(error) })
     }
 
@@ -298,7 +298,7 @@ impl Exchange {
     }
 
     /// Returns a member's active nodes other than this one, with the connected nodes first.
-    pub(in crate::node) fn nodes_of(&self, member: &MemberId) -> Vec<NodeId> {
+    pub(in crate::node) fn other_nodes_of(&self, member: &MemberId) -> Vec<NodeId> {
         let is_connected = |node: NodeId| {
             self.network.peers().iter().any(|peer| peer.node == node && peer.connected)
         };

@@ -276,7 +276,7 @@ impl Exchange {
         let nodes = self.nodes.borrow().clone();
         // Removed members are included: copies of their records must still be erased.
         let members: BTreeSet<MemberId> = nodes.iter().map(|it| it.member.clone()).collect();
-        let has_other_nodes = |it: &&MemberId| !self.nodes_of(it).is_empty();
+        let has_other_nodes = |it: &&MemberId| !self.other_nodes_of(it).is_empty();
         let mut missing: MissingRecords =
             members.iter().filter(has_other_nodes).map(|it| (it.clone(), Vec::new())).collect();
         let mut to_erase = Vec::new();
@@ -473,7 +473,7 @@ impl Exchange {
     async fn request_from(&self, owner: &MemberId, request: FetchRequest) -> Option<RoundResult> {
         let mut round = FetchRound::new(request);
         let mut has_large = false;
-        for node in self.nodes_of(owner) {
+        for node in self.other_nodes_of(owner) {
             let node_request = round.next_request();
             let body = cbor::encode(&PeerRequest::Records(node_request.clone()));
             let answer = self.network.request(node, RequestLane::Request, body, REPLY_TIMEOUT);
@@ -525,7 +525,7 @@ impl Exchange {
         }
         self.arrived.send_replace(self.vault.newest_arrival());
         if *owner == self.member && !outcome.checked.is_empty() {
-            self.own_arrived.notify_one();
+            self.file_scan_needed.notify_one();
         }
         queue.done(&outcome.done);
         queue.records.lock().postpone(not_held);

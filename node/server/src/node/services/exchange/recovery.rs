@@ -146,7 +146,7 @@ impl Exchange {
                     is_complete = status == Recovery::default();
                     unsurveyed = Some(status.awaited.clone());
                     self.recovery.send_replace(Some(status));
-                    self.own_arrived.notify_one();
+                    self.file_scan_needed.notify_one();
                 }
                 Err(error) => tracing::error!(%error, "failed to recover own records"),
             }
@@ -273,7 +273,7 @@ impl Exchange {
         for OwnVersion { version, is_absent } in &mut versions {
             let subject = Subject { record_type, version, newest: &newest };
             *is_absent =
-                self.vault.missing_fields(&version.commitment).map_err(vault_error)?.is_none()
+                self.vault.withheld_if_stored(&version.commitment).map_err(vault_error)?.is_none()
                     && agreed.copy_terms(&self.member, subject, None)?.state.is_readable();
         }
         let known_holders = deliveries.iter().map(|it| it.node).collect();

@@ -159,7 +159,7 @@ impl Exchange {
     /// time up to which all of them have reported.
     fn count_reports(&self, ledger: &LedgerState, partner: &mut Partner) -> Result<(), NodeError> {
         let mut reported_ms = Vec::new();
-        for node in self.nodes_of(&partner.member) {
+        for node in self.other_nodes_of(&partner.member) {
             let notarized_count = ledger.report_count((&partner.member, node))?.unwrap_or(0);
             let progress =
                 self.vault.report_progress(node).map_err(vault_error)?.unwrap_or_default();

@@ -99,7 +99,7 @@ impl Exchange {
         for (version, publisher) in missing.await? {
             let file = version.edition.digest;
             let common = version.owner == COMMON;
-            let mut nodes = self.nodes_of(&publisher);
+            let mut nodes = self.other_nodes_of(&publisher);
             if common {
                 let all_nodes = self.nodes.borrow().clone();
                 let others =

@@ -144,7 +144,7 @@ impl PublishedTables {
         let now_ms = wall_clock_ms();
         for source in &mut sources {
             let is_missing = || {
-                let has_siblings = || !exchange.nodes_of(&exchange.member).is_empty();
+                let has_siblings = || !exchange.other_nodes_of(&exchange.member).is_empty();
                 exchange.stored_bytes(&source.file).is_none()
                     && (source.owner == COMMON
                         || (source.owner == exchange.member && has_siblings()))
