@@ -25,7 +25,7 @@ pub(crate) static UPLOADS: Decoder = Decoder::new(&[ARGUMENT], 2);
 static IMAGE_DECODER: Decoder = Decoder::new(&[ARGUMENT], 2);
 
 /// Ensures that only one published table is read at a time. These reads bypass the queue of
-/// [`UPLOADS`], because new records cannot be validated until they finish.
+/// [`UPLOADS`], because new records cannot be validated until the table is read.
 static PUBLISHED_TABLE_LOCK: Mutex<()> = Mutex::new(());
 
 /// Limits for reading a table. The codes of UN/LOCODE, the largest public list, take less than 1
@@ -46,9 +46,11 @@ pub fn serve() -> ! {
     ])
 }
 
+/// The job that renders the PNG preview of an image.
 #[derive(Serialize, Deserialize)]
 struct Render {
     width: u32,
+    /// Whether to keep the 16-bit values of a grey image.
     deep: bool,
     bit_depth: Option<u8>,
 }
@@ -107,6 +109,7 @@ pub(crate) async fn describe(publish: &Publish, file: Vec<u8>) -> Result<String,
     })
 }
 
+/// The job that reads the codes of a published table.
 #[derive(Serialize, Deserialize)]
 struct LoadCodes(List, String, Option<Layout>);
 
@@ -130,11 +133,12 @@ impl Job for LoadCodes {
     const LIMITS: Limits = TABLE_LIMITS;
 
     fn run(self, file: &[u8], output: &mut Output) {
-        let codes = tables::load(file, self.0, &self.1, self.2.as_ref()).map(|it| Codes {
-            codes: Vec::from_iter(it.codes).join(" "),
-            descriptions: it.descriptions,
-            edition: it.edition,
-            warning: it.warning.map(|it| it.to_string()),
+        let LoadCodes(list, label, layout) = self;
+        let codes = tables::load(file, list, &label, layout.as_ref()).map(|loaded| Codes {
+            codes: Vec::from_iter(loaded.codes).join(" "),
+            descriptions: loaded.descriptions,
+            edition: loaded.edition,
+            warning: loaded.warning.map(|warning| warning.to_string()),
         });
         output.message(&codes.map_err(|it| it.to_string()));
     }

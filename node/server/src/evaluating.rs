@@ -23,8 +23,9 @@ static EVALUATIONS: Decoder = Decoder::new(&[ARGUMENT], 1);
 const NICENESS: i32 = 10;
 
 /// Interval between the child's keep-alive messages.
-const HEARTBEAT: Duration = Duration::from_secs(20);
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(20);
 
+/// The evaluation job. It sends `None` as a keep-alive message, and finally `Some` with the result.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Evaluate;
 
@@ -34,17 +35,17 @@ impl Job for Evaluate {
     fn run(self, file: &[u8], output: &mut Output) {
         // Ignore a failure: the priority does not affect the result.
         let _ = rustix::process::nice(NICENESS);
-        let (done, outcome) = mpsc::sync_channel(1);
+        let (result_sender, result_receiver) = mpsc::sync_channel(1);
         let run = || {
             Assignment::decode(file)
-                .map_err(|it| it.to_string())?
+                .map_err(|error| error.to_string())?
                 .run()
-                .map_err(|it| it.to_string())
+                .map_err(|error| error.to_string())
         };
         thread::scope(|scope| {
-            scope.spawn(move || done.send(run()).is_ok());
+            scope.spawn(move || result_sender.send(run()).is_ok());
             loop {
-                match outcome.recv_timeout(HEARTBEAT) {
+                match result_receiver.recv_timeout(KEEP_ALIVE_INTERVAL) {
                     Ok(review) => return output.message(&Some(review)),
                     Err(RecvTimeoutError::Timeout) => output.message(&None::<()>),
                     Err(RecvTimeoutError::Disconnected) => return,

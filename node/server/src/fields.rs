@@ -280,12 +280,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_misspelt_name_is_recognized_and_another_one_is_not() {
+    fn only_a_similar_name_is_suggested() {
         let known = ["genesis", "data", "p2p", "api"].map(str::to_owned);
         assert_eq!(closest("genessis", &known), Some("genesis"));
         assert_eq!(closest("date", &known), Some("data"));
         assert_eq!(closest("apy", &known), Some("api"));
-        assert_eq!(closest("ipa", &known), None, "too short to be sure");
+        assert_eq!(closest("ipa", &known), None, "a short name allows only one edit");
         assert_eq!(closest("colour", &known), None);
     }
 }

@@ -8,25 +8,25 @@ use std::{
 
 use crate::node_config::NodeConfig;
 
-fn directory(node: &NodeConfig) -> PathBuf {
+fn marker_directory(node: &NodeConfig) -> PathBuf {
     node.data.join("joined")
 }
 
 /// Records that the node serves a channel.
 pub(crate) fn record(node: &NodeConfig, name: &str) -> io::Result<()> {
-    fs::create_dir_all(directory(node))?;
-    fs::write(directory(node).join(name), "")
+    fs::create_dir_all(marker_directory(node))?;
+    fs::write(marker_directory(node).join(name), "")
 }
 
 /// Removes a channel's marker file. Returns `true` if the file existed.
 pub fn forget(node: &NodeConfig, name: &str) -> io::Result<bool> {
-    let file = directory(node).join(name);
+    let file = marker_directory(node).join(name);
     file.try_exists()?.then(|| fs::remove_file(&file)).transpose().map(|it| it.is_some())
 }
 
 /// Returns the recorded channels whose directories are missing.
 pub fn missing(node: &NodeConfig) -> Vec<String> {
-    let entries = directory(node).read_dir().into_iter().flatten().flatten();
+    let entries = marker_directory(node).read_dir().into_iter().flatten().flatten();
     let names = entries.filter_map(|it| it.file_name().into_string().ok());
     names.filter(|it| !node.channels.join(it).exists()).collect()
 }

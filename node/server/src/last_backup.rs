@@ -9,7 +9,7 @@ use crate::files;
 /// number.
 const FILE: &str = "last-backup";
 
-/// Records a good backup that began at `time_ms`.
+/// Records a successful backup that began at `time_ms`.
 ///
 /// # Errors
 /// If the file cannot be written.
@@ -22,7 +22,7 @@ pub fn record(data_dir: &Path, time_ms: u64) -> io::Result<()> {
     files::publish(&temporary, &data_dir.join(FILE))
 }
 
-/// Returns the time of the last good backup, if one is recorded.
+/// Returns the time of the last successful backup, if one is recorded.
 pub fn read(data_dir: &Path) -> Option<u64> {
     files::read_small_text(&data_dir.join(FILE)).ok()?.trim().parse().ok()
 }

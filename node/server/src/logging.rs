@@ -77,18 +77,21 @@ pub struct NodeLabels {
 
 /// Initializes logging for a running node.
 pub fn init_for_node(labels: NodeLabels, format: LogFormat, level: &LogLevel) {
-    let log = tracing_subscriber::fmt()
+    let subscriber = tracing_subscriber::fmt()
         .with_writer(std::io::stderr)
         .with_env_filter(filter(&level.0))
         .with_ansi(false);
     match format {
         LogFormat::Text => {
-            let lines = format::format().with_ansi(false);
-            log.event_format(Text { lines, labels }).init();
+            let line_format = format::format().with_ansi(false);
+            subscriber.event_format(TextFormatter { line_format, labels }).init();
         }
         LogFormat::Json => {
-            let lines = format::format().json().with_span_list(false);
-            log.fmt_fields(JsonFields::new()).event_format(JsonFormatter { lines, labels }).init();
+            let line_format = format::format().json().with_span_list(false);
+            subscriber
+                .fmt_fields(JsonFields::new())
+                .event_format(JsonFormatter { line_format, labels })
+                .init();
         }
     }
 }
@@ -131,12 +134,12 @@ fn without_group(line: String, module: &str) -> String {
     }
 }
 
-struct Text {
-    lines: format::Format,
+struct TextFormatter {
+    line_format: format::Format,
     labels: NodeLabels,
 }
 
-impl<S, N> FormatEvent<S, N> for Text
+impl<S, N> FormatEvent<S, N> for TextFormatter
 where
     S: Subscriber + for<'a> LookupSpan<'a>,
     N: for<'w> FormatFields<'w> + 'static,
@@ -148,7 +151,7 @@ where
         event: &Event<'_>,
     ) -> fmt::Result {
         let mut line = String::new();
-        self.lines.format_event(context, Writer::new(&mut line), event)?;
+        self.line_format.format_event(context, Writer::new(&mut line), event)?;
         let line = without_group(line, event.metadata().target());
         let NodeLabels { node, member } = &self.labels;
         writeln!(writer, "{} {{node={node} member={member}}}", line.trim_end())
@@ -156,7 +159,7 @@ where
 }
 
 struct JsonFormatter {
-    lines: format::Format<Json>,
+    line_format: format::Format<Json>,
     labels: NodeLabels,
 }
 
@@ -172,7 +175,7 @@ where
         event: &Event<'_>,
     ) -> fmt::Result {
         let mut line = String::new();
-        self.lines.format_event(context, Writer::new(&mut line), event)?;
+        self.line_format.format_event(context, Writer::new(&mut line), event)?;
         let line = without_group(line, event.metadata().target());
         let NodeLabels { node, member } = &self.labels;
         // A member's id is lower-case letters, digits and hyphens: nothing to escape.
@@ -191,12 +194,12 @@ mod tests {
     fn filters_and_lines_name_a_module_without_its_directory() {
         let mut file = tempfile::tempfile().unwrap();
         let labels = NodeLabels { node: 1, member: "uy-dna".into() };
-        let log = tracing_subscriber::fmt()
+        let subscriber = tracing_subscriber::fmt()
             .with_writer(file.try_clone().unwrap())
             .with_env_filter(with_groups("warn,precinto_server::node::raft=debug"))
             .with_ansi(false)
-            .event_format(Text { lines: format::format().with_ansi(false), labels });
-        tracing::subscriber::with_default(log.finish(), || {
+            .event_format(TextFormatter { line_format: format::format().with_ansi(false), labels });
+        tracing::subscriber::with_default(subscriber.finish(), || {
             tracing::debug!(target: "precinto_server::node::ledger::raft", "shown");
             tracing::debug!(target: "precinto_server::node::ledger::apply", "hidden");
         });

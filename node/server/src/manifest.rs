@@ -98,11 +98,11 @@ mod tests {
     use crate::network_config::shipped_manifests;
 
     #[test]
-    fn every_problem_is_named_with_the_file() {
+    fn every_problem_includes_the_file_name() {
         let modules = tempfile::tempdir().unwrap();
         std::fs::write(modules.path().join("x.toml"), "id = ").unwrap();
         let problems = Manifest::read("x", modules.path()).unwrap_err();
-        assert_eq!(problems.len(), 1, "no TOML: {problems:?}");
+        assert_eq!(problems.len(), 1, "invalid TOML is one problem: {problems:?}");
 
         let text = "id = 0\nname = 1\nschemas = [\"aeo/0\"]\n[methods]\nb = 1\na = { policy = \"owner.boss\", does = \" \" }\n";
         std::fs::write(modules.path().join("x.toml"), text).unwrap();
@@ -127,9 +127,9 @@ mod tests {
             let listed = manifest.get("schemas").and_then(toml::Value::as_array);
             let listed: Vec<&str> =
                 listed.into_iter().flatten().filter_map(toml::Value::as_str).collect();
-            let of_contract = |it: &&Schema| contract(it.record_type) == Some(&*name);
+            let belongs_to_contract = |it: &&Schema| contract(it.record_type) == Some(&*name);
             let schemas: Vec<String> =
-                Schema::ALL.iter().filter(of_contract).map(Schema::name).collect();
+                Schema::ALL.iter().filter(belongs_to_contract).map(Schema::name).collect();
             assert_eq!(listed, schemas, "{name}");
         }
     }

@@ -97,11 +97,11 @@ impl NetworkConfig {
         let contracts = fields.table("contracts");
         let parameters = fields.table("parameters");
         fields.finish();
-        let members = parse_tables(members, "members", problems, member);
-        let nodes = parse_tables(nodes, "nodes", problems, node);
+        let members = parse_tables(members, "members", problems, parse_member);
+        let nodes = parse_tables(nodes, "nodes", problems, parse_node);
         let contracts = contracts?
             .into_iter()
-            .filter_map(|(name, value)| contract(name, value, modules, problems))
+            .filter_map(|(name, value)| parse_contract(name, value, modules, problems))
             .collect();
         let mut fields = Fields::new(parameters?, "parameters", problems);
         let parameters = fields
@@ -128,14 +128,14 @@ fn parse_tables<T>(
     items
 }
 
-fn member(fields: &mut Fields<'_>) -> Option<MemberConfig> {
+fn parse_member(fields: &mut Fields<'_>) -> Option<MemberConfig> {
     let id = fields.text("id");
     let name = fields.text("name");
     let country = fields.text("country");
     Some(MemberConfig { id: id?, name: name?, country: country? })
 }
 
-fn node(fields: &mut Fields<'_>) -> Option<NodeEntry> {
+fn parse_node(fields: &mut Fields<'_>) -> Option<NodeEntry> {
     let id = fields.number("id", 1);
     let member = fields.text("member");
     let role = fields.text("role");
@@ -175,7 +175,7 @@ pub fn default_listen(address: &str) -> Option<SocketAddr> {
 }
 
 /// Reads a contract's manifest, and applies the policy overrides of the network file.
-fn contract(
+fn parse_contract(
     name: String,
     value: toml::Value,
     modules: &Path,
@@ -252,15 +252,15 @@ mod tests {
     #[test]
     fn the_networks_that_ship_are_well_formed() {
         let modules = manifests();
-        let mut read = 0;
+        let mut file_count = 0;
         for entry in std::fs::read_dir(Path::new(ROOT).join("network-configs")).unwrap() {
             let path = entry.unwrap().path();
             if path.extension().is_some_and(|e| e == "toml") {
                 NetworkConfig::read(&path, modules.path()).unwrap();
-                read += 1;
+                file_count += 1;
             }
         }
-        assert_eq!(read, 4);
+        assert_eq!(file_count, 4);
     }
 
     proptest! {
@@ -296,14 +296,17 @@ mod tests {
             "#,
         );
         assert_eq!(problems.len(), 10, "{problems:#?}");
-        let named = |text: &str| problems.iter().any(|problem| problem.contains(text));
-        assert!(named("contracts.aeo.certfy: unknown method; expected one of"), "{problems:#?}");
-        assert!(named("contracts.aeo.certify: \"3 of parties\""), "{problems:#?}");
-        assert!(named("contracts.tariffs: "), "{problems:#?}");
+        let is_reported = |text: &str| problems.iter().any(|problem| problem.contains(text));
+        assert!(
+            is_reported("contracts.aeo.certfy: unknown method; expected one of"),
+            "{problems:#?}"
+        );
+        assert!(is_reported("contracts.aeo.certify: \"3 of parties\""), "{problems:#?}");
+        assert!(is_reported("contracts.tariffs: "), "{problems:#?}");
     }
 
     #[test]
-    fn the_network_file_overrides_what_manifests_say() {
+    fn the_network_file_overrides_the_policies_of_manifests() {
         let (config, problems) = parse(
             r#"
             name = "x"
@@ -325,6 +328,9 @@ mod tests {
         assert_eq!(policy(0, "certify").as_deref(), Some("2 of members"));
         assert_eq!(policy(0, "suspend").as_deref(), Some("owner.officer"));
         assert_eq!(policy(1, "enrol").as_deref(), Some("owner.admin"));
-        assert!(contracts[0].policies.is_sorted_by_key(|it| &it.method), "as genesis needs it");
+        assert!(
+            contracts[0].policies.is_sorted_by_key(|it| &it.method),
+            "the genesis requires policies sorted by method"
+        );
     }
 }

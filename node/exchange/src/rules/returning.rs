@@ -55,19 +55,19 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
         requested: &[Reclaim],
     ) -> Result<Vec<ReclaimReply>, L::Error> {
         let mut replies = Vec::new();
-        let mut bytes = 0;
+        let mut reply_bytes = 0;
         for Reclaim { record, with_content } in requested.iter().take(MAX_REQUESTED) {
             replies.push(match self.copy_of(owner, record)? {
                 None => ReclaimReply::Absent,
-                Some((Entry { text, opening: Opening::Secret(secret), .. }, true))
-                    if *with_content =>
+                Some((Entry { text, opening: Opening::Secret(secret), .. }, may_return))
+                    if may_return && *with_content =>
                 {
-                    bytes += text.len();
+                    reply_bytes += text.len();
                     ReclaimReply::Content(RecordReply::Whole { text, secret })
                 }
                 Some(_) => ReclaimReply::Held,
             });
-            if bytes >= FULL_REPLY_BYTES {
+            if reply_bytes >= FULL_REPLY_BYTES {
                 break;
             }
         }
@@ -89,13 +89,16 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
             Err(VaultError::Damaged(_)) => None,
             read => read?,
         };
-        let is_match =
-            |it: &Entry| (&it.member, &*it.kind, it.id) == (owner, record_type.name(), id);
+        let is_match = |entry: &Entry| {
+            (&entry.member, &*entry.kind, entry.id) == (owner, record_type.name(), id)
+        };
         let Some(entry) = entry.filter(is_match) else { return Ok(None) };
         let newest = self.ledger.version(&RecordRef { owner: owner.clone(), record_type, id })?;
-        let state = |it| self.ledger.state(self.member, (record_type, &it), Some(&entry));
-        let may_return = newest.map(state).transpose()?.is_none_or(|it| it.is_readable())
-            && !entry.is_over(self.now_ms);
+        let copy_state =
+            |newest| self.ledger.state(self.member, (record_type, &newest), Some(&entry));
+        let may_return =
+            newest.map(copy_state).transpose()?.is_none_or(|state| state.is_readable())
+                && !entry.is_over(self.now_ms);
         Ok(Some((entry, may_return)))
     }
 }

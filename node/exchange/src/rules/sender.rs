@@ -18,7 +18,7 @@ use crate::{
 
 /// A node delivers records only if its view of the agreements is newer than this. A suspension may
 /// therefore take this long to apply on every node.
-const MAX_AGE: Duration = Duration::from_secs(1);
+const MAX_CONFIRMATION_AGE: Duration = Duration::from_secs(1);
 
 /// Size in bytes at which a reply accepts no more records. The reply then still fits into a frame,
 /// even if its last record has the maximum size.
@@ -54,7 +54,7 @@ impl LastConfirmation {
     /// Whether the node knows every agreement that was on the ledger one second ago. Only then may
     /// it deliver records.
     pub fn is_recent(&self, now: Duration) -> bool {
-        let is_fresh = |confirmed_at| now.saturating_sub(confirmed_at) < MAX_AGE;
+        let is_fresh = |confirmed_at| now.saturating_sub(confirmed_at) < MAX_CONFIRMATION_AGE;
         self.0.is_some_and(is_fresh)
     }
 }
@@ -88,7 +88,7 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     ) -> Result<Delivery, L::Error> {
         // Accept only error codes: text of unlimited length could fill this node's disk.
         let has_valid_code =
-            |ack: &DeliveryAck| ack.fault.as_ref().is_none_or(|it| is_code(it.as_bytes()));
+            |ack: &DeliveryAck| ack.fault.as_ref().is_none_or(|code| is_code(code.as_bytes()));
         let acks = request.receipts.into_iter().filter(has_valid_code).collect();
         let unmatched_acks = self.store.record_acks((member, node), acks, self.now_ms)?;
         let mut delivery =
@@ -134,9 +134,9 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     }
 
     /// Builds log entries for acknowledged records that this node did not deliver. Either another
-    /// node of the owner delivered them, or the receiver inherited them with its predecessor's
-    /// vault. Skips records that the receiver is not currently entitled to, so that it cannot fill
-    /// this node's disk.
+    /// node of the owner delivered them, or the receiver inherited them with the vault of a node
+    /// that it replaced. Skips records that the receiver is not currently entitled to, so that it
+    /// cannot fill this node's disk.
     fn entries_for_acks(
         &self,
         (member, node): (&MemberId, NodeId),
@@ -182,8 +182,8 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         Ok(self.deliverable(self.member, member, requested)?.map(|(_, grant)| grant))
     }
 
-    /// Returns the part of a record that `receiver` gets under `share`, regardless of its size.
-    /// Without a share, returns the whole record.
+    /// Returns the part of a record that `receiver` gets under `share`, the agreement's terms for
+    /// this record type. No size limit applies. Without a share, returns the whole record.
     ///
     /// # Errors
     /// Any error of the store.
@@ -196,11 +196,13 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         let not_held = || Ok(RecordReply::Nothing(NOT_HELD.into()));
         let Some(entry) = self.store.get(&requested.commitment)? else { return not_held() };
         let Opening::Secret(secret) = entry.opening else { return not_held() };
-        // Parse the document only if fields are withheld, or if it might contain a reserved field
-        // (`LINK` or `FILE_NAME`). A text search is enough to decide that, because JSON writes a
-        // field name either literally or with `\u` escapes.
-        let may_have_reserved_field =
-            [LINK, FILE_NAME, "\\u"].iter().any(|it| entry.text.contains(it.trim_matches('/')));
+        // Parse the document only if fields are withheld, or if it might contain a reserved field,
+        // which is hidden whatever the agreement says (`LINK` or `FILE_NAME`). A text search is
+        // enough to decide that, because JSON writes a field name either literally or with `\u`
+        // escapes.
+        let may_have_reserved_field = [LINK, FILE_NAME, "\\u"]
+            .iter()
+            .any(|pattern| entry.text.contains(pattern.trim_matches('/')));
         let Some(share) =
             share.filter(|share| may_have_reserved_field || !share.withheld.is_empty())
         else {
@@ -208,24 +210,29 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         };
         let record = Record::read(requested.record_type, entry.schema, &entry.text)
             .map_err(|_| VaultError::Damaged(requested.commitment))?;
-        let links_to_other_member =
-            |it: &Field| it.pointer == LINKED_MEMBER && it.value != Value::Text(receiver.into());
+        let links_to_other_member = |field: &Field| {
+            field.pointer == LINKED_MEMBER && field.value != Value::Text(receiver.into())
+        };
         let hides_link = record.fields().iter().any(links_to_other_member);
         // Reserved fields are not listed as withheld. No agreement discloses them, so the receiver
         // must not request them again.
-        let is_reserved = |it: &str| it == FILE_NAME || (hides_link && it.starts_with(LINK));
+        let is_reserved =
+            |pointer: &str| pointer == FILE_NAME || (hides_link && pointer.starts_with(LINK));
         if share.withheld.is_empty() && !record.fields().iter().any(|it| is_reserved(&it.pointer)) {
             return Ok(RecordReply::Whole { text: entry.text, secret });
         }
         let hides_annotators = share.withholds(ANNOTATOR);
-        let is_answer_author = |it: &str| it.starts_with("/answers/") && it.ends_with("/author");
-        let is_hidden = |it: &str| {
-            share.withholds(it) || is_reserved(it) || (hides_annotators && is_answer_author(it))
+        let is_answer_author =
+            |pointer: &str| pointer.starts_with("/answers/") && pointer.ends_with("/author");
+        let is_hidden = |pointer: &str| {
+            share.withholds(pointer)
+                || is_reserved(pointer)
+                || (hides_annotators && is_answer_author(pointer))
         };
-        let shown = record.show(&Secret::new(secret), |it| !is_hidden(&it.pointer));
-        if shown.fields.is_empty() {
+        let disclosure = record.show(&Secret::new(secret), |it| !is_hidden(&it.pointer));
+        if disclosure.fields.is_empty() {
             return not_held();
         }
-        Ok(RecordReply::Part { shown, withheld: share.withheld.clone() })
+        Ok(RecordReply::Part { shown: disclosure, withheld: share.withheld.clone() })
     }
 }

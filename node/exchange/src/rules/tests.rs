@@ -45,7 +45,7 @@ impl Ledger for TestLedger {
 }
 
 impl TestLedger {
-    fn agree(&mut self, withheld: &[&str]) {
+    fn add_agreement(&mut self, withheld: &[&str]) {
         let withheld = withheld.iter().map(|it| (*it).to_owned()).collect();
         let share = Share {
             record_type: TYPE,
@@ -74,13 +74,13 @@ impl TestLedger {
     }
 
     /// `uy` files another version of its only record.
-    fn file(&mut self, store: &MemoryStore, text: &str) -> VersionRef {
+    fn file_version(&mut self, store: &MemoryStore, text: &str) -> VersionRef {
         let id = RecordId([1; 16]);
         let secret = [7; 32];
         let record = Record::read(TYPE, SCHEMA, text).unwrap();
         let commitment = record.commit(&Secret::new(secret));
-        let wanted = VersionRef { record_type: TYPE, id, commitment };
-        store.put(entry(&wanted, Opening::Secret(secret), text));
+        let version_ref = VersionRef { record_type: TYPE, id, commitment };
+        store.put(entry(&version_ref, Opening::Secret(secret), text));
         self.versions.push(Version {
             member: "uy".into(),
             id,
@@ -94,16 +94,16 @@ impl TestLedger {
             withdrawn: None,
             approved_by: None,
         });
-        wanted
+        version_ref
     }
 }
 
-fn entry(wanted: &VersionRef, opening: Opening, text: &str) -> Entry {
+fn entry(version_ref: &VersionRef, opening: Opening, text: &str) -> Entry {
     Entry {
-        commitment: wanted.commitment,
+        commitment: version_ref.commitment,
         kind: TYPE.name().into(),
         member: "uy".into(),
-        id: wanted.id,
+        id: version_ref.id,
         opening,
         schema: SCHEMA,
         text: text.into(),
@@ -115,14 +115,16 @@ fn entry(wanted: &VersionRef, opening: Opening, text: &str) -> Entry {
     }
 }
 
-fn read(
-    wanted: &VersionRef,
+fn to_entry(
+    version_ref: &VersionRef,
     _: &Version<()>,
     verified: VerifiedContent,
 ) -> Result<Entry, &'static str> {
     Ok(match verified {
-        VerifiedContent::Whole { text, secret } => entry(wanted, Opening::Secret(secret), &text),
-        VerifiedContent::Part(part) => entry(wanted, Opening::Part(part), ""),
+        VerifiedContent::Whole { text, secret } => {
+            entry(version_ref, Opening::Secret(secret), &text)
+        }
+        VerifiedContent::Part(part) => entry(version_ref, Opening::Part(part), ""),
     })
 }
 
@@ -141,131 +143,134 @@ fn request(records: Vec<VersionRef>, br: &MemoryStore) -> FetchRequest {
     FetchRequest { records, receipts, height: 0 }
 }
 
-/// Runs one request from node 2 of `br` to `uy`. The sender decides by the ledger `state`, and the
-/// receiver checks the reply against the ledger `later`.
+/// Runs one request from node 2 of `br` to `uy`. The sender decides by `sender_ledger`, and the
+/// receiver checks the reply against `receiver_ledger`.
 fn transfer(
     records: Vec<VersionRef>,
-    (state, later): (&TestLedger, &TestLedger),
+    (sender_ledger, receiver_ledger): (&TestLedger, &TestLedger),
     (uy, br): (&MemoryStore, &MemoryStore),
 ) -> ReceiveOutcome {
     let members = ["uy", "br"].map(String::from);
     let mut round = FetchRound::new(request(records, br));
-    let sender = rules(&members[0], state, uy);
+    let sender = rules(&members[0], sender_ledger, uy);
     let delivery = sender.deliver((&members[1], 2), round.next_request(), true).unwrap();
     round.add_reply(Some(delivery.replies));
-    rules(&members[1], later, br).receive(&members[0], round.end().unwrap(), read).unwrap()
+    rules(&members[1], receiver_ledger, br)
+        .receive(&members[0], round.end().unwrap(), to_entry)
+        .unwrap()
 }
 
 #[test]
 fn each_received_version_is_acknowledged_to_the_owner() {
-    let mut state = TestLedger::default();
+    let mut ledger = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
-    state.agree(&[]);
+    ledger.add_agreement(&[]);
     for text in [r#"{"a":1}"#, r#"{"a":2}"#] {
-        let wanted = state.file(&uy, text);
+        let version_ref = ledger.file_version(&uy, text);
         // The request for the second version carries the acknowledgement of the first.
-        let taken = transfer(vec![wanted], (&state, &state), (&uy, &br));
-        assert_eq!(taken.checked, [DeliveryAck { record: wanted, fault: None }]);
-        assert_eq!(br.receipts(&"uy".into(), 9).unwrap(), taken.checked);
-        assert_eq!(taken.pending_acks, Some(taken.checked));
+        let outcome = transfer(vec![version_ref], (&ledger, &ledger), (&uy, &br));
+        assert_eq!(outcome.checked, [DeliveryAck { record: version_ref, fault: None }]);
+        assert_eq!(br.receipts(&"uy".into(), 9).unwrap(), outcome.checked);
+        assert_eq!(outcome.pending_acks, Some(outcome.checked));
     }
-    transfer(Vec::new(), (&state, &state), (&uy, &br));
+    transfer(Vec::new(), (&ledger, &ledger), (&uy, &br));
     let holders = uy.holders(TYPE, &RecordId([1; 16]));
     assert!(holders.len() == 1 && holders[0].is_verified(), "{holders:?}");
 }
 
 #[test]
 fn another_owner_node_records_an_ack_only_under_an_agreement() {
-    let mut state = TestLedger::default();
+    let mut ledger = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
-    state.agree(&[]);
-    let wanted = state.file(&uy, r#"{"a":1}"#);
-    transfer(vec![wanted], (&state, &state), (&uy, &br));
+    ledger.add_agreement(&[]);
+    let version_ref = ledger.file_version(&uy, r#"{"a":1}"#);
+    transfer(vec![version_ref], (&ledger, &ledger), (&uy, &br));
     let uy_member = "uy".into();
     let br_member = "br".into();
-    let holders_after_acks = |state: &TestLedger| {
-        let second = MemoryStore::default();
-        let rules = rules(&uy_member, state, &second);
+    let holders_after_acks = |ledger: &TestLedger| {
+        let other_node_store = MemoryStore::default();
+        let rules = rules(&uy_member, ledger, &other_node_store);
         let delivery = rules.deliver((&br_member, 2), request(Vec::new(), &br), true).unwrap();
         assert_eq!(delivery.records, 0);
-        second.holders(TYPE, &wanted.id)
+        other_node_store.holders(TYPE, &version_ref.id)
     };
-    let holders = holders_after_acks(&state);
+    let holders = holders_after_acks(&ledger);
     assert!(holders.len() == 1 && holders[0].is_verified(), "{holders:?}");
-    state.agreements.clear();
-    assert_eq!(holders_after_acks(&state), []);
+    ledger.agreements.clear();
+    assert_eq!(holders_after_acks(&ledger), []);
 }
 
 #[test]
 fn an_ack_stays_pending_until_every_owner_node_replies() {
-    let mut state = TestLedger::default();
+    let mut ledger = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
-    state.agree(&[]);
-    let wanted = state.file(&uy, r#"{"a":1}"#);
-    transfer(vec![wanted], (&state, &state), (&uy, &br));
+    ledger.add_agreement(&[]);
+    let version_ref = ledger.file_version(&uy, r#"{"a":1}"#);
+    transfer(vec![version_ref], (&ledger, &ledger), (&uy, &br));
     let owner = String::from("uy");
     let member = String::from("br");
     let mut round = FetchRound::new(request(Vec::new(), &br));
     round.add_reply(Some(Vec::new()));
     round.add_reply(None);
-    let taken = rules(&member, &state, &br).receive(&owner, round.end().unwrap(), read).unwrap();
-    assert_eq!((taken.pending_acks, br.receipts(&owner, 9).unwrap().len()), (None, 1));
+    let outcome =
+        rules(&member, &ledger, &br).receive(&owner, round.end().unwrap(), to_entry).unwrap();
+    assert_eq!((outcome.pending_acks, br.receipts(&owner, 9).unwrap().len()), (None, 1));
 }
 
 #[test]
 fn fields_that_become_shared_during_a_transfer_are_fetched() {
-    let mut state = TestLedger::default();
+    let mut ledger = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
-    state.agree(&["/a"]);
-    let wanted = state.file(&uy, r#"{"a":1,"b":2}"#);
-    let mut later =
-        TestLedger { agreements: state.agreements.clone(), versions: state.versions.clone() };
-    later.agree(&[]);
-    transfer(vec![wanted], (&state, &later), (&uy, &br));
-    let due = |ledger: &TestLedger| {
-        rules(&"br".into(), ledger, &br).required_action(TYPE, &state.versions[0]).unwrap()
+    ledger.add_agreement(&["/a"]);
+    let version_ref = ledger.file_version(&uy, r#"{"a":1,"b":2}"#);
+    let mut later_ledger =
+        TestLedger { agreements: ledger.agreements.clone(), versions: ledger.versions.clone() };
+    later_ledger.add_agreement(&[]);
+    transfer(vec![version_ref], (&ledger, &later_ledger), (&uy, &br));
+    let required_action = |ledger: &TestLedger| {
+        rules(&"br".into(), ledger, &br).required_action(TYPE, &ledger.versions[0]).unwrap()
     };
     assert_eq!(
-        (due(&state), due(&later)),
-        (RequiredAction::Nothing, RequiredAction::Fetch(wanted))
+        (required_action(&ledger), required_action(&later_ledger)),
+        (RequiredAction::Nothing, RequiredAction::Fetch(version_ref))
     );
-    transfer(vec![wanted], (&later, &later), (&uy, &br));
-    assert_eq!(due(&later), RequiredAction::Nothing);
+    transfer(vec![version_ref], (&later_ledger, &later_ledger), (&uy, &br));
+    assert_eq!(required_action(&later_ledger), RequiredAction::Nothing);
 }
 
 #[test]
 fn a_record_is_dropped_if_its_agreement_is_suspended_during_the_transfer() {
-    let mut state = TestLedger::default();
+    let mut ledger = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
-    state.agree(&[]);
-    let wanted = state.file(&uy, r#"{"a":1}"#);
-    let mut later =
-        TestLedger { agreements: state.agreements.clone(), versions: state.versions.clone() };
-    later.agreements[0].parties[1].suspended_ms = Some(2);
-    let taken = transfer(vec![wanted], (&state, &later), (&uy, &br));
-    assert_eq!((taken.checked, taken.done), (Vec::new(), vec![wanted]));
-    assert!(br.get(&wanted.commitment).unwrap().is_none());
+    ledger.add_agreement(&[]);
+    let version_ref = ledger.file_version(&uy, r#"{"a":1}"#);
+    let mut later_ledger =
+        TestLedger { agreements: ledger.agreements.clone(), versions: ledger.versions.clone() };
+    later_ledger.agreements[0].parties[1].suspended_ms = Some(2);
+    let outcome = transfer(vec![version_ref], (&ledger, &later_ledger), (&uy, &br));
+    assert_eq!((outcome.checked, outcome.done), (Vec::new(), vec![version_ref]));
+    assert!(br.get(&version_ref.commitment).unwrap().is_none());
 }
 
 #[test]
 fn records_over_the_reply_size_or_the_quota_are_deferred() {
-    let mut state = TestLedger::default();
+    let mut ledger = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
-    state.agree(&[]);
-    let long =
+    ledger.add_agreement(&[]);
+    let large_document =
         format!("{{\"a\":[{}1]}}", r#""0123456789012345678901234567890123456789","#.repeat(14_000));
-    let wanted = state.file(&uy, &long);
+    let version_ref = ledger.file_version(&uy, &large_document);
     let uy_member = "uy".into();
     let br_member = "br".into();
     let deliver = |within_quota| {
-        let rules = rules(&uy_member, &state, &uy);
-        rules.deliver((&br_member, 2), request(vec![wanted; 2], &br), within_quota).unwrap()
+        let rules = rules(&uy_member, &ledger, &uy);
+        rules.deliver((&br_member, 2), request(vec![version_ref; 2], &br), within_quota).unwrap()
     };
     let delivery = deliver(true);
     assert!(
@@ -279,16 +284,17 @@ fn records_over_the_reply_size_or_the_quota_are_deferred() {
 
 #[test]
 fn a_record_that_cannot_be_read_does_not_stop_the_others() {
-    let mut state = TestLedger::default();
+    let mut ledger = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
-    state.agree(&["/a"]);
-    let wanted = state.file(&uy, r#"{"a":1,"b":2}"#);
-    uy.put(entry(&wanted, Opening::Secret([7; 32]), "{"));
+    ledger.add_agreement(&["/a"]);
+    let version_ref = ledger.file_version(&uy, r#"{"a":1,"b":2}"#);
+    uy.put(entry(&version_ref, Opening::Secret([7; 32]), "{"));
     let uy_member = "uy".into();
     let br_member = "br".into();
-    let rules = rules(&uy_member, &state, &uy);
-    let delivery = rules.deliver((&br_member, 2), request(vec![wanted; 2], &br), true).unwrap();
+    let rules = rules(&uy_member, &ledger, &uy);
+    let delivery =
+        rules.deliver((&br_member, 2), request(vec![version_ref; 2], &br), true).unwrap();
     let not_held = |it: &RecordReply| matches!(it, RecordReply::Nothing(code) if code == NOT_HELD);
     assert!(delivery.replies.len() == 2 && delivery.replies.iter().all(not_held));
     assert_eq!((delivery.records, delivery.unreadable.len()), (0, 2));
@@ -296,38 +302,39 @@ fn a_record_that_cannot_be_read_does_not_stop_the_others() {
 
 #[test]
 fn only_valid_error_codes_of_acks_are_stored() {
-    let mut state = TestLedger::default();
+    let mut ledger = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
-    state.agree(&[]);
-    let wanted = state.file(&uy, r#"{"a":1}"#);
-    transfer(vec![wanted], (&state, &state), (&uy, &br));
+    ledger.add_agreement(&[]);
+    let version_ref = ledger.file_version(&uy, r#"{"a":1}"#);
+    transfer(vec![version_ref], (&ledger, &ledger), (&uy, &br));
     let uy_member = "uy".into();
     let br_member = "br".into();
-    let stored = |fault: &str| {
-        let receipts = vec![DeliveryAck { record: wanted, fault: Some(fault.into()) }];
+    let stored_error_code = |fault: &str| {
+        let receipts = vec![DeliveryAck { record: version_ref, fault: Some(fault.into()) }];
         let request = FetchRequest { records: Vec::new(), receipts, height: 0 };
-        rules(&uy_member, &state, &uy).deliver((&br_member, 2), request, true).unwrap();
-        uy.holders(TYPE, &wanted.id).remove(0).answer.and_then(|it| it.fault)
+        rules(&uy_member, &ledger, &uy).deliver((&br_member, 2), request, true).unwrap();
+        uy.holders(TYPE, &version_ref.id).remove(0).answer.and_then(|it| it.fault)
     };
-    assert_eq!(stored(&"It was in the mail. ".repeat(9)), None);
-    assert_eq!(stored("invalid-record").as_deref(), Some("invalid-record"));
+    assert_eq!(stored_error_code(&"It was in the mail. ".repeat(9)), None);
+    assert_eq!(stored_error_code("invalid-record").as_deref(), Some("invalid-record"));
 }
 
 #[test]
 fn a_shortened_retention_period_erases_the_copy() {
-    let mut state = TestLedger::default();
+    let mut ledger = TestLedger::default();
     let uy = MemoryStore::default();
     let br = MemoryStore::default();
-    state.agree(&[]);
-    let wanted = state.file(&uy, r#"{"a":1}"#);
-    transfer(vec![wanted], (&state, &state), (&uy, &br));
-    state.agree(&[]);
-    let terms = &mut state.agreements[1].terms;
+    ledger.add_agreement(&[]);
+    let version_ref = ledger.file_version(&uy, r#"{"a":1}"#);
+    transfer(vec![version_ref], (&ledger, &ledger), (&uy, &br));
+    ledger.add_agreement(&[]);
+    let terms = &mut ledger.agreements[1].terms;
     terms.keep_days = Some(1);
     terms.replaces = Some("a0".into());
-    let due = rules(&"br".into(), &state, &br).required_action(TYPE, &state.versions[0]).unwrap();
-    assert_eq!(due, RequiredAction::Destroy);
+    let required_action =
+        rules(&"br".into(), &ledger, &br).required_action(TYPE, &ledger.versions[0]).unwrap();
+    assert_eq!(required_action, RequiredAction::Destroy);
 }
 
 /// The vault and the in-memory store keep the same delivery bookkeeping.
@@ -336,11 +343,14 @@ fn the_vault_and_the_memory_store_record_deliveries_alike() {
     let directory = tempdir().unwrap();
     let vault = Vault::open(directory.path(), &[7; 32]).unwrap();
     let memory = MemoryStore::default();
-    keeps_what_is_noted(&vault, |id| vault.holders(TYPE, id).unwrap());
-    keeps_what_is_noted(&memory, |id| memory.holders(TYPE, id));
+    check_delivery_bookkeeping(&vault, |id| vault.holders(TYPE, id).unwrap());
+    check_delivery_bookkeeping(&memory, |id| memory.holders(TYPE, id));
 }
 
-fn keeps_what_is_noted(store: &impl Store, holders: impl Fn(&RecordId) -> Vec<DeliveryEntry>) {
+fn check_delivery_bookkeeping(
+    store: &impl Store,
+    holders: impl Fn(&RecordId) -> Vec<DeliveryEntry>,
+) {
     let owner = "uy".to_owned();
     let member = "br".to_owned();
     let version = |number| {
@@ -348,7 +358,7 @@ fn keeps_what_is_noted(store: &impl Store, holders: impl Fn(&RecordId) -> Vec<De
         let commitment = Hash([number; 32]);
         VersionRef { record_type: TYPE, id, commitment }
     };
-    let release = |record| DeliveryEntry {
+    let delivery = |record| DeliveryEntry {
         record,
         member: member.clone(),
         agreement: "a".into(),
@@ -356,65 +366,73 @@ fn keeps_what_is_noted(store: &impl Store, holders: impl Fn(&RecordId) -> Vec<De
         answer: None,
         node: 2,
     };
-    let receipt = |record| DeliveryAck { record, fault: None };
-    let answers = || -> Vec<Option<ReceivedAck>> {
+    let ack = |record| DeliveryAck { record, fault: None };
+    let received_acks = || -> Vec<Option<ReceivedAck>> {
         holders(&version(1).id).into_iter().map(|it| it.answer).collect()
     };
-    let said = |record| store.record_acks((&member, 2), vec![receipt(record)], 5).unwrap();
+    let acknowledge = |record| store.record_acks((&member, 2), vec![ack(record)], 5).unwrap();
 
-    store.record_deliveries(&[release(version(1))]).unwrap();
-    assert_eq!(said(version(2)), [receipt(version(2))], "of another version");
-    assert_eq!(answers(), [None]);
-    said(version(1));
-    store.record_deliveries(&[release(version(1))]).unwrap();
+    store.record_deliveries(&[delivery(version(1))]).unwrap();
     assert_eq!(
-        answers(),
-        [Some(ReceivedAck { fault: None, received_ms: 5 })],
-        "the same, given again"
+        acknowledge(version(2)),
+        [ack(version(2))],
+        "an ack of another version matches no delivery"
     );
-    store.record_deliveries(&[release(version(2))]).unwrap();
-    assert_eq!(answers(), [None]);
+    assert_eq!(received_acks(), [None]);
+    acknowledge(version(1));
+    store.record_deliveries(&[delivery(version(1))]).unwrap();
+    assert_eq!(
+        received_acks(),
+        [Some(ReceivedAck { fault: None, received_ms: 5 })],
+        "a repeated delivery of the same version keeps its ack"
+    );
+    store.record_deliveries(&[delivery(version(2))]).unwrap();
+    assert_eq!(received_acks(), [None]);
 
     let part =
         Entry { withheld: vec!["/a".into()], ..entry(&version(1), Opening::Secret([1; 32]), "") };
     assert_eq!(store.withheld_if_stored(&version(1).commitment).unwrap(), None);
-    store.store_received(&owner, std::slice::from_ref(&part), &[receipt(version(1))], 5).unwrap();
+    store.store_received(&owner, std::slice::from_ref(&part), &[ack(version(1))], 5).unwrap();
     assert_eq!(
         store.withheld_if_stored(&version(1).commitment).unwrap(),
         Some(part.withheld.clone())
     );
     assert_eq!(store.get(&version(1).commitment).unwrap(), Some(part));
-    store.store_received(&owner, &[], &[receipt(version(2))], 5).unwrap();
-    assert_eq!(store.receipts(&owner, 9).unwrap(), [receipt(version(2))], "one of each record");
-    store.remove_acks(&owner, &[receipt(version(2))]).unwrap();
+    store.store_received(&owner, &[], &[ack(version(2))], 5).unwrap();
+    assert_eq!(
+        store.receipts(&owner, 9).unwrap(),
+        [ack(version(2))],
+        "only the newest ack of a record is pending"
+    );
+    store.remove_acks(&owner, &[ack(version(2))]).unwrap();
     assert_eq!(store.receipts(&owner, 9).unwrap(), []);
 }
 
 #[test]
 fn only_the_owner_can_reclaim_a_copy_and_only_if_complete_and_not_erased() {
     for withheld in [&[][..], &["/b"]] {
-        let mut state = TestLedger::default();
+        let mut ledger = TestLedger::default();
         let uy = MemoryStore::default();
         let br = MemoryStore::default();
-        state.agree(withheld);
-        let record = state.file(&uy, r#"{"a":1,"b":2}"#);
-        transfer(vec![record], (&state, &state), (&uy, &br));
-        let back = |state: &TestLedger, to: &str, with_content| {
+        ledger.add_agreement(withheld);
+        let record = ledger.file_version(&uy, r#"{"a":1,"b":2}"#);
+        transfer(vec![record], (&ledger, &ledger), (&uy, &br));
+        let reclaim = |ledger: &TestLedger, to: &str, with_content| {
             let asked = [Reclaim { record, with_content }];
-            rules(&"br".into(), state, &br).return_copies(&to.into(), &asked).unwrap().remove(0)
+            rules(&"br".into(), ledger, &br).return_copies(&to.into(), &asked).unwrap().remove(0)
         };
-        state.agreements.clear();
+        ledger.agreements.clear();
         assert_eq!(
-            back(&state, "uy", true).verified(&record, &SCHEMA).is_some(),
+            reclaim(&ledger, "uy", true).verified(&record, &SCHEMA).is_some(),
             withheld.is_empty()
         );
         let other = VersionRef { commitment: Hash::ZERO, ..record };
-        assert!(back(&state, "uy", true).verified(&other, &SCHEMA).is_none());
-        assert_eq!(back(&state, "uy", false), ReclaimReply::Held);
+        assert!(reclaim(&ledger, "uy", true).verified(&other, &SCHEMA).is_none());
+        assert_eq!(reclaim(&ledger, "uy", false), ReclaimReply::Held);
         // Any member can notarize another member's id and commitment.
-        state.versions.push(Version { member: "pe".into(), ..state.versions[0].clone() });
-        assert_eq!(back(&state, "pe", true), ReclaimReply::Absent);
-        state.versions[0].withdrawn = Some(precinto_protocol::records::WithdrawalReason::Rights);
-        assert_eq!(back(&state, "uy", true), ReclaimReply::Held);
+        ledger.versions.push(Version { member: "pe".into(), ..ledger.versions[0].clone() });
+        assert_eq!(reclaim(&ledger, "pe", true), ReclaimReply::Absent);
+        ledger.versions[0].withdrawn = Some(precinto_protocol::records::WithdrawalReason::Rights);
+        assert_eq!(reclaim(&ledger, "uy", true), ReclaimReply::Held);
     }
 }

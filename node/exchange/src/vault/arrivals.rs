@@ -70,8 +70,8 @@ impl Vault {
         arrived_ms: u64,
         batch: &mut WriteBatch,
     ) -> ArrivalGuard<'_> {
-        let last = self.last_arrival.lock();
-        let mut number = *last;
+        let counter = self.last_arrival.lock();
+        let mut number = *counter;
         for record in records {
             number += 1;
             let arrival = Arrival { number, owner: owner.clone(), record: *record, arrived_ms };
@@ -81,20 +81,20 @@ impl Vault {
                 batch.delete_cf(table, evicted_number.to_be_bytes());
             }
         }
-        ArrivalGuard { last, number }
+        ArrivalGuard { counter, new_value: number }
     }
 }
 
 /// The lock on the arrival counter, with the value that the counter takes once the batch is
 /// written. Returned by [`Vault::log_arrivals`].
 pub(super) struct ArrivalGuard<'v> {
-    last: MutexGuard<'v, u64>,
-    number: u64,
+    counter: MutexGuard<'v, u64>,
+    new_value: u64,
 }
 
 impl ArrivalGuard<'_> {
     /// Advances the arrival counter and releases the lock. Call this once the batch is on disk.
     pub(super) fn commit(mut self) {
-        *self.last = self.number;
+        *self.counter = self.new_value;
     }
 }

@@ -1,4 +1,5 @@
-//! Bulk reads, which use a single iterator over the wrapped keys for many records.
+//! Bulk reads, which share one database iterator among many records. The iterator reads the table
+//! `KEYS`, which maps each record's commitment to its wrapped encryption key.
 
 use precinto_protocol::hash::Hash;
 use rocksdb::{
@@ -25,11 +26,11 @@ impl Vault {
     /// Returns the records at the positions that [`Vault::positions`] found, in order. A record
     /// that cannot be read yields the error of [`Vault::get`].
     pub fn entries_at(&self, positions: &[IndexPosition]) -> Vec<Result<Entry, VaultError>> {
-        let uncached = uncached();
-        let mut keys = self.db.raw_iterator_cf(self.table(KEYS));
+        let options = uncached();
+        let mut wrapped_keys = self.db.raw_iterator_cf(self.table(KEYS));
         let mut entries = Vec::with_capacity(positions.len());
         for position in positions {
-            if let Some(entry) = self.only_entry_at(position, &mut keys, &uncached) {
+            if let Some(entry) = self.only_entry_at(position, &mut wrapped_keys, &options) {
                 entries.push(Ok(entry));
                 continue;
             }
@@ -50,21 +51,22 @@ impl Vault {
     fn only_entry_at(
         &self,
         IndexPosition { head, .. }: &IndexPosition,
-        keys: &mut DBRawIterator<'_>,
+        wrapped_keys: &mut DBRawIterator<'_>,
         options: &ReadOptions,
     ) -> Option<Entry> {
-        keys.seek(head);
+        wrapped_keys.seek(head);
         let entry = {
-            let (name, wrapped) = keys.item().filter(|(name, _)| name.starts_with(head))?;
-            let key = self.ring.read().unwrap(name, wrapped)?;
+            let (row_key, wrapped_key) =
+                wrapped_keys.item().filter(|(row_key, _)| row_key.starts_with(head))?;
+            let record_key = self.ring.read().unwrap(row_key, wrapped_key)?;
             // Bypass the iterator's snapshot, so that a record erased meanwhile is not returned.
             let encrypted =
-                self.db.get_pinned_cf_opt(self.table(RECORDS), name, options).ok()??;
-            Entry::unpack(&Cipher::new(&key).decrypt(name, &encrypted)?)?
+                self.db.get_pinned_cf_opt(self.table(RECORDS), row_key, options).ok()??;
+            Entry::unpack(&Cipher::new(&record_key).decrypt(row_key, &encrypted)?)?
         };
-        keys.next();
-        keys.status().ok()?;
-        keys.key().is_none_or(|name| !name.starts_with(head)).then_some(entry)
+        wrapped_keys.next();
+        wrapped_keys.status().ok()?;
+        wrapped_keys.key().is_none_or(|row_key| !row_key.starts_with(head)).then_some(entry)
     }
 
     /// Returns how many of the commitments [`Vault::has`] would find.
@@ -73,23 +75,23 @@ impl Vault {
     /// [`VaultError::Storage`].
     pub fn count_stored(&self, mut commitments: Vec<Hash>) -> Result<usize, VaultError> {
         commitments.sort_unstable();
-        let mut keys = self.db.raw_iterator_cf(self.table(KEYS));
-        keys.seek_to_first();
+        let mut wrapped_keys = self.db.raw_iterator_cf(self.table(KEYS));
+        wrapped_keys.seek_to_first();
         let mut count = 0;
         for commitment in &commitments {
-            let name = commitment.as_bytes().as_slice();
+            let row_key = commitment.as_bytes().as_slice();
             let mut steps = 0;
-            while keys.key().is_some_and(|key| key < name) {
+            while wrapped_keys.key().is_some_and(|key| key < row_key) {
                 steps += 1;
                 if steps > STEPS_PER_SEEK {
-                    keys.seek(name);
+                    wrapped_keys.seek(row_key);
                 } else {
-                    keys.next();
+                    wrapped_keys.next();
                 }
             }
-            count += usize::from(keys.key() == Some(name));
+            count += usize::from(wrapped_keys.key() == Some(row_key));
         }
-        keys.status()?;
+        wrapped_keys.status()?;
         Ok(count)
     }
 }

@@ -64,22 +64,22 @@ fn ensure(condition: bool, kind: DefectKind, detail: &str) -> Result<(), RowDefe
 impl Vault {
     /// Reads every row and every file, and reports each defect. Returns the number of rows read.
     pub fn check(&self, mut report: impl FnMut(Defect)) -> u64 {
-        let mut rows = 0;
+        let mut row_count = 0;
         for table in TABLES {
             for row in self.db.iterator_cf(self.table(table), IteratorMode::Start) {
-                let (key, checked) = match row {
+                let (key, result) = match row {
                     Ok((key, value)) => (key.to_vec(), self.check_row(table, &key, &value)),
                     Err(error) => {
                         (Vec::new(), Err(RowDefect(DefectKind::Unreadable, error.into())))
                     }
                 };
-                rows += 1;
-                if let Err(RowDefect(kind, detail)) = checked {
+                row_count += 1;
+                if let Err(RowDefect(kind, detail)) = result {
                     report(Defect { kind, table, key, detail });
                 }
             }
         }
-        rows
+        row_count
     }
 
     fn check_row(&self, table: &'static str, key: &[u8], value: &[u8]) -> Result<(), RowDefect> {
@@ -95,11 +95,14 @@ impl Vault {
             FILES => return self.check_file(&hash()?),
             TERMS => index::position(key).map(drop),
             EXPIRIES => require_valid_key(parse_expiry_key(key).is_some()),
+            // The key is a file's digest followed by a record's commitment.
             REFERENCES => require_valid_key(key.len() == 64),
             DELIVERIES => decode::<DeliveryEntry>(table, value).map(drop),
             PENDING_ACKS => decode::<DeliveryAck>(table, value).map(drop),
             DESTROYED => decode::<(RecordRef, Option<u64>)>(table, value).map(drop),
             READS => decode::<UnreportedReads>(table, value).map(drop),
+            // A key of 8 bytes is the end time of a period, and its value is the root hash of that
+            // period. A longer key holds the access report for one owner.
             REPORTS if key.len() == 8 => decode::<Hash>(table, value).map(drop),
             REPORTS => decode::<ToldList>(table, value).map(drop),
             REPORT_PROGRESS => decode::<ReportProgress>(table, value).map(drop),
@@ -123,11 +126,11 @@ impl Vault {
             DefectKind::Damaged,
             &format!("{name} does not match its commitment"),
         )?;
-        let tokens = self.index_keys(&entry).map(|key| (TERMS, key));
+        let index_rows = self.index_keys(&entry).map(|key| (TERMS, key));
         let files = entry.files.iter().map(|file| (REFERENCES, reference(file, commitment)));
         let expiries =
             entry.keep_until_ms.map(|end_ms| (EXPIRIES, super::expiry_key(end_ms, commitment)));
-        for (table, key) in tokens.chain(files).chain(expiries) {
+        for (table, key) in index_rows.chain(files).chain(expiries) {
             if !self.contains(table, &key)? {
                 let detail = format!("the table {table} is missing an entry for {name}");
                 return Err(RowDefect(DefectKind::Unindexed, detail));

@@ -67,11 +67,11 @@ impl Vault {
         let path = directory.join("LOCK");
         let is_new = !path.exists();
         let file = File::options().write(true).create(true).truncate(false).open(path)?;
-        let owner = fs::metadata(directory)?.uid();
-        if is_new && file.metadata()?.uid() != owner {
+        let directory_uid = fs::metadata(directory)?.uid();
+        if is_new && file.metadata()?.uid() != directory_uid {
             // The caller is root. Hand the file to the directory's owner, so that the node can open
             // it later.
-            fchown(&file, Some(owner), None)?;
+            fchown(&file, Some(directory_uid), None)?;
         }
         match fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive) {
             Ok(()) => Ok(Some(file)),

@@ -17,8 +17,8 @@ use rustix::fs::statvfs;
 use super::{DELIVERIES, KEYS, PARTS, RECORDS, TABLES, TERMS, VaultError};
 
 /// Free disk space that must remain before a write starts, in bytes. It is far more than any write
-/// needs. A node stops accepting records at a higher threshold, so it can then still write its
-/// bookkeeping.
+/// needs. A node stops accepting records while more space than this is free, so the vault can still
+/// write its bookkeeping afterwards.
 const MIN_FREE_BYTES: u64 = 32 * 1024 * 1024;
 
 /// Limit on unflushed writes, over all tables. Keys are random, so each compaction of new files
@@ -30,7 +30,7 @@ const WRITE_BUFFER_BYTES: usize = 48 * 1024 * 1024;
 const LEVEL_ZERO_FILES: i32 = 8;
 
 /// Maximum number of open files. RocksDB reopens others on demand.
-const OPEN_FILES: i32 = 256;
+const MAX_OPEN_FILES: i32 = 256;
 
 /// Size of the Bloom filters for tables keyed by commitment or id. It gives about 1% false
 /// positives.
@@ -39,7 +39,8 @@ const BLOOM_BITS_PER_KEY: f64 = 10.0;
 /// The vault's RocksDB instance.
 pub(super) struct Database {
     db: DB,
-    /// Absent if the database is read-only.
+    /// Tracks the last synced write, so that lost writes are detected at the next start. `None` if
+    /// the database is read-only.
     watermark: Option<Watermark>,
 }
 
@@ -79,7 +80,7 @@ impl Deref for Database {
 fn options() -> Options {
     let mut options = Options::default();
     options.set_db_write_buffer_size(WRITE_BUFFER_BYTES);
-    options.set_max_open_files(OPEN_FILES);
+    options.set_max_open_files(MAX_OPEN_FILES);
     options.set_keep_log_file_num(2);
     // Start a new manifest at each change, and log only warnings and errors. A manifest contains
     // the first and last key of every table file that it has ever listed, and the info log contains

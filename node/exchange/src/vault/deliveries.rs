@@ -19,7 +19,7 @@ use crate::messages::{DeliveryAck, DeliveryEntry, ReceivedAck, VersionRef};
 
 /// A key in the default table. Its value is the id of the node that last ran
 /// [`Vault::queue_all_acks`].
-const NODE: &[u8] = b"node";
+const ACKS_QUEUED_BY: &[u8] = b"node";
 
 /// Number of acknowledgements that are queued per batch: a few hundred kilobytes.
 const ACK_BATCH: usize = 1000;
@@ -124,21 +124,21 @@ impl Vault {
     }
 
     /// Queues an acknowledgement for every record in the arrival log that is still stored, unless
-    /// `node` has already done so. Each node acknowledges its own copy, and a successor may have
-    /// inherited its predecessor's vault.
+    /// `node` has already done so. Owners track acknowledgements per node. A node that took over
+    /// the vault of a replaced node must therefore acknowledge the records again.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn queue_all_acks(&self, node: NodeId) -> Result<(), VaultError> {
         let node_bytes = node.to_be_bytes();
-        let mut from = 1;
-        if self.db.get(NODE)?.is_some_and(|last| last == node_bytes) {
+        let mut next_number = 1;
+        if self.db.get(ACKS_QUEUED_BY)?.is_some_and(|last| last == node_bytes) {
             return Ok(());
         }
         loop {
-            let arrivals = self.arrivals(from, ACK_BATCH)?;
+            let arrivals = self.arrivals(next_number, ACK_BATCH)?;
             let Some(last) = arrivals.last() else { break };
-            from = last.number + 1;
+            next_number = last.number + 1;
             let mut batch = WriteBatch::default();
             for Arrival { owner, record, .. } in arrivals {
                 if self.has(&record.commitment)? {
@@ -149,7 +149,7 @@ impl Vault {
             }
             self.db.write(batch)?;
         }
-        Ok(self.db.put_opt(NODE, node_bytes, Synced)?)
+        Ok(self.db.put_opt(ACKS_QUEUED_BY, node_bytes, Synced)?)
     }
 
     /// Deletes acknowledgements that the owner has received.
@@ -215,16 +215,16 @@ impl Vault {
         prefix: &[u8],
         limit: usize,
     ) -> Result<Vec<T>, VaultError> {
-        let mut found = Vec::new();
+        let mut rows = Vec::new();
         let mode = IteratorMode::From(prefix, Direction::Forward);
         for item in self.db.iterator_cf(self.table(table), mode) {
             let (key, value) = item?;
-            if !key.starts_with(prefix) || found.len() >= limit {
+            if !key.starts_with(prefix) || rows.len() >= limit {
                 break;
             }
-            found.push(decode(table, &value)?);
+            rows.push(decode(table, &value)?);
         }
-        Ok(found)
+        Ok(rows)
     }
 }
 

@@ -12,7 +12,7 @@ use precinto_protocol::{
 use zeroize::Zeroizing;
 
 /// DEFLATE (RFC 1951) level. Higher levels hardly shrink a record of one kilobyte any further.
-const COMPRESSION: i32 = 1;
+const COMPRESSION_LEVEL: i32 = 1;
 
 /// One version of a record.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
@@ -117,14 +117,16 @@ pub(super) struct Packer(Compressor);
 
 impl Packer {
     pub(super) fn new() -> Packer {
-        Packer(Compressor::new(CompressionLvl::new(COMPRESSION).expect("one of its levels")))
+        Packer(Compressor::new(
+            CompressionLvl::new(COMPRESSION_LEVEL).expect("the compression level is valid"),
+        ))
     }
 
     pub(super) fn pack(&mut self, entry: &Entry) -> Zeroizing<Vec<u8>> {
         let content = Zeroizing::new(cbor::encode(entry));
         let mut packed = Zeroizing::new(vec![0; self.0.deflate_compress_bound(content.len())]);
         let size = self.0.deflate_compress(&content, &mut packed);
-        packed.truncate(size.expect("there is room for the worst case"));
+        packed.truncate(size.expect("the buffer has the maximum compressed size"));
         packed
     }
 }

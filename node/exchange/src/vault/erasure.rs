@@ -3,7 +3,8 @@
 //! A deleted row stays in the write-ahead log and in table files until RocksDB rewrites them.
 //! Erasure therefore has two steps. [`Vault::destroy_all`] deletes the rows and, in the same batch,
 //! the marker `wiped`. [`Vault::wipe`] rewrites the files and then restores the marker. A vault
-//! without the marker needs a wipe: it was interrupted, or an earlier release wrote the vault.
+//! without the marker needs a wipe: either an erasure was interrupted, or an earlier release wrote
+//! the vault.
 
 use std::{
     collections::BTreeSet,
@@ -59,7 +60,7 @@ impl Vault {
         let mut files = BTreeSet::new();
         for commitment in commitments {
             if self.has(commitment)? {
-                files.extend(self.remove(commitment, &mut batch)?);
+                files.extend(self.delete_record_rows(commitment, &mut batch)?);
                 count += 1;
             }
         }
@@ -78,14 +79,20 @@ impl Vault {
             let _ring = self.ring.read();
             self.write_erasure(batch)?;
         }
-        self.damaged.lock().retain(|it| !commitments.contains(it) && !unused_files.contains(it));
+        self.damaged
+            .lock()
+            .retain(|hash| !commitments.contains(hash) && !unused_files.contains(hash));
         unused_files.iter().try_for_each(|file| self.remove_content(file))?;
         Ok(count)
     }
 
     /// Adds the deletion of a record's rows to a batch. Returns the files that the record refers
     /// to.
-    fn remove(&self, commitment: &Hash, batch: &mut WriteBatch) -> Result<Vec<Hash>, VaultError> {
+    fn delete_record_rows(
+        &self,
+        commitment: &Hash,
+        batch: &mut WriteBatch,
+    ) -> Result<Vec<Hash>, VaultError> {
         for table in [KEYS, RECORDS, PARTS] {
             batch.delete_cf(self.table(table), commitment.as_bytes());
         }
@@ -115,9 +122,14 @@ impl Vault {
     /// read.
     fn files_of(&self, commitment: &Hash) -> Result<Vec<Hash>, VaultError> {
         let references = self.references(&(Hash::ZERO, Hash::ZERO));
-        let record_references =
-            references.filter(|row| !row.as_ref().is_ok_and(|(_, record)| record != commitment));
-        record_references.map(|row| Ok(row?.0)).collect()
+        let mut files = Vec::new();
+        for row in references {
+            let (file, record) = row?;
+            if record == *commitment {
+                files.push(file);
+            }
+        }
+        Ok(files)
     }
 
     /// Writes a batch that deletes or replaces secrets. The caller holds the ring's lock.
@@ -139,22 +151,24 @@ impl Vault {
         if self.db.get(WIPED)?.is_some() {
             return Ok(());
         }
-        let erasures = {
+        let erasures_at_start = {
             // While the ring is locked exclusively, every counted erasure has finished its write.
             let _ring = self.ring.write();
             self.erasures.load(Ordering::SeqCst)
         };
         self.delete_stray_tokens()?;
-        let mut replaced = self.files_named(|name| name.ends_with(".log"))?;
+        let mut obsolete_files = self.files_named(|name| name.ends_with(".log"))?;
         self.flush()?;
         self.rewrite_secret_tables()?;
         // A new manifest starts with a copy of the previous state, so the current one may still
         // contain erased keys. A second flush replaces it.
-        replaced.extend(self.files_named(|it| it.ends_with(".sst") || it.starts_with("MANIFEST"))?);
+        obsolete_files
+            .extend(self.files_named(|it| it.ends_with(".sst") || it.starts_with("MANIFEST"))?);
         self.flush()?;
-        self.wait_until_deleted(replaced)?;
+        self.wait_until_deleted(obsolete_files)?;
         let _ring = self.ring.write();
-        if self.erasures.load(Ordering::SeqCst) == erasures {
+        // An erasure during this wipe needs another wipe, so the marker then stays absent.
+        if self.erasures.load(Ordering::SeqCst) == erasures_at_start {
             self.db.put_opt(WIPED, [], Synced)?;
         }
         Ok(())
@@ -164,14 +178,14 @@ impl Vault {
     /// it was erased, or from a copy that was replaced by a copy with different fields.
     fn delete_stray_tokens(&self) -> Result<(), VaultError> {
         let tokens = self.db.iterator_cf(self.table(TERMS), IteratorMode::Start);
-        let mut heads: Vec<[u8; 8]> = Vec::new();
+        let mut commitment_prefixes: Vec<[u8; 8]> = Vec::new();
         for row in self.db.iterator_cf(self.table(KEYS), IteratorMode::Start) {
-            heads.push(*row?.0.first_chunk().ok_or(VaultError::Undecodable(KEYS))?);
+            commitment_prefixes.push(*row?.0.first_chunk().ok_or(VaultError::Undecodable(KEYS))?);
         }
         for row in tokens {
             let (key, _) = row?;
             let position = index::position(&key)?;
-            if heads.binary_search(&position.head).is_err() {
+            if commitment_prefixes.binary_search(&position.head).is_err() {
                 // Check again under the lock: the record may have arrived since the keys were
                 // listed.
                 let _ring = self.ring.write();

@@ -32,7 +32,8 @@ pub const CHUNK_BYTES: usize = 256 * 1024;
 pub const MAX_FILE_BYTES: u64 = 16 * 1024 * 1024 * 1024;
 
 /// Key prefix in the default table, followed by a file's digest. The key is present if this node
-/// received the file as a common table (see [`Vault::mark_common`]).
+/// received the file as a common table, which is a reference table published to all members (see
+/// [`Vault::mark_common`]).
 const COMMON: &[u8] = b"common/";
 
 /// The digest of a file, and the commitment of a record that refers to it.
@@ -129,10 +130,10 @@ impl Vault {
         index: u32,
         content: &[u8],
     ) -> Result<FileState, VaultError> {
-        self.add_from(digest, None, bytes, index, content)
+        self.add_chunk_from(digest, None, bytes, index, content)
     }
 
-    fn add_from(
+    fn add_chunk_from(
         &self,
         digest: &Hash,
         origin: Option<&str>,
@@ -148,8 +149,8 @@ impl Vault {
         }
         self.db.check_space()?;
         let writer = {
-            let mut unfinished = self.unfinished.0.lock();
-            unfinished.entry(*digest).or_default().clone()
+            let mut open_writers = self.unfinished.0.lock();
+            open_writers.entry(*digest).or_default().clone()
         };
         // A concurrent writer of the same file waits here, and then finds the chunk already stored.
         let mut writer = writer.lock();
@@ -157,14 +158,15 @@ impl Vault {
         if row.complete {
             return Ok(FileState { bytes, chunks: row.chunks(), complete: true });
         }
+        // Clear the stored origin if this chunk comes from a different source.
         if row.origin.take_if(|it| Some(it.as_str()) != origin).is_some() {
             self.db.put_cf_opt(self.table(FILES), digest.as_bytes(), cbor::encode(&row), Synced)?;
         }
-        let key = self.file_key(digest)?;
+        let cipher = self.file_cipher(digest)?;
         if writer.is_none() {
-            *writer = Some(self.resume(digest, &key)?);
+            *writer = Some(self.reopen_file(digest, &cipher)?);
         }
-        let open_writer = writer.as_mut().expect("it was set");
+        let open_writer = writer.as_mut().expect("the writer was opened above");
         if index >= open_writer.chunks && open_writer.chunks < row.chunks() {
             let remaining_bytes = bytes - u64::from(open_writer.chunks) * CHUNK_BYTES as u64;
             if index != open_writer.chunks
@@ -175,7 +177,7 @@ impl Vault {
                 ));
             }
             if let Err(error) =
-                open_writer.add(&key.encrypt(&name(digest, index), content), content)
+                open_writer.add(&cipher.encrypt(&associated_data(digest, index), content), content)
             {
                 // The chunk may be partly written. The next attempt reopens the file at the end of
                 // its last whole chunk.
@@ -189,8 +191,8 @@ impl Vault {
             complete: open_writer.chunks == row.chunks(),
         };
         if state.complete {
-            let finished_writer = writer.take().expect("it was set");
-            self.finish(digest, row, finished_writer)?;
+            let finished_writer = writer.take().expect("the writer was opened above");
+            self.verify_and_complete(digest, row, finished_writer)?;
         }
         Ok(state)
     }
@@ -211,14 +213,19 @@ impl Vault {
         let Some(state) = self.file(digest)?.filter(|state| index < state.chunks) else {
             return Ok(None);
         };
-        let key = self.file_key(digest)?;
+        let cipher = self.file_cipher(digest)?;
         let mut file = File::open(self.path(digest))?;
         let offset = u64::from(index) * CHUNK_BYTES as u64;
         let length = (state.bytes - offset).min(CHUNK_BYTES as u64) as usize;
         file.seek(SeekFrom::Start(u64::from(index) * (CHUNK_BYTES + OVERHEAD_BYTES) as u64))?;
         let mut encrypted = vec![0; length + OVERHEAD_BYTES];
         file.read_exact(&mut encrypted)?;
-        Ok(Some(key.decrypt(&name(digest, index), &encrypted).ok_or_else(mark_damaged)?.to_vec()))
+        Ok(Some(
+            cipher
+                .decrypt(&associated_data(digest, index), &encrypted)
+                .ok_or_else(mark_damaged)?
+                .to_vec(),
+        ))
     }
 
     /// Whether the content of a file was found damaged, or was complete and now has the wrong
@@ -245,7 +252,7 @@ impl Vault {
     ) -> Result<(), VaultError> {
         let _guard = self.references.lock();
         if self.is_referred_to(digest, &[])? {
-            self.add_from(digest, Some(owner), bytes, index, content)?;
+            self.add_chunk_from(digest, Some(owner), bytes, index, content)?;
         }
         Ok(())
     }
@@ -293,9 +300,12 @@ impl Vault {
         file: &Hash,
     ) -> impl Iterator<Item = Result<Hash, VaultError>> {
         let file = *file;
-        let is_same_file =
-            move |row: &Result<Reference, _>| row.as_ref().map_or(true, |it| it.0 == file);
-        self.references_from(file.as_bytes()).take_while(is_same_file).map(|row| row.map(|it| it.1))
+        let is_same_file = move |row: &Result<Reference, _>| {
+            row.as_ref().map_or(true, |(digest, _)| *digest == file)
+        };
+        self.references_from(file.as_bytes())
+            .take_while(is_same_file)
+            .map(|row| row.map(|(_, commitment)| commitment))
     }
 
     /// Returns the references that are greater than the specified one, in ascending order. An item
@@ -371,13 +381,18 @@ impl Vault {
             Some(_) => {
                 *writer = None;
                 self.unlink(digest)?;
-                self.begin(digest, origin, bytes)
+                self.create_file_row(digest, origin, bytes)
             }
-            None => self.begin(digest, origin, bytes),
+            None => self.create_file_row(digest, origin, bytes),
         }
     }
 
-    fn begin(&self, digest: &Hash, origin: Option<&str>, bytes: u64) -> Result<Row, VaultError> {
+    fn create_file_row(
+        &self,
+        digest: &Hash,
+        origin: Option<&str>,
+        bytes: u64,
+    ) -> Result<Row, VaultError> {
         fs::create_dir_all(&self.files)?;
         let name = digest.as_bytes();
         let row = Row { bytes, complete: false, origin: origin.map(Into::into) };
@@ -391,7 +406,7 @@ impl Vault {
     }
 
     /// Opens a file at the end of its last whole chunk.
-    fn resume(&self, digest: &Hash, key: &Cipher) -> Result<FileWriter, VaultError> {
+    fn reopen_file(&self, digest: &Hash, cipher: &Cipher) -> Result<FileWriter, VaultError> {
         // Create the directory: a restored vault may lack it, but still have the row of an
         // unfinished file.
         fs::create_dir_all(&self.files)?;
@@ -401,7 +416,8 @@ impl Vault {
         let mut writer = FileWriter { file, chunks: 0, digest: Sha256::new() };
         let mut encrypted = vec![0; CHUNK_BYTES + OVERHEAD_BYTES];
         while writer.file.read_exact(&mut encrypted).is_ok() {
-            let Some(content) = key.decrypt(&name(digest, writer.chunks), &encrypted) else {
+            let Some(content) = cipher.decrypt(&associated_data(digest, writer.chunks), &encrypted)
+            else {
                 break;
             };
             writer.digest.update(&content);
@@ -413,9 +429,14 @@ impl Vault {
         Ok(writer)
     }
 
-    fn finish(&self, digest: &Hash, row: Row, writer: FileWriter) -> Result<(), VaultError> {
-        let mut unfinished = self.unfinished.0.lock();
-        unfinished.remove(digest);
+    fn verify_and_complete(
+        &self,
+        digest: &Hash,
+        row: Row,
+        writer: FileWriter,
+    ) -> Result<(), VaultError> {
+        let mut open_writers = self.unfinished.0.lock();
+        open_writers.remove(digest);
         let actual_digest: [u8; 32] = writer.digest.finalize().into();
         if actual_digest != *digest.as_bytes() {
             let ring = self.ring.read();
@@ -437,7 +458,7 @@ impl Vault {
         self.read(FILES, digest.as_bytes())
     }
 
-    fn file_key(&self, digest: &Hash) -> Result<Cipher, VaultError> {
+    fn file_cipher(&self, digest: &Hash) -> Result<Cipher, VaultError> {
         self.key(digest)?.ok_or(VaultError::Damaged(*digest))
     }
 
@@ -447,6 +468,6 @@ impl Vault {
 }
 
 /// Returns the associated data of a chunk's encryption, which binds it to its file and index.
-fn name(digest: &Hash, index: u32) -> Vec<u8> {
+fn associated_data(digest: &Hash, index: u32) -> Vec<u8> {
     [&digest.as_bytes()[..], &index.to_be_bytes()].concat()
 }

@@ -1,4 +1,4 @@
-//! Storage of the member's [`IdKeys`].
+//! Storage of the member's [`IdKeys`], the secret keys from which its record ids are derived.
 
 use precinto_protocol::{cbor, identity::NodeId};
 use zeroize::Zeroizing;
@@ -26,11 +26,11 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Undecodable`].
     pub fn id_keys(&self) -> Result<Option<IdKeys>, VaultError> {
-        let read = |row: Vec<u8>| match row.is_empty() {
+        let decode_row = |row: Vec<u8>| match row.is_empty() {
             true => Ok(IdKeys::default()),
             false => decrypt(&self.id_cipher(), &row).ok_or(VaultError::Undecodable("default")),
         };
-        self.db.get(ID_KEYS)?.map(read).transpose()
+        self.db.get(ID_KEYS)?.map(decode_row).transpose()
     }
 
     /// Replaces the stored keys.

@@ -3,7 +3,7 @@
 //! A keyed hash turns a term into an 8-byte token. An index row is a key without a value: the
 //! token, then the record's [`IndexPosition`] (its sort position, newest first). A record has the
 //! same position under all of its terms, so testing for another term takes one lookup. A record has
-//! a dozen terms or more, so every byte of a row counts that many times.
+//! a dozen terms or more, and one row for each term, so rows are kept as short as possible.
 
 use std::collections::HashMap;
 
@@ -40,10 +40,11 @@ pub struct IndexPosition {
 impl IndexPosition {
     pub(super) fn new(time_ms: u64, commitment: &Hash) -> IndexPosition {
         let head = commitment.as_bytes().first_chunk();
-        IndexPosition { time_ms, head: *head.expect("a commitment is longer than its head") }
+        IndexPosition { time_ms, head: *head.expect("a commitment has more than 8 bytes") }
     }
 }
 
+/// Computes index keys. Holds the secret key with which terms are hashed.
 pub(super) struct Index(Zeroizing<[u8; 32]>);
 
 impl Index {
@@ -57,7 +58,7 @@ impl Index {
         token(hmac_with_key(&self.0), kind, term)
     }
 
-    /// Returns all keys of these records. A term that several records share is hashed once.
+    /// Returns all index keys of these records. A term that several records share is hashed once.
     pub(super) fn keys(&self, entries: &[Entry]) -> Vec<[u8; KEY_BYTES]> {
         let mac = hmac_with_key(&self.0);
         let mut tokens = HashMap::new();
@@ -92,10 +93,10 @@ pub(super) fn record_term(member: &str, id: &RecordId) -> String {
 }
 
 pub(super) fn key(token: &[u8; TOKEN_BYTES], position: &IndexPosition) -> [u8; KEY_BYTES] {
-    let time = (MAX_TIME_MS - position.time_ms.min(MAX_TIME_MS)).to_be_bytes();
+    let inverted_time = (MAX_TIME_MS - position.time_ms.min(MAX_TIME_MS)).to_be_bytes();
     let mut key = [0; KEY_BYTES];
     key[..TOKEN_BYTES].copy_from_slice(token);
-    key[TOKEN_BYTES..][..TIME_BYTES].copy_from_slice(&time[8 - TIME_BYTES..]);
+    key[TOKEN_BYTES..][..TIME_BYTES].copy_from_slice(&inverted_time[8 - TIME_BYTES..]);
     key[TOKEN_BYTES + TIME_BYTES..].copy_from_slice(&position.head);
     key
 }
@@ -109,6 +110,8 @@ pub(super) fn key_after(token: &[u8; TOKEN_BYTES], position: &IndexPosition) -> 
 pub(super) fn position(key: &[u8]) -> Result<IndexPosition, VaultError> {
     let parts = key.split_last_chunk().filter(|(rest, _)| rest.len() == TOKEN_BYTES + TIME_BYTES);
     let (rest, head) = parts.ok_or(VaultError::Undecodable(TERMS))?;
-    let time = rest[TOKEN_BYTES..].iter().fold(0, |time, byte| time << 8 | u64::from(*byte));
-    Ok(IndexPosition { time_ms: MAX_TIME_MS - time, head: *head })
+    let inverted_time = rest[TOKEN_BYTES..]
+        .iter()
+        .fold(0, |inverted_time, byte| inverted_time << 8 | u64::from(*byte));
+    Ok(IndexPosition { time_ms: MAX_TIME_MS - inverted_time, head: *head })
 }

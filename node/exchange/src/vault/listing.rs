@@ -33,7 +33,7 @@ impl Vault {
             Some(entry) if entry.commitment != *commitment || !entry.opens_commitment() => {
                 Err(VaultError::Damaged(*commitment))
             }
-            found => Ok(found),
+            result => Ok(result),
         }
     }
 }

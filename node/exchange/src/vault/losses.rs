@@ -1,6 +1,6 @@
-//! Tracks lost records. A record is marked as lost when no node can deliver its newest version.
-//! Marks are persisted, so that a lost record does not block exports again while its owner or a
-//! partner is offline.
+//! Tracks lost records. A record is marked as lost when no node can deliver its newest version. The
+//! marks are persisted. Otherwise, a lost record would block exports again after a restart, for as
+//! long as its owner or a partner is offline.
 
 use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash, identity::MemberId};
 use rocksdb::{DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, WriteBatch};
@@ -41,21 +41,21 @@ impl Vault {
     ) -> Result<Vec<RecordRef>, VaultError> {
         let mut losses = self.losses.lock();
         let mut batch = WriteBatch::default();
-        let mut marked = Vec::new();
+        let mut new_marks = Vec::new();
         for &VersionRef { record_type, id, commitment } in versions {
             let record = RecordRef { owner: owner.clone(), record_type, id };
             if losses.get(&record) != Some(&commitment)
                 && self.withheld_if_stored(&commitment)?.is_none()
             {
                 batch.put(key(&record), cbor::encode(&(&record, commitment)));
-                marked.push((record, commitment));
+                new_marks.push((record, commitment));
             }
         }
-        if !marked.is_empty() {
+        if !new_marks.is_empty() {
             self.db.write(batch)?;
         }
-        losses.extend(marked.clone());
-        Ok(marked.into_iter().map(|(record, _)| record).collect())
+        losses.extend(new_marks.clone());
+        Ok(new_marks.into_iter().map(|(record, _)| record).collect())
     }
 
     /// Whether this version of a record is marked as lost.

@@ -1,9 +1,10 @@
 //! The vault: an encrypted store of documents and their secrets, addressed by commitment.
 //!
-//! Each record has its own key, which a key of the vault's [`ring`] wraps. Three tables hold the
-//! records: wrapped keys, encrypted records, and the search [`index`]. Others hold [`files`],
-//! accesses at this node ([`reads`]) and at partners ([`readers`]), changes that await approval
-//! ([`proposals`]), and deliveries ([`deliveries`], [`arrivals`]).
+//! Each record has its own encryption key. That key is wrapped (encrypted) with a key from the
+//! vault's [`ring`]. Three tables hold the records: wrapped keys, encrypted records, and the search
+//! [`index`]. The other tables hold [`files`], accesses at this node ([`reads`]) and at partners
+//! ([`readers`]), changes that await approval ([`proposals`]), and deliveries ([`deliveries`],
+//! [`arrivals`]).
 
 mod arrivals;
 mod bulk;
@@ -69,7 +70,9 @@ pub const MAX_TERMS: usize = 512;
 
 /// Wrapped keys, by the commitment of a record or the digest of a file.
 const KEYS: &str = "keys";
+/// Encrypted records, by commitment.
 const RECORDS: &str = "records";
+/// The search [`index`].
 const TERMS: &str = "terms";
 /// [`crate::DeliveryEntry`]s by record and member.
 const DELIVERIES: &str = "releases";
@@ -236,7 +239,7 @@ impl Vault {
     pub fn open(directory: &Path, key: &[u8; 32]) -> Result<Vault, VaultError> {
         mark_headers(directory)?;
         format::check(directory)?;
-        let vault = Vault::with(Database::open(directory)?, key)?;
+        let vault = Vault::from_database(Database::open(directory)?, key)?;
         format::mark(&vault.db)?;
         vault.remove_orphans()?;
         vault.load_losses()?;
@@ -250,7 +253,7 @@ impl Vault {
     /// As [`Vault::open`].
     pub fn open_read_only(directory: &Path, key: &[u8; 32]) -> Result<Option<Vault>, VaultError> {
         let exists = format::check(directory)?;
-        exists.then(|| Vault::with(Database::open_read_only(directory)?, key)).transpose()
+        exists.then(|| Vault::from_database(Database::open_read_only(directory)?, key)).transpose()
     }
 
     /// Discards the write-ahead log from its first damaged record on, so that a vault that has lost
@@ -260,14 +263,14 @@ impl Vault {
     /// [`VaultError::Storage`] if the database is damaged in another way.
     pub fn accept_loss(directory: &Path) -> Result<bool, VaultError> {
         mark_headers(directory)?;
-        let has_lost = format::has_lost_writes(directory)?;
-        if has_lost {
+        let has_lost_writes = format::has_lost_writes(directory)?;
+        if has_lost_writes {
             Database::open(directory)?;
         }
-        Ok(has_lost)
+        Ok(has_lost_writes)
     }
 
-    fn with(db: Database, key: &[u8; 32]) -> Result<Vault, VaultError> {
+    fn from_database(db: Database, key: &[u8; 32]) -> Result<Vault, VaultError> {
         let ring = ring::open(&db, key)?;
         Ok(Vault {
             last_arrival: Mutex::new(arrivals::newest(&db)?),
@@ -301,7 +304,7 @@ impl Vault {
         let has_files = entries.iter().any(|entry| !entry.files.is_empty());
         let _guard = has_files.then(|| self.references.lock());
         let ring = self.ring.read();
-        self.add(entries, &ring, &mut batch);
+        self.add_to_batch(entries, &ring, &mut batch);
         self.db.write_opt(batch, Synced)?;
         for entry in entries {
             self.damaged.lock().remove(&entry.commitment);
@@ -310,21 +313,24 @@ impl Vault {
         Ok(())
     }
 
-    fn add(&self, entries: &[Entry], ring: &Ring, batch: &mut WriteBatch) {
+    fn add_to_batch(&self, entries: &[Entry], ring: &Ring, batch: &mut WriteBatch) {
         let mut packer = Packer::new();
         for entry in entries {
-            assert!(entry.terms.len() <= MAX_TERMS, "callers bound the terms");
-            let name = entry.commitment.as_bytes();
+            assert!(
+                entry.terms.len() <= MAX_TERMS,
+                "an entry has more than MAX_TERMS search terms"
+            );
+            let row_key = entry.commitment.as_bytes();
             let mut key = random::<32>();
-            batch.put_cf(self.table(KEYS), name, ring.wrap(name, &key));
-            let encrypted = Cipher::new(&key).encrypt(name, &packer.pack(entry));
-            batch.put_cf(self.table(RECORDS), name, encrypted);
+            batch.put_cf(self.table(KEYS), row_key, ring.wrap(row_key, &key));
+            let encrypted = Cipher::new(&key).encrypt(row_key, &packer.pack(entry));
+            batch.put_cf(self.table(RECORDS), row_key, encrypted);
             for file in &entry.files {
                 batch.put_cf(self.table(REFERENCES), reference(file, &entry.commitment), []);
             }
             match entry.withheld.is_empty() {
-                true => batch.delete_cf(self.table(PARTS), name),
-                false => batch.put_cf(self.table(PARTS), name, cbor::encode(&entry.withheld)),
+                true => batch.delete_cf(self.table(PARTS), row_key),
+                false => batch.put_cf(self.table(PARTS), row_key, cbor::encode(&entry.withheld)),
             }
             if let Some(end_ms) = entry.keep_until_ms {
                 batch.put_cf(self.table(EXPIRIES), expiry_key(end_ms, &entry.commitment), []);
@@ -395,21 +401,21 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Damaged`].
     pub fn get(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError> {
-        let found = self.open_record(commitment);
-        if !found.as_ref().is_err_and(VaultError::is_damage) {
-            return found;
+        let result = self.decrypt_record(commitment);
+        if !result.as_ref().is_err_and(VaultError::is_damage) {
+            return result;
         }
         self.damaged.lock().insert(*commitment);
         Err(VaultError::Damaged(*commitment))
     }
 
-    fn open_record(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError> {
-        let name = commitment.as_bytes();
+    fn decrypt_record(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError> {
+        let row_key = commitment.as_bytes();
         let uncached = bulk::uncached();
-        let Some(key) = self.key(commitment)? else { return Ok(None) };
-        let encrypted = self.db.get_pinned_cf_opt(self.table(RECORDS), name, &uncached)?;
-        let open = || Entry::unpack(&key.decrypt(name, &encrypted?)?);
-        open().map(Some).ok_or(VaultError::Damaged(*commitment))
+        let Some(cipher) = self.key(commitment)? else { return Ok(None) };
+        let encrypted = self.db.get_pinned_cf_opt(self.table(RECORDS), row_key, &uncached)?;
+        let decrypt = || Entry::unpack(&cipher.decrypt(row_key, &encrypted?)?);
+        decrypt().map(Some).ok_or(VaultError::Damaged(*commitment))
     }
 
     /// Whether a record was found damaged. It then counts as missing, and can be fetched again.

@@ -1,5 +1,5 @@
-//! Access reports received from partners. Each report lists how this member's records were read at
-//! one partner node, which notarizes the report.
+//! Access reports received from partners. Each report lists the reads of this member's records at
+//! one partner node during one period. The partner node notarizes the report on the ledger.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
@@ -18,7 +18,7 @@ use super::{
 
 /// Maximum number of report entries returned for one record at one node. It covers several months
 /// of daily reads.
-const MAX_SHOWN: usize = 200;
+const MAX_RETURNED_ENTRIES: usize = 200;
 
 /// A period raises an alarm if its reads exceed the usual count by this factor. The usual count is
 /// taken to be at least `MIN_USUAL_READS`.
@@ -45,7 +45,7 @@ pub struct ReportProgress {
     pub reported_ms: u64,
     /// Moving average of the reads per period, excluding reads for model training.
     #[n(3)]
-    usual: u64,
+    usual_reads: u64,
 }
 
 impl ReportProgress {
@@ -59,11 +59,11 @@ impl ReportProgress {
     pub fn add_report(&mut self, until_ms: u64, reads: &[Reads]) -> bool {
         let ordinary = reads.iter().filter(|it| !it.is_training());
         let count: u64 = ordinary.map(|it| u64::from(it.count)).sum();
-        let is_unusual = count > ALARM_FACTOR * self.usual.max(MIN_USUAL_READS)
+        let is_unusual = count > ALARM_FACTOR * self.usual_reads.max(MIN_USUAL_READS)
             || reads.iter().any(|it| it.is_training() && it.count > USUAL_TRAINING_RUNS);
         self.requested += 1;
         self.reported_ms = until_ms;
-        self.usual = (7 * self.usual + count) / 8;
+        self.usual_reads = (7 * self.usual_reads + count) / 8;
         is_unusual
     }
 
@@ -134,7 +134,7 @@ impl Vault {
     }
 
     /// Stores a node's access report, and indexes it under each record that was delivered to the
-    /// node's member. `reads` is the content of the report. The write is synced.
+    /// node's member. `report_entries` is the content of the report. The write is synced.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -142,7 +142,7 @@ impl Vault {
         &self,
         progress: &ReportProgress,
         report: &ReceivedReport,
-        reads: Vec<Reads>,
+        report_entries: Vec<Reads>,
     ) -> Result<(), VaultError> {
         let ReceivedReport { member, reading, transaction, .. } = report;
         let node = reading.node;
@@ -150,9 +150,9 @@ impl Vault {
         let mut batch = WriteBatch::default();
         batch.put_cf(self.table(REPORT_PROGRESS), node.to_be_bytes(), cbor::encode(progress));
         batch.put_cf(self.table(RECEIVED_REPORTS), transaction.0.as_bytes(), cbor::encode(report));
-        for reads in reads {
-            let holders = self.holders(reads.record_type, &reads.id)?;
-            if !holders.iter().any(|it| it.member == *member) {
+        for reads in report_entries {
+            let deliveries = self.holders(reads.record_type, &reads.id)?;
+            if !deliveries.iter().any(|it| it.member == *member) {
                 continue;
             }
             let key_prefix = delivery_key(reads.record_type, &reads.id, (member, node));
@@ -186,7 +186,7 @@ impl Vault {
         id: &RecordId,
         node: (&MemberId, NodeId),
     ) -> Result<Vec<ReadBy>, VaultError> {
-        self.rows_with_prefix(READERS, &delivery_key(record_type, id, node), MAX_SHOWN)
+        self.rows_with_prefix(READERS, &delivery_key(record_type, id, node), MAX_RETURNED_ENTRIES)
     }
 }
 

@@ -81,6 +81,7 @@ impl Vault {
             reads.sort_unstable();
             lists.insert(owner.clone(), ReadingList { salt: random(), reads });
         }
+        // `tell` computes one root hash over all lists, and builds each owner's report.
         let (root, reports) = reading::tell(&lists);
         batch.put_cf(self.table(REPORTS), until_ms.to_be_bytes(), cbor::encode(&root));
         for (owner, list) in reports {

@@ -1,9 +1,9 @@
 //! Adds the search terms of the current format to the records that an earlier release stored.
 //!
 //! Each step writes its records, their tokens and its position in one batch, so a crash only
-//! repeats steps. The terms also go into the encrypted record, where erasure finds the tokens to
-//! delete. A new kind of term needs a new pass: raise `format::VERSION`, give `POSITION` a new key,
-//! and list the old and the new key in `POSITIONS`.
+//! repeats steps. The new terms are also stored in the encrypted record, because an erasure uses
+//! them to find the tokens that it must delete. A new kind of term needs a new pass: raise
+//! `format::VERSION`, give `POSITION` a new key, and list the old and the new key in `POSITIONS`.
 
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
@@ -52,34 +52,39 @@ impl Vault {
         let mut batch = WriteBatch::default();
         let mut packer = Packer::new();
         for row in rows.by_ref().take(RECORDS_PER_STEP) {
-            let (name, wrapped) = row?;
+            let (row_key, wrapped_key) = row?;
             let encrypted =
-                match self.db.get_cf(self.table(RECORDS), &name).map_err(VaultError::from) {
+                match self.db.get_cf(self.table(RECORDS), &row_key).map_err(VaultError::from) {
                     Err(error) if error.is_damage() => None,
                     encrypted => encrypted?,
                 };
             // Skip keys that belong to files, and skip damaged records. A damaged record gets its
             // terms when it is replaced.
-            let Some((key, encrypted)) = ring.unwrap(&name, &wrapped).zip(encrypted) else {
+            let Some((key, encrypted)) = ring.unwrap(&row_key, &wrapped_key).zip(encrypted) else {
                 continue;
             };
-            let key = Cipher::new(&key);
-            let Some(mut entry) = key.decrypt(&name, &encrypted).and_then(|it| Entry::unpack(&it))
+            let cipher = Cipher::new(&key);
+            let Some(mut entry) =
+                cipher.decrypt(&row_key, &encrypted).and_then(|it| Entry::unpack(&it))
             else {
                 continue;
             };
-            let mut missing = terms(&entry);
-            missing.retain(|it| !entry.terms.contains(it));
-            if !missing.is_empty() {
-                entry.terms.extend(missing);
+            let mut missing_terms = terms(&entry);
+            missing_terms.retain(|it| !entry.terms.contains(it));
+            if !missing_terms.is_empty() {
+                entry.terms.extend(missing_terms);
                 entry.terms.sort_unstable();
-                batch.put_cf(self.table(RECORDS), &name, key.encrypt(&name, &packer.pack(&entry)));
+                batch.put_cf(
+                    self.table(RECORDS),
+                    &row_key,
+                    cipher.encrypt(&row_key, &packer.pack(&entry)),
+                );
                 self.index_keys(&entry).for_each(|it| batch.put_cf(self.table(TERMS), it, []));
             }
         }
-        let next = rows.next().transpose()?.map(|(name, _)| name).unwrap_or_default();
-        batch.put(POSITION, &next);
+        let next_row_key = rows.next().transpose()?.map(|(row_key, _)| row_key).unwrap_or_default();
+        batch.put(POSITION, &next_row_key);
         self.db.write(batch)?;
-        Ok(next.is_empty())
+        Ok(next_row_key.is_empty())
     }
 }

@@ -31,10 +31,10 @@ type Key = Zeroizing<[u8; 32]>;
 pub(super) struct Ring {
     /// The cipher that encrypts the ring, derived from the node's key.
     pub(super) cipher: Cipher,
-    wrapping: Key,
+    wrapping_key: Key,
     /// The previous wrapping key, retained until all keys are re-wrapped.
-    previous: Option<Key>,
-    terms: Key,
+    previous_wrapping_key: Option<Key>,
+    search_term_key: Key,
     pub(super) ids: Key,
 }
 
@@ -45,9 +45,9 @@ impl Ring {
     fn new(key: &[u8; 32]) -> Ring {
         Ring {
             cipher: ring_cipher(key),
-            wrapping: derive(key, "precinto/vault-keys"),
-            previous: None,
-            terms: derive(key, "precinto/vault-terms"),
+            wrapping_key: derive(key, "precinto/vault-keys"),
+            previous_wrapping_key: None,
+            search_term_key: derive(key, "precinto/vault-terms"),
             ids: derive(key, "precinto/record-ids"),
         }
     }
@@ -56,42 +56,47 @@ impl Ring {
         let cipher = ring_cipher(key);
         let keys = cipher.decrypt(RING, encrypted)?;
         let copy_key = |key: &[u8; 32]| Zeroizing::new(*key);
-        let (wrapping, terms, ids, previous) = match keys.as_chunks().0 {
-            [wrapping, terms, ids] => (wrapping, terms, ids, None),
-            [wrapping, terms, ids, previous] => (wrapping, terms, ids, Some(copy_key(previous))),
+        let (wrapping_key, search_term_key, ids, previous_wrapping_key) = match keys.as_chunks().0 {
+            [wrapping_key, search_term_key, ids] => (wrapping_key, search_term_key, ids, None),
+            [wrapping_key, search_term_key, ids, previous_wrapping_key] => {
+                (wrapping_key, search_term_key, ids, Some(copy_key(previous_wrapping_key)))
+            }
             _ => return None,
         };
         Some(Ring {
             cipher,
-            wrapping: copy_key(wrapping),
-            previous,
-            terms: copy_key(terms),
+            wrapping_key: copy_key(wrapping_key),
+            previous_wrapping_key,
+            search_term_key: copy_key(search_term_key),
             ids: copy_key(ids),
         })
     }
 
     fn encrypted(&self) -> Vec<u8> {
-        let keys = [&self.wrapping, &self.terms, &self.ids].into_iter().chain(&self.previous);
+        let keys = [&self.wrapping_key, &self.search_term_key, &self.ids]
+            .into_iter()
+            .chain(&self.previous_wrapping_key);
         let keys: Zeroizing<Vec<u8>> =
             Zeroizing::new(keys.flat_map(|key| key.iter().copied()).collect());
         self.cipher.encrypt(RING, &keys)
     }
 
-    /// Wraps the key of the record or file with this name.
+    /// Wraps the key of a record or file. `name` is the record's commitment or the file's digest.
     pub(super) fn wrap(&self, name: &[u8], key: &[u8; 32]) -> Vec<u8> {
-        Cipher::new(&self.wrapping).encrypt(name, key)
+        Cipher::new(&self.wrapping_key).encrypt(name, key)
     }
 
     /// Unwraps the key of a record or file; `None` if the wrapped key is damaged.
     pub(super) fn unwrap(&self, name: &[u8], wrapped: &[u8]) -> Option<Key> {
         let open = |key: &Key| Cipher::new(key).decrypt(name, wrapped);
-        let key = open(&self.wrapping).or_else(|| self.previous.as_ref().and_then(open))?;
+        let key = open(&self.wrapping_key)
+            .or_else(|| self.previous_wrapping_key.as_ref().and_then(open))?;
         Some(Zeroizing::new(key.as_slice().try_into().ok()?))
     }
 
     /// Returns the key that hashes search terms into tokens.
     pub(super) fn terms(&self) -> Key {
-        self.terms.clone()
+        self.search_term_key.clone()
     }
 }
 
@@ -125,18 +130,18 @@ impl Vault {
         if Ring::open(key, &ring.encrypted()).is_some() {
             return Err(VaultError::SameKey);
         }
-        if ring.previous.is_some() {
+        if ring.previous_wrapping_key.is_some() {
             return Err(VaultError::Rewrapping);
         }
-        let next = Ring {
+        let new_ring = Ring {
             cipher: ring_cipher(key),
-            wrapping: Zeroizing::new(random()),
-            previous: Some(ring.wrapping.clone()),
-            terms: ring.terms.clone(),
+            wrapping_key: Zeroizing::new(random()),
+            previous_wrapping_key: Some(ring.wrapping_key.clone()),
+            search_term_key: ring.search_term_key.clone(),
             ids: ring.ids.clone(),
         };
-        self.db.put_opt(RING, next.encrypted(), Synced)?;
-        *ring = next;
+        self.db.put_opt(RING, new_ring.encrypted(), Synced)?;
+        *ring = new_ring;
         Ok(())
     }
 
@@ -147,7 +152,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn rewrap(&self) -> Result<usize, VaultError> {
-        if self.ring.read().previous.is_none() {
+        if self.ring.read().previous_wrapping_key.is_none() {
             return Ok(0);
         }
         let mut from = Vec::new();
@@ -163,11 +168,11 @@ impl Vault {
         }
         {
             let mut ring = self.ring.write();
-            let previous = ring.previous.take();
+            let previous_wrapping_key = ring.previous_wrapping_key.take();
             let mut batch = WriteBatch::default();
             batch.put(RING, ring.encrypted());
             if let Err(error) = self.write_erasure(batch) {
-                ring.previous = previous;
+                ring.previous_wrapping_key = previous_wrapping_key;
                 return Err(error);
             }
         }
@@ -190,7 +195,8 @@ impl Vault {
         Ok(self.db.write(batch)?)
     }
 
-    /// Returns the cipher of a record or file; `None` if no key has this name.
+    /// Returns the cipher of a record or file; `None` if no key is stored under this commitment or
+    /// digest.
     pub(super) fn key(&self, name: &Hash) -> Result<Option<Cipher>, VaultError> {
         let ring = self.ring.read();
         let Some(wrapped) = self.db.get_cf(self.table(KEYS), name.as_bytes())? else {

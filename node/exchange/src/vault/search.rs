@@ -118,25 +118,26 @@ impl Vault {
         search: &Search,
         lookups: &[Vec<String>],
     ) -> Result<(Vec<IndexPosition>, Option<IndexPosition>), VaultError> {
-        let order = |position: &IndexPosition| match search.oldest_first {
+        // `!` inverts the bits of a number, which reverses its sort order.
+        let sort_key = |position: &IndexPosition| match search.oldest_first {
             true => (position.time_ms, !u64::from_be_bytes(position.head)),
             false => (!position.time_ms, u64::from_be_bytes(position.head)),
         };
         let mut positions = Vec::new();
-        let mut ends = Vec::new();
+        let mut stop_positions = Vec::new();
         for terms in lookups {
-            let (found, end) =
+            let (matches, end) =
                 self.positions(&Search { terms: terms.clone(), ..search.clone() })?;
-            positions.extend(found);
-            ends.extend(end);
+            positions.extend(matches);
+            stop_positions.extend(end);
         }
-        positions.sort_unstable_by_key(order);
+        positions.sort_unstable_by_key(sort_key);
         positions.dedup();
         // End the page at the result limit, or at the earliest position where a lookup stopped,
         // whichever comes first.
-        ends.extend(positions.get(search.limit.clamp(1, MAX_FOUND) - 1).copied());
-        let next = ends.into_iter().min_by_key(order);
-        positions.retain(|it| next.is_none_or(|end| order(it) <= order(&end)));
+        stop_positions.extend(positions.get(search.limit.clamp(1, MAX_FOUND) - 1).copied());
+        let next = stop_positions.into_iter().min_by_key(sort_key);
+        positions.retain(|position| next.is_none_or(|end| sort_key(position) <= sort_key(&end)));
         Ok((positions, next))
     }
 
@@ -152,7 +153,8 @@ impl Vault {
         if tokens.is_empty() {
             tokens.push(self.index.token(&search.kind, ""));
         }
-        let (first_token, other_tokens) = tokens.split_first().expect("there is one at least");
+        let (first_token, other_tokens) =
+            tokens.split_first().expect("a search has at least one token");
         let newest = IndexPosition { time_ms: search.until_ms, head: [0; 8] };
         let oldest = IndexPosition { time_ms: search.from_ms, head: [0xff; 8] };
         let rows = match (search.oldest_first, search.after) {
@@ -178,8 +180,9 @@ impl Vault {
                 has_all_terms =
                     has_all_terms && self.db.get_pinned_cf(self.table(TERMS), key)?.is_some();
             }
-            let is_full = has_all_terms && visit(position)? >= search.limit.clamp(1, MAX_FOUND);
-            if is_full || step + 1 >= MAX_SCANNED_ROWS {
+            let is_page_full =
+                has_all_terms && visit(position)? >= search.limit.clamp(1, MAX_FOUND);
+            if is_page_full || step + 1 >= MAX_SCANNED_ROWS {
                 return Ok(Some(position));
             }
         }
@@ -195,11 +198,11 @@ impl Vault {
         let from = IteratorMode::From(&head, Direction::Forward);
         let mut commitments = Vec::new();
         for row in self.db.iterator_cf(self.table(RECORDS), from) {
-            let (name, _) = row?;
-            if !name.starts_with(&head) {
+            let (row_key, _) = row?;
+            if !row_key.starts_with(&head) {
                 break;
             }
-            commitments.extend(name.first_chunk().copied().map(Hash));
+            commitments.extend(row_key.first_chunk().copied().map(Hash));
         }
         Ok(commitments)
     }

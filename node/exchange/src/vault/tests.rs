@@ -100,23 +100,23 @@ fn the_latest_proposal_per_record_persists_until_it_is_removed() {
         }
     };
     let results = [1, 2, 3].map(|id| proposal(RecordType::ControlResult, id, id));
-    let image = proposal(RecordType::ReferenceData, 0, 9);
+    let other_type = proposal(RecordType::ReferenceData, 0, 9);
     vault.propose(&results).unwrap();
     let newer = proposal(RecordType::ControlResult, 2, 7);
-    vault.propose(&[image, newer.clone()]).unwrap();
+    vault.propose(&[other_type, newer.clone()]).unwrap();
     drop(vault);
     let vault = Vault::open(directory.path(), &KEY).unwrap();
-    let waiting = |after: Option<u8>, limit| {
+    let pending = |after: Option<u8>, limit| {
         let after = after.map(|id| RecordId([id; 16]));
         vault.proposals(RecordType::ControlResult, after.as_ref(), limit).unwrap()
     };
     let [first, _, third] = results;
-    assert_eq!(waiting(None, 9), [first.clone(), newer.clone(), third.clone()]);
-    assert_eq!((waiting(None, 1), waiting(Some(1), 1)), (vec![first], vec![newer.clone()]));
+    assert_eq!(pending(None, 9), [first.clone(), newer.clone(), third.clone()]);
+    assert_eq!((pending(None, 1), pending(Some(1), 1)), (vec![first], vec![newer.clone()]));
 
     vault.forget_proposal(RecordType::ControlResult, &newer.record.id).unwrap();
     assert_eq!(vault.proposal(RecordType::ControlResult, &newer.record.id).unwrap(), None);
-    assert_eq!(waiting(Some(1), 9), [third]);
+    assert_eq!(pending(Some(1), 9), [third]);
 }
 
 #[test]
@@ -135,13 +135,13 @@ fn records_survive_a_restart_and_a_wrong_key_is_refused() {
 #[test]
 fn no_plaintext_is_on_disk_and_erasure_wipes_the_record_key() {
     let (directory, vault) = new_vault();
-    let kept = entry(1, 5, &["drugs"]);
-    vault.put(&[kept.clone(), entry(2, 6, &["drugs", "cocaine"])]).unwrap();
+    let retained_entry = entry(1, 5, &["drugs"]);
+    vault.put(&[retained_entry.clone(), entry(2, 6, &["drugs", "cocaine"])]).unwrap();
     let wrapped = vault.db.get_cf(vault.table(KEYS), [2; 32]).unwrap().unwrap();
     for family in TABLES {
         vault.db.flush_cf(vault.table(family)).unwrap();
     }
-    assert!(on_disk(directory.path(), &wrapped), "the test would see it");
+    assert!(on_disk(directory.path(), &wrapped), "the wrapped key is on disk before the erasure");
     for private in [&b"evaporator"[..], b"cocaine", b"drugs", &[2; 32][..31]] {
         // The commitment (32 bytes of value 2) is public, and is a key in the tables.
         assert_eq!(on_disk(directory.path(), private), private[0] == 2);
@@ -149,7 +149,7 @@ fn no_plaintext_is_on_disk_and_erasure_wipes_the_record_key() {
     assert!(vault.destroy(&Hash([2; 32])).unwrap());
     assert!(!vault.destroy(&Hash([2; 32])).unwrap());
     assert_eq!(vault.get(&Hash([2; 32])).unwrap(), None);
-    assert_eq!(vault.find(&search(&["drugs"])).unwrap().commitments, [kept.commitment]);
+    assert_eq!(vault.find(&search(&["drugs"])).unwrap().commitments, [retained_entry.commitment]);
     vault.wipe().unwrap();
     assert!(!on_disk(directory.path(), &wrapped));
 }
@@ -167,47 +167,47 @@ proptest! {
 
     /// Every search, read page by page, returns the same records as a full scan.
     #[test]
-    fn searches_find_what_has_all_terms_and_the_right_time(
+    fn a_search_finds_records_with_all_terms_in_the_time_range(
         records in vec((0..20_u64, vec(0..4_usize, 0..4)), 1..30),
-        wanted in vec(0..4_usize, 0..3),
+        query_terms in vec(0..4_usize, 0..3),
         (from_ms, until_ms, limit) in (0..20_u64, 0..20_u64, 1..5_usize),
     ) {
         const TERMS: [&str; 4] = ["a", "b", "c", "d"];
-        let names = |terms: &[usize]| -> BTreeSet<&str> { terms.iter().map(|at| TERMS[*at]).collect() };
+        let names = |terms: &[usize]| -> BTreeSet<&str> { terms.iter().map(|index| TERMS[*index]).collect() };
         let entries: Vec<Entry> = records.iter().enumerate().map(|(number, (time_ms, terms))| {
             entry(number as u8 + 1, *time_ms, &names(terms).into_iter().collect::<Vec<_>>())
         }).collect();
         let (_directory, vault) = new_vault();
         vault.put(&entries).unwrap();
-        let wanted = names(&wanted);
+        let query_terms = names(&query_terms);
         let mut expected: Vec<&Entry> = entries.iter()
             .filter(|it| (from_ms..=until_ms).contains(&it.time_ms))
-            .filter(|it| wanted.iter().all(|term| it.terms.iter().any(|has| has == term)))
+            .filter(|it| query_terms.iter().all(|term| it.terms.iter().any(|entry_term| entry_term == term)))
             .collect();
         expected.sort_by_key(|it| (u64::MAX - it.time_ms, it.commitment));
         let expected: Vec<Hash> = expected.into_iter().map(|it| it.commitment).collect();
-        let terms: Vec<&str> = wanted.into_iter().collect();
+        let terms: Vec<&str> = query_terms.into_iter().collect();
         for oldest_first in [false, true] {
             let mut search = Search { from_ms, until_ms, limit, oldest_first, ..search(&terms) };
-            let mut found = Vec::new();
+            let mut results = Vec::new();
             loop {
                 let page = vault.find(&search).unwrap();
                 prop_assert!(page.commitments.len() <= limit);
-                found.extend(page.commitments);
+                results.extend(page.commitments);
                 match page.next {
                     None => break,
                     next => search.after = next,
                 }
             }
             if oldest_first {
-                found.reverse();
+                results.reverse();
             }
-            prop_assert_eq!(&found, &expected);
+            prop_assert_eq!(&results, &expected);
         }
     }
 }
 
-fn wanted(number: u8) -> VersionRef {
+fn version_ref(number: u8) -> VersionRef {
     VersionRef {
         record_type: RecordType::ControlResult,
         id: RecordId([number; 16]),
@@ -216,35 +216,39 @@ fn wanted(number: u8) -> VersionRef {
 }
 
 #[test]
-fn holders_lists_the_delivery_and_ack_of_each_node() {
+fn deliveries_and_acks_are_listed_per_node() {
     let (_directory, vault) = new_vault();
-    let release = |number, member: &str| DeliveryEntry {
-        record: wanted(number),
+    let delivery = |number, member: &str| DeliveryEntry {
+        record: version_ref(number),
         member: member.into(),
         node: 2,
         agreement: "pool".into(),
         given_ms: 1,
         answer: None,
     };
-    let mut given = [release(1, "br-rfb"), release(1, "br-rfb"), release(2, "br-rfb")];
+    let mut deliveries = [delivery(1, "br-rfb"), delivery(1, "br-rfb"), delivery(2, "br-rfb")];
     // Another node of the same member has its own copy, and acknowledges it separately.
-    given[1].node = 7;
-    vault.record_deliveries(&given).unwrap();
-    let receipt = |number, fault: Option<&str>| DeliveryAck {
-        record: wanted(number),
+    deliveries[1].node = 7;
+    vault.record_deliveries(&deliveries).unwrap();
+    let ack = |number, fault: Option<&str>| DeliveryAck {
+        record: version_ref(number),
         fault: fault.map(str::to_owned),
     };
     // Acknowledgements of an undelivered record and of an older version have no effect.
-    let older =
-        DeliveryAck { record: VersionRef { commitment: Hash::ZERO, ..wanted(2) }, fault: None };
-    let receipts = vec![receipt(1, Some("wrong-commitment")), receipt(3, None), older];
-    vault.record_acks((&"br-rfb".into(), 2), receipts, 5).unwrap();
+    let older = DeliveryAck {
+        record: VersionRef { commitment: Hash::ZERO, ..version_ref(2) },
+        fault: None,
+    };
+    let acks = vec![ack(1, Some("wrong-commitment")), ack(3, None), older];
+    vault.record_acks((&"br-rfb".into(), 2), acks, 5).unwrap();
 
     let fault = Some("wrong-commitment".to_owned());
-    let answered =
-        DeliveryEntry { answer: Some(ReceivedAck { fault, received_ms: 5 }), ..given[0].clone() };
+    let acknowledged = DeliveryEntry {
+        answer: Some(ReceivedAck { fault, received_ms: 5 }),
+        ..deliveries[0].clone()
+    };
     let holders = vault.holders(RecordType::ControlResult, &RecordId([1; 16])).unwrap();
-    assert_eq!(holders, [answered, given[1].clone()]);
+    assert_eq!(holders, [acknowledged, deliveries[1].clone()]);
 }
 
 #[test]
@@ -253,22 +257,26 @@ fn received_records_queue_acks_per_owner_and_are_listed_as_arrivals() {
     let owner = "br".to_owned();
     let other = "br-rfb".to_owned();
     let fault = |number| (number == 2).then(|| "wrong-commitment".to_owned());
-    let receipts = [1, 2].map(|it| DeliveryAck { record: wanted(it), fault: fault(it) });
+    let acks = [1, 2].map(|it| DeliveryAck { record: version_ref(it), fault: fault(it) });
     let entry = Entry { member: owner.clone(), ..entry(1, 5, &[]) };
-    vault.store_received(&owner, std::slice::from_ref(&entry), &receipts, 7).unwrap();
+    vault.store_received(&owner, std::slice::from_ref(&entry), &acks, 7).unwrap();
     vault
-        .store_received(&other, &[], &[DeliveryAck { record: wanted(3), fault: None }], 8)
+        .store_received(&other, &[], &[DeliveryAck { record: version_ref(3), fault: None }], 8)
         .unwrap();
     assert!(vault.has(&entry.commitment).unwrap());
-    assert_eq!(vault.receipts(&owner, 1).unwrap(), receipts[..1]);
+    assert_eq!(vault.receipts(&owner, 1).unwrap(), acks[..1]);
     assert_eq!(vault.receipts(&other, 9).unwrap().len(), 1);
-    vault.remove_acks(&owner, &receipts[..1]).unwrap();
-    assert_eq!(vault.receipts(&owner, 9).unwrap(), receipts[1..]);
+    vault.remove_acks(&owner, &acks[..1]).unwrap();
+    assert_eq!(vault.receipts(&owner, 9).unwrap(), acks[1..]);
     let arrived = |from| -> Vec<_> {
         let arrivals = vault.arrivals(from, 9).unwrap();
         arrivals.into_iter().map(|it| (it.number, it.record, it.arrived_ms)).collect()
     };
-    assert_eq!(arrived(1), [(1, wanted(1), 7), (2, wanted(3), 8)], "the good ones");
+    assert_eq!(
+        arrived(1),
+        [(1, version_ref(1), 7), (2, version_ref(3), 8)],
+        "only accepted records are arrivals"
+    );
     assert_eq!((arrived(2).len(), vault.newest_arrival()), (1, 2));
     drop(vault);
     assert_eq!(Vault::open(directory.path(), &KEY).unwrap().newest_arrival(), 2);
@@ -278,17 +286,17 @@ fn received_records_queue_acks_per_owner_and_are_listed_as_arrivals() {
 fn acks_of_stored_records_are_queued_again_for_a_new_node_id() {
     let (_directory, vault) = new_vault();
     let owner = "br-rfb".to_owned();
-    let receipts = [1, 2].map(|it| DeliveryAck { record: wanted(it), fault: None });
-    vault.store_received(&owner, &[entry(1, 5, &[])], &receipts, 7).unwrap();
-    let told = |node| {
+    let acks = [1, 2].map(|it| DeliveryAck { record: version_ref(it), fault: None });
+    vault.store_received(&owner, &[entry(1, 5, &[])], &acks, 7).unwrap();
+    let queue_and_take_acks = |node| {
         vault.queue_all_acks(node).unwrap();
         let pending_acks = vault.receipts(&owner, 9).unwrap();
         vault.remove_acks(&owner, &pending_acks).unwrap();
         pending_acks
     };
-    assert_eq!(told(2), receipts);
-    assert_eq!(told(2), []);
-    assert_eq!(told(5), receipts[..1], "the other record is not here any more");
+    assert_eq!(queue_and_take_acks(2), acks);
+    assert_eq!(queue_and_take_acks(2), []);
+    assert_eq!(queue_and_take_acks(5), acks[..1], "record 2 is not stored, so it gets no ack");
 }
 
 /// A file of a little more than two chunks.
@@ -305,9 +313,9 @@ fn a_chunked_upload_resumes_after_a_restart_and_is_encrypted() {
     let size = content.len() as u64;
     let add =
         |vault: &Vault, index: u32| vault.add_chunk(&digest, size, index, chunks[index as usize]);
-    assert!(matches!(add(&vault, 1), Err(VaultError::Chunk(_))), "not the first");
+    assert!(matches!(add(&vault, 1), Err(VaultError::Chunk(_))), "chunk 0 must come first");
     assert_eq!(add(&vault, 0).unwrap().chunks, 1);
-    assert_eq!(add(&vault, 0).unwrap().chunks, 1, "twice is once");
+    assert_eq!(add(&vault, 0).unwrap().chunks, 1, "a repeated chunk has no effect");
     drop(vault);
     // A chunk of which only a part was written counts as missing.
     let file = directory.path().join("files").join(digest.to_hex());
@@ -329,9 +337,9 @@ fn a_file_left_unverified_by_a_crash_completes_when_its_last_chunk_is_resent() {
     let digest = sha256(&[&content[0], &content[1]]);
     let size = 2 * CHUNK_BYTES as u64;
     vault.add_chunk(&digest, size, 0, &content[0]).unwrap();
-    let unchecked = vault.db.get_cf(vault.table(FILES), digest.as_bytes()).unwrap().unwrap();
+    let incomplete_row = vault.db.get_cf(vault.table(FILES), digest.as_bytes()).unwrap().unwrap();
     assert!(vault.add_chunk(&digest, size, 1, &content[1]).unwrap().complete);
-    vault.db.put_cf(vault.table(FILES), digest.as_bytes(), unchecked).unwrap();
+    vault.db.put_cf(vault.table(FILES), digest.as_bytes(), incomplete_row).unwrap();
     drop(vault);
     let vault = Vault::open(directory.path(), &KEY).unwrap();
     let state = vault.file(&digest).unwrap().unwrap();
@@ -367,8 +375,11 @@ fn file_references_are_listed_in_order_from_a_cursor() {
     let (_directory, vault) = new_vault();
     let first = Hash([3; 32]);
     let second = Hash([4; 32]);
-    let with = |number, files: &[Hash]| Entry { files: files.into(), ..entry(number, 5, &[]) };
-    vault.put(&[with(1, &[second]), with(2, &[first, second]), with(5, &[])]).unwrap();
+    let with_files =
+        |number, files: &[Hash]| Entry { files: files.into(), ..entry(number, 5, &[]) };
+    vault
+        .put(&[with_files(1, &[second]), with_files(2, &[first, second]), with_files(5, &[])])
+        .unwrap();
     let mut all = Vec::new();
     let mut after = (Hash::ZERO, Hash::ZERO);
     while let Some(next) = vault.references(&after).next() {
@@ -378,8 +389,8 @@ fn file_references_are_listed_in_order_from_a_cursor() {
     let one = Hash([1; 32]);
     let two = Hash([2; 32]);
     assert_eq!(all, [(first, two), (second, one), (second, two)]);
-    let of_second: Result<Vec<Hash>, _> = vault.records_referring_to(&second).collect();
-    assert_eq!(of_second.unwrap(), [one, two]);
+    let referring_records: Result<Vec<Hash>, _> = vault.records_referring_to(&second).collect();
+    assert_eq!(referring_records.unwrap(), [one, two]);
 }
 
 fn reads(record: u8, count: u32) -> Reads {
@@ -398,24 +409,28 @@ fn reads_are_reported_once_and_reports_persist_for_a_month() {
     let (directory, vault) = new_vault();
     let [owner, other] = ["br", "br-rfb"].map(str::to_owned);
     let owners = BTreeSet::from([owner.clone(), other.clone()]);
-    let open = |vault: &Vault, until_ms, root, owner| {
-        let told = vault.report_for(until_ms, owner).unwrap().unwrap();
-        told.open(owner, &root).unwrap().reads
+    let reported_reads = |vault: &Vault, until_ms, root, owner| {
+        let report = vault.report_for(until_ms, owner).unwrap().unwrap();
+        report.open(owner, &root).unwrap().reads
     };
     let read = (owner.clone(), reads(1, 1));
     vault.record_reads(&[read.clone(), (owner.clone(), reads(2, 1))], 5).unwrap();
     vault.record_reads(std::slice::from_ref(&read), 6).unwrap();
-    let first = vault.build_reports(1_000, &owners).unwrap();
-    assert_eq!(open(&vault, 1_000, first, &owner), [reads(1, 2), reads(2, 1)]);
-    assert_eq!(open(&vault, 1_000, first, &other), []);
+    let first_root = vault.build_reports(1_000, &owners).unwrap();
+    assert_eq!(reported_reads(&vault, 1_000, first_root, &owner), [reads(1, 2), reads(2, 1)]);
+    assert_eq!(reported_reads(&vault, 1_000, first_root, &other), []);
 
     vault.record_reads(&[read], 7).unwrap();
-    let second = vault.build_reports(2_000, &owners).unwrap();
+    let second_root = vault.build_reports(2_000, &owners).unwrap();
     drop(vault);
     let vault = Vault::open(directory.path(), &KEY).unwrap();
-    assert_eq!(vault.newest_reports().unwrap(), Some((2_000, second)));
-    assert_eq!(open(&vault, 1_000, first, &owner).len(), 2);
-    assert_eq!(open(&vault, 2_000, second, &owner), [reads(1, 1)], "the others were told before");
+    assert_eq!(vault.newest_reports().unwrap(), Some((2_000, second_root)));
+    assert_eq!(reported_reads(&vault, 1_000, first_root, &owner).len(), 2);
+    assert_eq!(
+        reported_reads(&vault, 2_000, second_root, &owner),
+        [reads(1, 1)],
+        "earlier reads are not reported again"
+    );
 
     const MONTH_MS: u64 = 30 * 24 * 60 * 60 * 1000;
     vault.build_reports(2_000 + MONTH_MS, &owners).unwrap();
@@ -428,26 +443,26 @@ fn access_reports_list_readers_only_for_delivered_records() {
     let (_directory, vault) = new_vault();
     let member = "br-rfb".to_owned();
     let node = 7;
-    let given = DeliveryEntry {
-        record: wanted(1),
+    let delivery = DeliveryEntry {
+        record: version_ref(1),
         member: member.clone(),
         node,
         agreement: "pool".into(),
         given_ms: 1,
         answer: None,
     };
-    vault.record_deliveries(&[given]).unwrap();
+    vault.record_deliveries(&[delivery]).unwrap();
     let mut progress = ReportProgress::new(4);
     for until_ms in [1_000, 2_000] {
         let read = vec![reads(1, 3), reads(2, 1)];
         let list = ReadingList { salt: [0; 32], reads: read.clone() };
         let lists = BTreeMap::from([("uy-dna".into(), list)]);
-        let (root, told) = reading::tell(&lists);
+        let (root, reports) = reading::tell(&lists);
         let report = ReceivedReport {
             member: member.clone(),
             reading: Reading { node, until_ms, root },
             transaction: TransactionId(Hash([until_ms as u8; 32])),
-            list: told[0].1.clone(),
+            list: reports[0].1.clone(),
         };
         assert!(!progress.add_report(until_ms, &read));
         vault.store_report(&progress, &report, read).unwrap();
@@ -457,44 +472,49 @@ fn access_reports_list_readers_only_for_delivered_records() {
     assert_eq!((progress.requested, progress.unreported, progress.reported_ms), (6, 0, 2_000));
     let readers = |record, node| -> Vec<_> {
         let id = RecordId([record; 16]);
-        let found = vault.readers(RecordType::ControlResult, &id, (&member, node)).unwrap();
-        found.into_iter().map(|it| (it.until_ms, it.reads.count)).collect()
+        let rows = vault.readers(RecordType::ControlResult, &id, (&member, node)).unwrap();
+        rows.into_iter().map(|it| (it.until_ms, it.reads.count)).collect()
     };
     assert_eq!(readers(1, 7), [(2_000, 3), (1_000, 3)]);
-    assert_eq!((readers(1, 8), readers(2, 7)), (vec![], vec![]), "it was not given the second");
+    assert_eq!(
+        (readers(1, 8), readers(2, 7)),
+        (vec![], vec![]),
+        "node 8 sent no report, and record 2 was never delivered"
+    );
 }
 
 #[test]
 fn a_spike_in_reads_is_flagged_until_the_baseline_adapts() {
     let mut progress = ReportProgress::default();
-    let mut is_noticed = |count| progress.add_report(1, &[reads(1, count)]);
-    assert!(!is_noticed(1_000), "too few to matter");
-    assert!((0..50).all(|_| !is_noticed(1_000)));
-    assert!(is_noticed(20_000));
-    assert!(!is_noticed(20_000), "the second time it is less than ten times as much");
+    let mut raises_alarm = |count| progress.add_report(1, &[reads(1, count)]);
+    assert!(!raises_alarm(1_000), "the count does not exceed the minimum threshold");
+    assert!((0..50).all(|_| !raises_alarm(1_000)));
+    assert!(raises_alarm(20_000));
+    assert!(!raises_alarm(20_000), "the first spike has raised the baseline");
 }
 
 #[test]
 fn all_stored_versions_are_found_and_copies_expire() {
     let (_directory, vault) = new_vault();
     let first = entry(1, 5, &[]);
-    let attempt = Entry { commitment: Hash([2; 32]), keep_until_ms: Some(9), ..first.clone() };
-    vault.put(&[first.clone(), attempt.clone(), entry(3, 5, &[])]).unwrap();
+    let expiring_version =
+        Entry { commitment: Hash([2; 32]), keep_until_ms: Some(9), ..first.clone() };
+    vault.put(&[first.clone(), expiring_version.clone(), entry(3, 5, &[])]).unwrap();
     let versions = || vault.versions("control-result", "uy-dna", &first.id).unwrap();
-    assert_eq!(versions(), [first.commitment, attempt.commitment]);
-    let ended = |now_ms| {
-        let mut ended = Vec::new();
-        vault.each_expired(now_ms, 9, |it| ended.push(it.commitment)).unwrap();
-        ended
+    assert_eq!(versions(), [first.commitment, expiring_version.commitment]);
+    let expired = |now_ms| {
+        let mut expired = Vec::new();
+        vault.each_expired(now_ms, 9, |it| expired.push(it.commitment)).unwrap();
+        expired
     };
-    assert_eq!(ended(8), []);
-    assert_eq!(ended(9), [attempt.commitment]);
+    assert_eq!(expired(8), []);
+    assert_eq!(expired(9), [expiring_version.commitment]);
     // The record is delivered again, with a longer retention period.
-    vault.put(&[Entry { keep_until_ms: Some(20), ..attempt.clone() }]).unwrap();
-    assert_eq!(ended(19), []);
-    assert_eq!(ended(20), [attempt.commitment]);
-    vault.destroy(&attempt.commitment).unwrap();
-    assert_eq!((versions(), ended(20)), (vec![first.commitment], vec![]));
+    vault.put(&[Entry { keep_until_ms: Some(20), ..expiring_version.clone() }]).unwrap();
+    assert_eq!(expired(19), []);
+    assert_eq!(expired(20), [expiring_version.commitment]);
+    vault.destroy(&expiring_version.commitment).unwrap();
+    assert_eq!((versions(), expired(20)), (vec![first.commitment], vec![]));
 }
 
 #[test]
@@ -519,9 +539,9 @@ fn key_rotation_allows_writes_and_rewrapping_resumes_after_a_restart() {
     const NEXT: [u8; 32] = [8; 32];
     let (directory, vault) = new_vault();
     let ids_key = vault.own_id_key(1, 0);
-    let kept = entry(1, 5, &["drugs"]);
+    let retained_entry = entry(1, 5, &["drugs"]);
     let digest = sha256(&[b"abc"]);
-    vault.put(&[kept.clone(), entry(2, 6, &[])]).unwrap();
+    vault.put(&[retained_entry.clone(), entry(2, 6, &[])]).unwrap();
     vault.add_chunk(&digest, 3, 0, b"abc").unwrap();
     let wrapped = |vault: &Vault| vault.db.get_cf(vault.table(KEYS), [1; 32]).unwrap().unwrap();
     let before = wrapped(&vault);
@@ -530,7 +550,7 @@ fn key_rotation_allows_writes_and_rewrapping_resumes_after_a_restart() {
     assert!(matches!(vault.rotate(&[9; 32]), Err(VaultError::Rewrapping)));
     vault.destroy(&Hash([2; 32])).unwrap();
     vault.put(&[entry(3, 7, &[])]).unwrap();
-    assert_eq!(vault.get(&kept.commitment).unwrap().as_ref(), Some(&kept));
+    assert_eq!(vault.get(&retained_entry.commitment).unwrap().as_ref(), Some(&retained_entry));
     drop(vault);
 
     assert!(matches!(Vault::open(directory.path(), &KEY), Err(VaultError::WrongKey)));
@@ -539,8 +559,8 @@ fn key_rotation_allows_writes_and_rewrapping_resumes_after_a_restart() {
     assert_eq!(vault.rewrap().unwrap(), 0);
     assert_ne!(wrapped(&vault), before);
     assert_eq!(vault.get(&Hash([2; 32])).unwrap(), None);
-    assert_eq!(vault.find(&search(&["drugs"])).unwrap().commitments, [kept.commitment]);
-    assert_eq!(vault.get(&kept.commitment).unwrap(), Some(kept));
+    assert_eq!(vault.find(&search(&["drugs"])).unwrap().commitments, [retained_entry.commitment]);
+    assert_eq!(vault.get(&retained_entry.commitment).unwrap(), Some(retained_entry));
     assert_eq!(vault.chunk(&digest, 0).unwrap().as_deref(), Some(&b"abc"[..]));
     assert_eq!(vault.own_id_key(1, 0), ids_key);
     assert!(!on_disk(directory.path(), &before));

@@ -18,18 +18,18 @@ use tokio::{
 use super::owner;
 
 /// The server has one thread per core plus this many, so that the cores stay busy while a request
-/// waits for the disk. More threads would take CPU time from the apply thread, which would slow
-/// down every write.
+/// waits for the disk. More threads would take CPU time from the apply thread, which executes
+/// blocks, and so would slow down every write.
 const SPARE_THREADS: usize = 1;
 
-/// Maximum number of threads. The engine has 32 slots for contract calls, and the apply thread must
-/// never wait for a slot.
+/// Maximum number of threads. The WebAssembly engine has 32 slots for concurrent contract calls,
+/// and the apply thread must never wait for a slot.
 const MAX_THREADS: usize = 16;
 
 /// A request with at most this many transactions is processed inline, which takes a few
 /// milliseconds. A larger request moves to another thread, so that it does not delay small
 /// requests.
-const MAX_INLINE: usize = 32;
+const MAX_INLINE_TRANSACTIONS: usize = 32;
 
 /// Maximum time for which a blocked request may delay the node's shutdown.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -62,8 +62,8 @@ impl Clients {
             .enable_all()
             .build()
             .context("failed to start the HTTP server's threads")?;
-        let bound = runtime.spawn(TcpListener::bind(address)).await?;
-        let listener = match bound {
+        let bind_result = runtime.spawn(TcpListener::bind(address)).await?;
+        let listener = match bind_result {
             Ok(listener) => listener,
             Err(error) => {
                 runtime.shutdown_background();
@@ -86,8 +86,8 @@ impl Clients {
         if let Err(error) = server.await {
             tracing::error!(%error, "the HTTP server failed");
         }
-        let ended = spawn_blocking(move || runtime.shutdown_timeout(SHUTDOWN_TIMEOUT)).await;
-        ended.expect("ending threads does not panic");
+        let shutdown = spawn_blocking(move || runtime.shutdown_timeout(SHUTDOWN_TIMEOUT)).await;
+        shutdown.expect("shutting down the runtime does not panic");
     }
 }
 
@@ -97,7 +97,7 @@ pub(super) async fn run_batch<T: Send + 'static>(
     count: usize,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> T {
-    if count <= MAX_INLINE {
+    if count <= MAX_INLINE_TRANSACTIONS {
         return work();
     }
     owner::blocking(work).await

@@ -105,17 +105,17 @@ impl ChannelFiles {
         if !file.exists() {
             return Ok(Configuration::of_genesis(&self.genesis));
         }
-        let damaged =
+        let damage_message =
             || format!("{} is damaged; the node writes it again at its next start", file.display());
-        cbor::decode(&crate::files::read_small(&file)?).with_context(damaged)
+        cbor::decode(&crate::files::read_small(&file)?).with_context(damage_message)
     }
 
     /// Returns the member that runs the node; `None` if neither the genesis nor the contacts list
     /// the node.
     pub fn member(&self) -> Option<&MemberId> {
         let node = self.config.node;
-        let listed = self.genesis.nodes.iter().find(|it| it.id == node);
-        listed.or(self.contacts.node(node)).map(|node| &node.member)
+        let genesis_node = self.genesis.nodes.iter().find(|it| it.id == node);
+        genesis_node.or(self.contacts.node(node)).map(|node| &node.member)
     }
 }
 
@@ -216,12 +216,12 @@ pub fn run(
 
 async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> anyhow::Result<()> {
     let files = ChannelFiles::read(dir)?;
-    let node = files.config.clone();
+    let config = files.config.clone();
     // Use an empty member id if the node is not registered. Startup fails later, with an error that
     // explains the fix.
     let labels =
-        NodeLabels { node: node.node, member: files.member().cloned().unwrap_or_default() };
-    logging::init_for_node(labels, log_format.unwrap_or(node.log_format), &node.log_level);
+        NodeLabels { node: config.node, member: files.member().cloned().unwrap_or_default() };
+    logging::init_for_node(labels, log_format.unwrap_or(config.log_format), &config.log_level);
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
     tracing::info!("starting");
@@ -229,18 +229,20 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     let (stop, stopping) = watch::channel(false);
     let cancelled = Arc::new(AtomicBool::new(false));
     let registry = prometheus::Registry::new();
-    let file_key = node.secrets.key()?;
-    let tls = node
+    let file_key = config.secrets.key()?;
+    let tls = config
         .tls
         .clone()
-        .map(|it| Tls::open(it, node.public_url.as_deref(), file_key))
+        .map(|it| Tls::open(it, config.public_url.as_deref(), file_key))
         .transpose()?;
     if let Some(tls) = &tls {
         tls.register(&registry)?;
     }
-    let host =
-        Host { tls: tls.clone(), ..Host::open(dir, &node, cancelled.clone(), channels, stopping)? };
-    let mut signalled = pin!(async {
+    let host = Host {
+        tls: tls.clone(),
+        ..Host::open(dir, &config, cancelled.clone(), channels, stopping)?
+    };
+    let mut stop_signal = pin!(async {
         tokio::select! {
             _ = interrupt.recv() => {}
             _ = terminate.recv() => {}
@@ -249,7 +251,7 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     let mut starting = pin!(RunningChannel::start(files, host.clone(), registry));
     let (mut main, api_router) = tokio::select! {
         started = &mut starting => started?,
-        () = &mut signalled => {
+        () = &mut stop_signal => {
             tracing::info!("stopping before the start is complete");
             cancelled.store(true, Ordering::Relaxed);
             if let Ok((main, _)) = starting.await {
@@ -261,28 +263,33 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     };
     let apis = Channels::new(api_router, publisher);
     let router = with_pages(apis.router(), pages);
-    let served = Clients::serve(node.api, tls, router, stop).await;
-    if served.is_err() {
+    let serve_result = Clients::serve(config.api, tls, router, stop).await;
+    if serve_result.is_err() {
         main.stop_replica();
     }
-    let clients = served?;
-    tracing::info!(api = %node.api, p2p = %node.p2p, tls = node.tls.is_some(), "listening");
-    let (end, ended) = oneshot::channel();
+    let clients = serve_result?;
+    tracing::info!(api = %config.api, p2p = %config.p2p, tls = config.tls.is_some(), "listening");
+    let (stop_sender, stop_receiver) = oneshot::channel();
     let host = Host { tls: None, main: Some(main.as_main()), ..host };
-    let additional =
-        AdditionalChannels { host, node, apis, seen: BTreeSet::new(), running: Vec::new() };
-    let additional = tokio::spawn(additional.open_until(ended));
+    let manager = AdditionalChannels {
+        host,
+        config,
+        apis,
+        attempted_names: BTreeSet::new(),
+        running: Vec::new(),
+    };
+    let manager_task = tokio::spawn(manager.run_until(stop_receiver));
     tokio::select! {
-        () = signalled => {}
+        () = stop_signal => {}
         Ok(_) = main.retired.wait_for(|retired| *retired) => {}
     }
     tracing::info!("stopping");
-    drop(end);
-    let additional = additional.await.expect("opening channels does not panic");
-    let all_channels = additional.iter().map(|it| &it.running).chain([&main]);
+    drop(stop_sender);
+    let additional_channels = manager_task.await.expect("opening channels does not panic");
+    let all_channels = additional_channels.iter().map(|it| &it.running).chain([&main]);
     join_all(all_channels.map(RunningChannel::transfer_leadership)).await;
     clients.stop().await;
-    join!(main.stop(), join_all(additional.into_iter().map(OpenChannel::close)));
+    join!(main.stop(), join_all(additional_channels.into_iter().map(OpenChannel::close)));
     Ok(())
 }
 
@@ -300,29 +307,29 @@ impl OpenChannel {
     async fn close(self) {
         let OpenChannel { running, runtime, .. } = self;
         running.stop().await;
-        let ended = spawn_blocking(move || runtime.shutdown_timeout(SHUTDOWN_TIMEOUT)).await;
-        ended.expect("ending tasks does not panic");
+        let shutdown = spawn_blocking(move || runtime.shutdown_timeout(SHUTDOWN_TIMEOUT)).await;
+        shutdown.expect("shutting down the runtime does not panic");
     }
 }
 
 /// The manager of the additional channels.
 struct AdditionalChannels {
     host: Host,
-    node: NodeConfig,
+    config: NodeConfig,
     apis: Arc<Channels>,
     /// Names of the channels that were opened or failed to open.
-    seen: BTreeSet<String>,
+    attempted_names: BTreeSet<String>,
     running: Vec<OpenChannel>,
 }
 
 impl AdditionalChannels {
     /// Opens every channel that exists or appears, and closes those that the node leaves, until the
-    /// sender of `ended` is dropped. Returns the channels that are still running.
-    async fn open_until(mut self, mut ended: oneshot::Receiver<()>) -> Vec<OpenChannel> {
+    /// sender of `stop_receiver` is dropped. Returns the channels that are still running.
+    async fn run_until(mut self, mut stop_receiver: oneshot::Receiver<()>) -> Vec<OpenChannel> {
         let mut timer = interval(POLL_INTERVAL);
         loop {
             tokio::select! {
-                _ = &mut ended => return self.running,
+                _ = &mut stop_receiver => return self.running,
                 _ = timer.tick() => {}
             }
             for name in self.channels_to_close() {
@@ -339,7 +346,7 @@ impl AdditionalChannels {
                     reason
                 });
                 self.apis.add(&name, opened);
-                self.seen.insert(name);
+                self.attempted_names.insert(name);
             }
         }
     }
@@ -348,27 +355,27 @@ impl AdditionalChannels {
     /// whose directory is missing. A directory that is still being created is skipped, because its
     /// temporary name is not a valid channel name.
     fn channels_to_open(&self) -> Vec<String> {
-        let entries = fs::read_dir(&self.node.channels).into_iter().flatten();
+        let entries = fs::read_dir(&self.config.channels).into_iter().flatten();
         let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
         let is_new = |name: &String| {
-            is_channel_name(name) && !self.seen.contains(name) && self.takes_part(name)
+            is_channel_name(name) && !self.attempted_names.contains(name) && self.is_joined(name)
         };
         let mut new_names: Vec<String> =
-            names.chain(joined::missing(&self.node)).filter(is_new).collect();
+            names.chain(joined::missing(&self.config)).filter(is_new).collect();
         new_names.sort_unstable();
         new_names
     }
 
-    /// Returns the channels in `seen` that the node has since left.
+    /// Returns the channels in `attempted_names` that the node has since left.
     fn channels_to_close(&self) -> Vec<String> {
-        self.seen.iter().filter(|name| !self.takes_part(name)).cloned().collect()
+        self.attempted_names.iter().filter(|name| !self.is_joined(name)).cloned().collect()
     }
 
-    fn takes_part(&self, name: &str) -> bool {
-        let directory = self.node.channels.join(name);
+    fn is_joined(&self, name: &str) -> bool {
+        let directory = self.config.channels.join(name);
         match directory.exists() {
             true => !directory.join(LEAVING_FILE).exists(),
-            false => joined::missing(&self.node).iter().any(|it| it == name),
+            false => joined::missing(&self.config).iter().any(|it| it == name),
         }
     }
 
@@ -377,14 +384,14 @@ impl AdditionalChannels {
             self.running.len() < MAX_ADDITIONAL_CHANNELS,
             "a node can have at most {MAX_ADDITIONAL_CHANNELS} additional channels"
         );
-        let directory = self.node.channels.join(name);
+        let directory = self.config.channels.join(name);
         ensure!(directory.exists(), joined::loss(&directory));
         let files = ChannelFiles::read(&directory)?;
         let genesis = &files.genesis;
         ensure!(genesis.name == name, "the genesis file belongs to channel {:?}", genesis.name);
-        let genesis = genesis.hash();
+        let genesis_hash = genesis.hash();
         let files =
-            ChannelFiles { config: files.config.with_process_settings(&self.node), ..files };
+            ChannelFiles { config: files.config.with_process_settings(&self.config), ..files };
         let labels = [("channel".to_owned(), name.to_owned())].into();
         let registry = prometheus::Registry::new_custom(None, Some(labels))?;
         let runtime =
@@ -393,10 +400,10 @@ impl AdditionalChannels {
         match runtime.spawn(starting).await.expect("starting a channel does not panic") {
             Ok((running, api_router)) => {
                 self.running.push(OpenChannel { name: name.to_owned(), running, runtime });
-                if let Err(error) = joined::record(&self.node, name) {
+                if let Err(error) = joined::record(&self.config, name) {
                     tracing::warn!(%error, "failed to note the channel, so its loss would go unnoticed");
                 }
-                Ok((genesis, api_router))
+                Ok((genesis_hash, api_router))
             }
             Err(error) => {
                 runtime.shutdown_background();
@@ -407,7 +414,7 @@ impl AdditionalChannels {
 
     async fn close(&mut self, name: &str) {
         self.apis.remove(name);
-        self.seen.remove(name);
+        self.attempted_names.remove(name);
         if let Some(index) = self.running.iter().position(|it| it.name == name) {
             let closing = self.running.remove(index);
             closing.running.transfer_leadership().await;

@@ -126,20 +126,20 @@ impl ClockMonitor {
         let reply = self.network.request(peer, RequestLane::Request, body, REPLY_TIMEOUT);
         let reply = timeout(MAX_ROUND_TRIP, reply).await.ok()?;
         let reply: ClockReply = cbor::decode(&reply.ok()?).ok()?;
-        let half_way_ms = started.elapsed().as_millis() as u64 / 2;
-        Some(ahead(now_ms.saturating_add(half_way_ms), reply.now_ms))
+        let half_round_trip_ms = started.elapsed().as_millis() as u64 / 2;
+        Some(offset_ms(now_ms.saturating_add(half_round_trip_ms), reply.now_ms))
     }
 }
 
 /// Returns `ours_ms - theirs_ms`, saturating at the limits of `i64`.
-fn ahead(ours_ms: u64, theirs_ms: u64) -> i64 {
+fn offset_ms(ours_ms: u64, theirs_ms: u64) -> i64 {
     let signed = |ms: u64| i64::try_from(ms).unwrap_or(i64::MAX);
     signed(ours_ms).saturating_sub(signed(theirs_ms))
 }
 
 /// Whether this node's clock is too far ahead of, or too far behind, a majority of the voters.
-/// `peers` are the other voters. A clock that was wrong stays wrong until so many voters agree with
-/// it that the silent ones cannot change the result.
+/// `peers` are the other voters. If the clock was wrong before, voters that did not reply count as
+/// disagreeing with it. Missing replies therefore never clear the alarm.
 fn is_clock_wrong(
     majority: usize,
     peers: &BTreeSet<NodeId>,
@@ -148,9 +148,9 @@ fn is_clock_wrong(
 ) -> bool {
     let voter_offsets = || peers.iter().filter_map(|peer| offsets.get(peer));
     let silent_count = if was_wrong { peers.len() - voter_offsets().count() } else { 0 };
-    let ahead = voter_offsets().filter(|ms| **ms > MAX_OFFSET_MS).count();
-    let behind = voter_offsets().filter(|ms| **ms < -MAX_OFFSET_MS).count();
-    ahead.max(behind) + silent_count >= majority
+    let ahead_count = voter_offsets().filter(|ms| **ms > MAX_OFFSET_MS).count();
+    let behind_count = voter_offsets().filter(|ms| **ms < -MAX_OFFSET_MS).count();
+    ahead_count.max(behind_count) + silent_count >= majority
 }
 
 /// Lets a test shift the clock of a running node. Release builds do not include this module.
@@ -202,39 +202,45 @@ mod shift {
 mod tests {
     use super::*;
 
-    const HOUR: i64 = 3_600_000;
+    const HOUR_MS: i64 = 3_600_000;
 
     /// Calls `is_clock_wrong` for one of three voters, whose peers are nodes 2 and 3.
-    fn off(offsets: &[(NodeId, i64)], was_off: bool) -> bool {
-        is_clock_wrong(2, &[2, 3].into(), &offsets.iter().copied().collect(), was_off)
+    fn is_wrong(offsets: &[(NodeId, i64)], was_wrong: bool) -> bool {
+        is_clock_wrong(2, &[2, 3].into(), &offsets.iter().copied().collect(), was_wrong)
     }
 
     #[test]
     fn only_a_majority_of_voters_on_one_side_proves_this_clock_wrong() {
-        assert!(off(&[(2, HOUR), (3, HOUR)], false));
-        assert!(off(&[(2, -HOUR), (3, -MAX_OFFSET_MS - 1)], false));
-        assert!(!off(&[(2, HOUR), (3, MAX_OFFSET_MS)], false), "one voter agrees");
-        assert!(!off(&[(2, HOUR), (3, -HOUR)], false), "it lies in between");
-        assert!(!off(&[(2, HOUR)], false), "one voter alone may be the wrong one");
-        assert!(!off(&[(2, HOUR), (4, HOUR)], false), "a learner has no say");
+        assert!(is_wrong(&[(2, HOUR_MS), (3, HOUR_MS)], false));
+        assert!(is_wrong(&[(2, -HOUR_MS), (3, -MAX_OFFSET_MS - 1)], false));
+        assert!(!is_wrong(&[(2, HOUR_MS), (3, MAX_OFFSET_MS)], false), "one voter agrees");
+        assert!(
+            !is_wrong(&[(2, HOUR_MS), (3, -HOUR_MS)], false),
+            "this clock is between the two voters' clocks"
+        );
+        assert!(!is_wrong(&[(2, HOUR_MS)], false), "one voter alone may be the wrong one");
+        assert!(
+            !is_wrong(&[(2, HOUR_MS), (4, HOUR_MS)], false),
+            "node 4 is not a voter, so its clock does not count"
+        );
     }
 
     #[test]
     fn the_wrong_clock_flag_clears_when_a_voter_agrees_but_not_on_silence() {
-        assert!(off(&[(2, HOUR)], true));
-        assert!(off(&[], true));
-        assert!(!off(&[(2, 0)], true));
-        assert!(!off(&[(2, HOUR), (3, 0)], true));
+        assert!(is_wrong(&[(2, HOUR_MS)], true));
+        assert!(is_wrong(&[], true));
+        assert!(!is_wrong(&[(2, 0)], true));
+        assert!(!is_wrong(&[(2, HOUR_MS), (3, 0)], true));
         assert!(
             !is_clock_wrong(1, &BTreeSet::new(), &BTreeMap::new(), true),
-            "it is the only voter now"
+            "the clock of a sole voter never counts as wrong"
         );
     }
 
     #[test]
     fn absurd_clocks_do_not_overflow() {
-        assert_eq!(ahead(5, 3), 2);
-        assert_eq!(ahead(0, u64::MAX), -i64::MAX);
-        assert_eq!(ahead(u64::MAX, 0), i64::MAX);
+        assert_eq!(offset_ms(5, 3), 2);
+        assert_eq!(offset_ms(0, u64::MAX), -i64::MAX);
+        assert_eq!(offset_ms(u64::MAX, 0), i64::MAX);
     }
 }

@@ -24,7 +24,7 @@ const BALLAST: &str = "ballast";
 /// The ballast's size is the reserve divided by this number.
 const BALLAST_DIVISOR: u64 = 4;
 
-/// One write's worth of zeros, for file systems that cannot allocate space without writing.
+/// A buffer of zeros, for file systems that cannot allocate space without writing.
 static ZEROS: [u8; 64 * 1024] = [0; 64 * 1024];
 
 /// The disks that a channel writes to.
@@ -32,11 +32,11 @@ pub(in crate::node) struct Disk {
     /// The data directory, which has the ballast.
     directory: PathBuf,
     /// The additional directories, which may be on other disks.
-    others: Vec<PathBuf>,
+    other_directories: Vec<PathBuf>,
     /// The space to keep free, in bytes.
     reserve: u64,
-    full: AtomicBool,
-    ballast: AtomicBool,
+    is_full: AtomicBool,
+    has_ballast: AtomicBool,
 }
 
 /// The result of a free space check.
@@ -65,10 +65,10 @@ impl Disk {
         }
         let disk = Disk {
             directory: directory.to_owned(),
-            others: Vec::new(),
+            other_directories: Vec::new(),
             reserve,
-            full: AtomicBool::new(false),
-            ballast: AtomicBool::new(has_ballast),
+            is_full: AtomicBool::new(false),
+            has_ballast: AtomicBool::new(has_ballast),
         };
         disk.before_write()?;
         if !disk.check()?.full && !has_ballast {
@@ -83,14 +83,14 @@ impl Disk {
     }
 
     /// Adds more directories to watch. A directory is ignored until it exists.
-    pub(in crate::node) fn guarding(self, others: Vec<PathBuf>) -> Disk {
-        Disk { others, ..self }
+    pub(in crate::node) fn guarding(self, other_directories: Vec<PathBuf>) -> Disk {
+        Disk { other_directories, ..self }
     }
 
     /// Finds the directory with the least free space, and returns its free bytes and its path.
     fn least_free(&self) -> io::Result<(u64, &Path)> {
-        let mut least = (self.free()?, self.directory.as_path());
-        for other in &self.others {
+        let mut least = (self.free_bytes()?, self.directory.as_path());
+        for other in &self.other_directories {
             match free_in(other) {
                 Ok(free) if free < least.0 => least = (free, other),
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -104,7 +104,7 @@ impl Disk {
         self.reserve / BALLAST_DIVISOR
     }
 
-    fn free(&self) -> io::Result<u64> {
+    fn free_bytes(&self) -> io::Result<u64> {
         free_in(&self.directory)
     }
 
@@ -115,8 +115,8 @@ impl Disk {
     /// If the file system does not report the free space.
     pub(in crate::node) fn check(&self) -> io::Result<FreeSpace> {
         let (free, directory) = self.least_free()?;
-        let has_ballast = self.ballast.load(Ordering::SeqCst);
-        let was_full = self.full.load(Ordering::SeqCst);
+        let has_ballast = self.has_ballast.load(Ordering::SeqCst);
+        let was_full = self.is_full.load(Ordering::SeqCst);
         // A full disk recovers only above the reserve plus a margin of one ballast, so that the
         // state does not flap. A deleted ballast also needs space to be created again.
         let resume_threshold =
@@ -127,20 +127,20 @@ impl Disk {
             // The disk then still counts as full.
             full = self.create_ballast().is_err();
         }
-        self.full.store(full, Ordering::SeqCst);
+        self.is_full.store(full, Ordering::SeqCst);
         Ok(FreeSpace { directory: directory.into(), free, full })
     }
 
     /// Whether writing `bytes` to the data directory leaves the reserve free. Returns `false` if
     /// the free space cannot be read.
     pub(in crate::node) fn has_space_for(&self, bytes: u64) -> bool {
-        self.free().is_ok_and(|free| free >= self.reserve.saturating_add(bytes))
+        self.free_bytes().is_ok_and(|free| free >= self.reserve.saturating_add(bytes))
     }
 
     /// Whether twice the reserve is free on every disk. Work that can wait stops below that level,
     /// so that it never causes writes to be refused.
     pub(in crate::node) fn has_spare_space(&self) -> bool {
-        self.least_free().is_ok_and(|it| it.0 >= self.reserve.saturating_mul(2))
+        self.least_free().is_ok_and(|(free_bytes, _)| free_bytes >= self.reserve.saturating_mul(2))
     }
 
     /// Prepares for a write that cannot be refused: deletes the ballast if the disk is nearly full.
@@ -148,11 +148,11 @@ impl Disk {
     /// # Errors
     /// If the file system does not report the free space, or the ballast cannot be removed.
     pub(in crate::node) fn before_write(&self) -> io::Result<()> {
-        if self.free()? >= self.ballast_bytes() {
+        if self.free_bytes()? >= self.ballast_bytes() {
             return Ok(());
         }
-        self.full.store(true, Ordering::SeqCst);
-        if self.ballast.swap(false, Ordering::SeqCst) {
+        self.is_full.store(true, Ordering::SeqCst);
+        if self.has_ballast.swap(false, Ordering::SeqCst) {
             remove(&self.directory.join(BALLAST))?;
             tracing::error!("the disk is full; deleted the ballast file to free space");
         }
@@ -166,7 +166,7 @@ impl Disk {
             remove(&path)?;
             return Err(error);
         }
-        self.ballast.store(true, Ordering::SeqCst);
+        self.has_ballast.store(true, Ordering::SeqCst);
         Ok(())
     }
 }
@@ -183,13 +183,13 @@ fn allocate(path: &Path, bytes: u64) -> io::Result<()> {
     let mut file = File::create(path)?;
     match fallocate(&file, FallocateFlags::empty(), 0, bytes) {
         Err(rustix::io::Errno::OPNOTSUPP) => {}
-        done => return Ok(done?),
+        result => return Ok(result?),
     }
     let mut remaining = bytes as usize;
     while remaining > 0 {
-        let part = remaining.min(ZEROS.len());
-        file.write_all(&ZEROS[..part])?;
-        remaining -= part;
+        let write_bytes = remaining.min(ZEROS.len());
+        file.write_all(&ZEROS[..write_bytes])?;
+        remaining -= write_bytes;
     }
     file.sync_all()
 }
@@ -212,16 +212,19 @@ mod tests {
         assert!(std::os::unix::fs::MetadataExt::blocks(&metadata) * 512 >= reserve / 4);
         assert!(!disk.check().unwrap().full);
         disk.before_write().unwrap();
-        assert!(ballast.exists(), "there is room without it");
+        assert!(ballast.exists(), "the ballast stays while enough space is free");
 
-        let cramped = Disk { reserve: NEVER_FREE, ..disk };
-        cramped.before_write().unwrap();
+        let full_disk = Disk { reserve: NEVER_FREE, ..disk };
+        full_disk.before_write().unwrap();
         assert!(!ballast.exists());
-        assert!(cramped.check().unwrap().full);
+        assert!(full_disk.check().unwrap().full);
 
-        let roomy = Disk { reserve, ..cramped };
-        assert!(!roomy.check().unwrap().full, "there is room again");
-        assert!(ballast.exists(), "and with it the ballast");
+        let recovered_disk = Disk { reserve, ..full_disk };
+        assert!(
+            !recovered_disk.check().unwrap().full,
+            "the disk recovers once enough space is free"
+        );
+        assert!(ballast.exists(), "the ballast is created again");
     }
 
     #[test]

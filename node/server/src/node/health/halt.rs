@@ -18,7 +18,7 @@ use parking_lot::Mutex;
 use precinto_consensus::Fitness;
 use precinto_protocol::{governance, transaction::Transaction};
 
-use crate::node::ledger::boot::HALTED_FILE as FILE;
+use crate::node::ledger::boot::HALTED_FILE;
 
 /// This marker file exists in the data directory while half of the members dispute this node's
 /// history. It preserves that state across a restart.
@@ -26,7 +26,7 @@ const DISPUTED_FILE: &str = "DISPUTED";
 
 /// After refusing the leader's log entries, the node counts as forked for this long. The leader
 /// resends refused entries several times a second, which renews the period.
-const DIVERGED_FOR: Duration = Duration::from_secs(15);
+const DIVERGENCE_LIFETIME: Duration = Duration::from_secs(15);
 
 /// The halt reason of a node whose blocks differ from those of a majority of the members.
 const LOST_BLOCKS: &str = "this node holds acknowledged blocks that a majority of the members has lost, probably because \
@@ -44,9 +44,9 @@ pub(in crate::node) struct Halt {
     lost_blocks: Arc<AtomicBool>,
     disputed: Arc<AtomicBool>,
     /// When this node last refused entries that contradict its own history.
-    diverged: Arc<Mutex<Option<Instant>>>,
+    diverged_at: Arc<Mutex<Option<Instant>>>,
     disk_full: Arc<AtomicBool>,
-    clock_off: Arc<AtomicBool>,
+    clock_wrong: Arc<AtomicBool>,
 }
 
 /// The reason why a node accepts no transactions.
@@ -67,7 +67,7 @@ impl Halt {
     /// Loads the state of the channel in `data`. Fails if the channel halted before, or if that
     /// cannot be determined.
     pub(in crate::node) fn open(data: &Path) -> anyhow::Result<Halt> {
-        let file = data.join(FILE);
+        let file = data.join(HALTED_FILE);
         match std::fs::read(&file) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => {
@@ -85,16 +85,16 @@ impl Halt {
             reason: Arc::default(),
             lost_blocks: Arc::default(),
             disputed: Arc::new(data.join(DISPUTED_FILE).exists().into()),
-            diverged: Arc::default(),
+            diverged_at: Arc::default(),
             disk_full: Arc::default(),
-            clock_off: Arc::default(),
+            clock_wrong: Arc::default(),
         })
     }
 
     /// Returns the reason why the node halted, if it did.
     pub(in crate::node) fn reason(&self) -> Option<&str> {
-        let lost = self.lost_blocks.load(Ordering::SeqCst).then_some(LOST_BLOCKS);
-        lost.or(self.reason.get().map(String::as_str))
+        let lost_blocks_reason = self.lost_blocks.load(Ordering::SeqCst).then_some(LOST_BLOCKS);
+        lost_blocks_reason.or(self.reason.get().map(String::as_str))
     }
 
     /// Records, also on disk, whether half of the members contradict this node.
@@ -112,13 +112,13 @@ impl Halt {
 
     /// Records that the leader's log contradicts this node's history.
     pub(in crate::node) fn diverge(&self) {
-        *self.diverged.lock() = Some(Instant::now());
+        *self.diverged_at.lock() = Some(Instant::now());
     }
 
     /// Whether this node's history differs from the leader's, or from that of half of the members.
     pub(in crate::node) fn is_forked(&self) -> bool {
-        let diverged = *self.diverged.lock();
-        self.is_disputed() || diverged.is_some_and(|at| at.elapsed() < DIVERGED_FOR)
+        let diverged_at = *self.diverged_at.lock();
+        self.is_disputed() || diverged_at.is_some_and(|at| at.elapsed() < DIVERGENCE_LIFETIME)
     }
 
     /// Whether half of the members contradict this node.
@@ -137,13 +137,13 @@ impl Halt {
     }
 
     /// Records whether this node's clock is wrong. Returns whether that changed.
-    pub(in crate::node) fn set_clock_off(&self, off: bool) -> bool {
-        self.clock_off.swap(off, Ordering::SeqCst) != off
+    pub(in crate::node) fn set_clock_off(&self, is_wrong: bool) -> bool {
+        self.clock_wrong.swap(is_wrong, Ordering::SeqCst) != is_wrong
     }
 
     /// Whether this node's clock is wrong.
     pub(in crate::node) fn clock_off(&self) -> bool {
-        self.clock_off.load(Ordering::SeqCst)
+        self.clock_wrong.load(Ordering::SeqCst)
     }
 
     /// Returns the Raft duties that the node can currently perform, such as leading or only
@@ -187,7 +187,7 @@ impl Halt {
     pub(in crate::node) fn set(&self, reason: String) {
         tracing::error!(%reason, "halted");
         if self.reason().is_none() && self.reason.set(reason.clone()).is_ok() {
-            self.record(&reason);
+            self.persist_reason(&reason);
         }
     }
 
@@ -195,11 +195,11 @@ impl Halt {
     /// seconds after the halt.
     pub(in crate::node) fn blame_lost_blocks(&self) {
         tracing::error!(reason = LOST_BLOCKS, "halted");
-        self.record(LOST_BLOCKS);
+        self.persist_reason(LOST_BLOCKS);
         self.lost_blocks.store(true, Ordering::SeqCst);
     }
 
-    fn record(&self, reason: &str) {
+    fn persist_reason(&self, reason: &str) {
         if let Err(error) = self.write_reason(reason) {
             tracing::error!(%error, "failed to record the halt on disk");
         }
@@ -207,7 +207,7 @@ impl Halt {
 
     /// Writes the reason to the halt file, and syncs the file and its directory.
     fn write_reason(&self, reason: &str) -> io::Result<()> {
-        let mut file = File::create(self.directory.join(FILE))?;
+        let mut file = File::create(self.directory.join(HALTED_FILE))?;
         file.write_all(reason.as_bytes())?;
         file.sync_all()?;
         File::open(&self.directory)?.sync_all()
@@ -239,7 +239,7 @@ mod tests {
         assert_eq!(halt.writes_stopped(), None);
         halt.dispute(true);
         assert_eq!(halt.writes_stopped(), Some(WritesStopped::Disputed));
-        assert!(Halt::open(dir.path()).unwrap().is_forked(), "a restart does not settle it");
+        assert!(Halt::open(dir.path()).unwrap().is_forked(), "a dispute survives a restart");
         halt.dispute(false);
         assert!(!Halt::open(dir.path()).unwrap().is_forked());
         halt.diverge();
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn in_a_dispute_only_nodes_are_replaced() {
+    fn only_node_replacements_are_accepted_during_a_dispute() {
         let call = |contract: &str, method: &str| {
             let call = Call {
                 channel: Hash::ZERO,
@@ -267,12 +267,12 @@ mod tests {
         };
         let replace = call("governance", "replace-node");
         let promote = call("governance", "promote-node");
-        let others = [call("governance", "enrol"), call("aeo", "replace-node"), Vec::new()];
+        let other_calls = [call("governance", "enrol"), call("aeo", "replace-node"), Vec::new()];
         let dir = tempfile::tempdir().unwrap();
         let halt = Halt::open(dir.path()).unwrap();
         halt.dispute(true);
         assert_eq!([&replace, &promote].map(|it| halt.refusal(it)), [None, None]);
-        assert_eq!(others.map(|it| halt.refusal(&it)), [Some(WritesStopped::Disputed); 3]);
+        assert_eq!(other_calls.map(|it| halt.refusal(&it)), [Some(WritesStopped::Disputed); 3]);
         halt.set_disk_full(true);
         assert_eq!(halt.refusal(&replace), Some(WritesStopped::DiskFull));
         halt.set("roots differ".into());
@@ -284,7 +284,10 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let halt = Halt::open(dir.path()).unwrap();
         assert_eq!(halt.fitness(), Fitness::Lead);
-        assert!(halt.set_clock_off(true) && !halt.set_clock_off(true), "news once");
+        assert!(
+            halt.set_clock_off(true) && !halt.set_clock_off(true),
+            "only the first call reports a change"
+        );
         assert_eq!((halt.fitness(), halt.writes_stopped()), (Fitness::Follow, None));
         assert!(halt.set_disk_full(true));
         let stopped = Some(WritesStopped::DiskFull);
@@ -293,7 +296,7 @@ mod tests {
         assert_eq!((halt.fitness(), halt.writes_stopped()), (Fitness::Lead, None));
     }
 
-    fn refusal(data: &Path) -> String {
+    fn open_error(data: &Path) -> String {
         format!("{:#}", Halt::open(data).err().unwrap())
     }
 
@@ -305,22 +308,22 @@ mod tests {
         halt.set("roots differ".into());
         halt.set("later".into());
         assert_eq!(halt.reason(), Some("roots differ"));
-        let refused = refusal(dir.path());
+        let refused = open_error(dir.path());
         assert!(refused.contains("roots differ") && !refused.contains("later"), "{refused}");
         halt.blame_lost_blocks();
         assert_eq!(halt.reason(), Some(LOST_BLOCKS));
-        assert!(refusal(dir.path()).contains(LOST_BLOCKS));
+        assert!(open_error(dir.path()).contains(LOST_BLOCKS));
     }
 
     #[test]
     fn an_empty_halt_file_still_halts() {
         let dir = tempfile::tempdir().unwrap();
         for garbage in [&b""[..], b"\xff\xfe"] {
-            std::fs::write(dir.path().join(FILE), garbage).unwrap();
-            assert!(refusal(dir.path()).contains("halted"));
+            std::fs::write(dir.path().join(HALTED_FILE), garbage).unwrap();
+            assert!(open_error(dir.path()).contains("halted"));
         }
-        std::fs::remove_file(dir.path().join(FILE)).unwrap();
-        std::fs::create_dir(dir.path().join(FILE)).unwrap();
-        assert!(refusal(dir.path()).contains("cannot read"));
+        std::fs::remove_file(dir.path().join(HALTED_FILE)).unwrap();
+        std::fs::create_dir(dir.path().join(HALTED_FILE)).unwrap();
+        assert!(open_error(dir.path()).contains("cannot read"));
     }
 }

@@ -29,17 +29,18 @@ use crate::{
 };
 
 /// Interval at which the ledger is synced to disk, which allows the Raft log to be compacted.
-const SYNC_EVERY: Duration = Duration::from_secs(2);
+const SYNC_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Interval between checks of free disk space. A disk absorbs at most a few gigabytes a second, and
-/// the ballast covers the writes between two checks.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// Interval between checks of free disk space. A disk fills by at most a few gigabytes a second. If
+/// it fills up between two checks, the node frees space by deleting its ballast file (see
+/// [`super::disk`]).
+const DISK_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Interval at which the gauges are refreshed.
-const OBSERVE_EVERY: Duration = Duration::from_secs(1);
+const METRICS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Interval between expiry checks of the member's keys, whose lifetimes are measured in days.
-const IDENTITIES_EVERY: Duration = Duration::from_secs(60);
+const KEY_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Number of identities read per page.
 const IDENTITIES_PAGE: usize = 256;
@@ -50,7 +51,7 @@ const PEER_OFFLINE_GRACE: Duration = Duration::from_secs(300);
 /// Time for which a witness or the earlier history may be unavailable before a problem is reported.
 const OUTAGE_GRACE: Duration = Duration::from_secs(900);
 
-/// The expected backups of a node.
+/// Checks whether the node's backup is overdue.
 #[derive(Clone)]
 pub(in crate::node) struct Backups {
     data: PathBuf,
@@ -111,7 +112,7 @@ pub(in crate::node) struct Housekeeping {
     pub nodes: RegisteredNodes,
     /// Tracks which nodes store the blocks from before a snapshot.
     pub history: Arc<History>,
-    /// The expected backups.
+    /// The check for overdue backups.
     pub backups: Backups,
     /// The API's TLS certificate. Set only for the channel `main`.
     pub tls: Option<Tls>,
@@ -129,7 +130,7 @@ impl Housekeeping {
     }
 
     async fn sync(self) {
-        let mut timer = interval(SYNC_EVERY);
+        let mut timer = interval(SYNC_INTERVAL);
         loop {
             timer.tick().await;
             let ledger = self.ledger.get();
@@ -148,7 +149,7 @@ impl Housekeeping {
     /// Only this task sends these notifications, so they arrive in order. That includes changes
     /// caused by [`super::clock`].
     async fn watch_disk(self) {
-        let mut timer = interval(POLL_INTERVAL);
+        let mut timer = interval(DISK_CHECK_INTERVAL);
         let mut last_sent = None;
         loop {
             timer.tick().await;
@@ -176,7 +177,8 @@ impl Housekeeping {
             )
         });
         self.metrics.problems.set(Code::DiskFull, detail);
-        if !self.halt.set_disk_full(space.full) {
+        let has_changed = self.halt.set_disk_full(space.full);
+        if !has_changed {
             return;
         }
         let free = space.free;
@@ -192,7 +194,7 @@ impl Housekeeping {
     }
 
     async fn watch_identities(self) {
-        let mut timer = interval(IDENTITIES_EVERY);
+        let mut timer = interval(KEY_CHECK_INTERVAL);
         loop {
             timer.tick().await;
             let ledger = self.ledger.clone();
@@ -210,12 +212,13 @@ impl Housekeeping {
         let Metrics { problems, vault_defects, witnesses_missing, .. } = &*self.metrics;
         let mut offline: Vec<_> =
             self.network.peers().iter().filter(|it| !it.connected).map(|it| it.node).collect();
-        offline.retain(|id| self.nodes.borrow().iter().any(|it| it.id == *id && it.is_active()));
+        offline
+            .retain(|id| self.nodes.borrow().iter().any(|node| node.id == *id && node.is_active()));
         let detail = (!offline.is_empty())
             .then(|| format!("this node cannot reach {}", named(&self.nodes, &offline)));
         problems.set_after(Code::PeerOffline, detail, PEER_OFFLINE_GRACE);
         let [missing, damaged] =
-            ["missing", "damaged"].map(|it| vault_defects.with_label_values(&[it]).get());
+            ["missing", "damaged"].map(|kind| vault_defects.with_label_values(&[kind]).get());
         let detail = (missing + damaged > 0).then(|| {
             format!("own records that are missing: {missing}; damaged records and files: {damaged}")
         });
@@ -249,7 +252,7 @@ impl Housekeeping {
     }
 
     async fn observe(self) {
-        let mut timer = interval(OBSERVE_EVERY);
+        let mut timer = interval(METRICS_INTERVAL);
         loop {
             timer.tick().await;
             self.find_problems();

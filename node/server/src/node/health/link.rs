@@ -42,22 +42,24 @@ const BUSY_EXTENSION: Duration = Duration::from_secs(25);
 #[derive(Clone)]
 pub(in crate::node) struct Link {
     state: Arc<Mutex<State>>,
+    /// Time for which a confirmation is valid.
     validity: Duration,
-    /// The setting `cut_off.max_age_seconds`.
+    /// The length of an outage after which the node's data counts as stale (the setting
+    /// `cut_off.max_age_seconds`).
     max_age: Duration,
-    started: Instant,
+    started_at: Instant,
 }
 
 #[derive(Default)]
 struct State {
     /// The start of the last confirmation that succeeded.
-    confirmed: Option<Instant>,
+    confirmed_at: Option<Instant>,
     /// The time up to which the node has every block, Unix time in milliseconds.
-    current_ms: u64,
-    /// The value of `current_ms` at the last confirmation, or at startup if there was none.
-    anchor_ms: u64,
+    up_to_date_ms: u64,
+    /// The value of `up_to_date_ms` at the last confirmation, or at startup if there was none.
+    confirmed_ms: u64,
     /// The reason why no quorum is reachable.
-    obstacle: Option<String>,
+    no_quorum_reason: Option<String>,
     /// The amount by which this node's clock is ahead of the voters' clocks, if it is known to be
     /// wrong.
     clock_ahead_ms: Option<i64>,
@@ -78,13 +80,13 @@ impl Link {
     ) -> Link {
         Link {
             state: Arc::new(Mutex::new(State {
-                current_ms: head_ms,
-                anchor_ms: head_ms,
+                up_to_date_ms: head_ms,
+                confirmed_ms: head_ms,
                 ..State::default()
             })),
             validity: MIN_VALIDITY.max(election_timeout * VALID_ELECTION_TIMEOUTS),
             max_age,
-            started: Instant::now(),
+            started_at: Instant::now(),
         }
     }
 
@@ -92,16 +94,17 @@ impl Link {
     /// its first confirmation.
     pub(in crate::node) fn cut_off(&self) -> Option<CutOff> {
         let state = self.state.lock();
-        let extension = if state.obstacle.is_none() { BUSY_EXTENSION } else { Duration::ZERO };
-        if state.confirmed.is_some_and(|it| it.elapsed() < self.validity + extension) {
+        let extension =
+            if state.no_quorum_reason.is_none() { BUSY_EXTENSION } else { Duration::ZERO };
+        if state.confirmed_at.is_some_and(|it| it.elapsed() < self.validity + extension) {
             return None;
         }
         // Use the monotonic clock as a lower bound, so that setting the wall clock back cannot
         // shorten the outage.
-        let monotonic_ms =
-            state.anchor_ms + state.confirmed.unwrap_or(self.started).elapsed().as_millis() as u64;
-        let since_ms = state.current_ms;
-        let now_ms = state.now_ms().max(monotonic_ms).max(state.current_ms);
+        let monotonic_ms = state.confirmed_ms
+            + state.confirmed_at.unwrap_or(self.started_at).elapsed().as_millis() as u64;
+        let since_ms = state.up_to_date_ms;
+        let now_ms = state.now_ms().max(monotonic_ms).max(state.up_to_date_ms);
         let stale = Duration::from_millis(now_ms - since_ms) >= self.max_age;
         Some(CutOff { since_ms, now_ms, stale })
     }
@@ -115,13 +118,13 @@ impl Link {
     /// Returns the reason why the node is cut off, unless it has just started or is only catching
     /// up.
     pub(in crate::node) fn outage_cause(&self) -> Option<String> {
-        self.cut_off().filter(|_| self.started.elapsed() >= self.validity)?;
+        self.cut_off().filter(|_| self.started_at.elapsed() >= self.validity)?;
         self.obstacle()
     }
 
     /// Returns the reason why no quorum is reachable.
     pub(in crate::node) fn obstacle(&self) -> Option<String> {
-        self.state.lock().obstacle.clone()
+        self.state.lock().no_quorum_reason.clone()
     }
 
     /// Records by how much this node's clock is ahead, or that it is right.
@@ -139,18 +142,19 @@ impl Link {
 
     fn confirm(&self, requested_at: Instant) {
         let mut state = self.state.lock();
-        let current_ms = state.now_ms().saturating_sub(requested_at.elapsed().as_millis() as u64);
-        state.confirmed = Some(requested_at);
-        state.current_ms = current_ms;
-        state.anchor_ms = current_ms;
+        let up_to_date_ms =
+            state.now_ms().saturating_sub(requested_at.elapsed().as_millis() as u64);
+        state.confirmed_at = Some(requested_at);
+        state.up_to_date_ms = up_to_date_ms;
+        state.confirmed_ms = up_to_date_ms;
     }
 
     /// Calls `read_barrier` with a timeout in a loop, and records each confirmation. Never returns.
     async fn keep_confirmed<F: Future<Output = bool>>(&self, read_barrier: impl Fn(Duration) -> F) {
         loop {
             let requested_at = Instant::now();
-            let limit = if self.obstacle().is_some() { CONFIRM_EVERY } else { BUSY_EXTENSION };
-            let is_confirmed = read_barrier(limit).await;
+            let timeout = if self.obstacle().is_some() { CONFIRM_EVERY } else { BUSY_EXTENSION };
+            let is_confirmed = read_barrier(timeout).await;
             if is_confirmed {
                 self.confirm(requested_at);
             }
@@ -179,18 +183,19 @@ pub(in crate::node) struct LinkWatch {
 impl LinkWatch {
     /// Runs until the node ends.
     pub(in crate::node) async fn run(self) {
-        join!(self.link.keep_confirmed(|limit| self.raft.read_barrier(limit)), self.monitor());
+        join!(self.link.keep_confirmed(|timeout| self.raft.read_barrier(timeout)), self.monitor());
     }
 
     async fn monitor(&self) {
         let mut was_cut_off = false;
         loop {
-            let obstacle = self.obstacle();
+            let no_quorum_reason = self.find_no_quorum_reason();
             let head = self.ledger.get().head();
             {
                 let mut state = self.link.state.lock();
-                state.obstacle = obstacle;
-                state.current_ms = state.current_ms.max(head.map_or(0, |it| it.block.time_ms));
+                state.no_quorum_reason = no_quorum_reason;
+                state.up_to_date_ms =
+                    state.up_to_date_ms.max(head.map_or(0, |it| it.block.time_ms));
             }
             let outage_cause = self.link.outage_cause();
             match &outage_cause {
@@ -203,25 +208,26 @@ impl LinkWatch {
         }
     }
 
-    fn obstacle(&self) -> Option<String> {
+    fn find_no_quorum_reason(&self) -> Option<String> {
         let status = self.raft.status();
         let peers = self.network.peers();
-        let is_reached =
+        let is_reachable =
             |id: NodeId| id == self.node || peers.iter().any(|it| it.node == id && it.connected);
         let voters = &status.membership.voters;
-        let missing: Vec<_> = voters.iter().copied().filter(|it| !is_reached(*it)).collect();
+        let unreachable_voters: Vec<_> =
+            voters.iter().copied().filter(|it| !is_reachable(*it)).collect();
         if let Some(clock) = self.link.wrong_clock() {
             return Some(clock);
         }
-        if status.leader.is_some_and(is_reached) && 2 * missing.len() < voters.len() {
+        if status.leader.is_some_and(is_reachable) && 2 * unreachable_voters.len() < voters.len() {
             return None;
         }
-        Some(match missing.is_empty() {
+        Some(match unreachable_voters.is_empty() {
             true => "the voters have not elected a leader".into(),
             false => format!(
                 "of {} voters, it cannot reach {}",
                 voters.len(),
-                named(&self.nodes, &missing)
+                named(&self.nodes, &unreachable_voters)
             ),
         })
     }
@@ -249,36 +255,36 @@ mod tests {
 
     /// Returns the link of a node that has run for a minute, and whose last confirmation began
     /// `seconds` ago.
-    fn confirmed(seconds: u64, obstacle: Option<&str>) -> Link {
+    fn confirmed_link(seconds: u64, no_quorum_reason: Option<&str>) -> Link {
         let ago = |seconds| Instant::now() - Duration::from_secs(seconds);
         let link = Link {
-            started: ago(60),
+            started_at: ago(60),
             ..Link::new(0, Duration::from_secs(1), Duration::from_secs(20))
         };
         link.confirm(ago(seconds));
-        link.state.lock().obstacle = obstacle.map(str::to_owned);
+        link.state.lock().no_quorum_reason = no_quorum_reason.map(str::to_owned);
         link
     }
 
     #[test]
     fn an_election_or_a_busy_node_is_no_outage() {
-        for (seconds, obstacle, stale, is_lost) in [
+        for (seconds, no_quorum_reason, stale, has_outage_cause) in [
             (3, Some("no leader"), None, false),
             (10, None, None, false),
             (10, Some("no leader"), Some(false), true),
             (25, Some("no leader"), Some(true), true),
             (40, None, Some(true), false),
         ] {
-            let link = confirmed(seconds, obstacle);
-            let found = (link.cut_off().map(|it| it.stale), link.outage_cause().is_some());
-            assert_eq!(found, (stale, is_lost), "{seconds} s, {obstacle:?}");
+            let link = confirmed_link(seconds, no_quorum_reason);
+            let actual = (link.cut_off().map(|it| it.stale), link.outage_cause().is_some());
+            assert_eq!(actual, (stale, has_outage_cause), "{seconds} s, {no_quorum_reason:?}");
             assert_eq!(link.present_ms(7) == 7, stale.is_none());
         }
     }
 
     #[tokio::test]
     async fn a_connected_node_is_cut_off_until_a_quorum_confirms_it() {
-        let link = confirmed(40, None);
+        let link = confirmed_link(40, None);
         // The first poll makes one attempt, and stops at the pause that follows.
         link.keep_confirmed(|_| ready(false)).now_or_never();
         assert!(link.cut_off().is_some(), "the stalled node counts as confirmed");
@@ -288,7 +294,7 @@ mod tests {
 
     #[test]
     fn a_clock_that_is_set_back_does_not_shorten_an_outage() {
-        let link = confirmed(25, Some("no leader"));
+        let link = confirmed_link(25, Some("no leader"));
         link.set_clock_ahead(Some(HOUR_MS as i64));
         assert!(link.cut_off().unwrap().stale);
     }
@@ -297,7 +303,7 @@ mod tests {
     fn a_starting_node_is_cut_off_since_its_last_block_and_corrects_a_wrong_clock() {
         let head_ms = wall_clock_ms() - 9 * HOUR_MS;
         let link = Link::new(head_ms, Duration::from_secs(1), Duration::ZERO);
-        link.state.lock().obstacle = Some("no leader".into());
+        link.state.lock().no_quorum_reason = Some("no leader".into());
         assert_eq!((link.cut_off().unwrap().since_ms, link.outage_cause()), (head_ms, None));
         link.set_clock_ahead(Some(4 * HOUR_MS as i64));
         assert_eq!((link.present_ms(head_ms) - head_ms) / HOUR_MS, 5);

@@ -103,7 +103,7 @@ pub(in crate::node) struct Metrics {
     pub storage: StorageMetrics,
     /// Metrics of clock offsets.
     pub clock: ClockMetrics,
-    outstanding: IntGaugeVec,
+    outstanding_records: IntGaugeVec,
     outstanding_since: IntGaugeVec,
     identity_days_left: GaugeVec,
     info: IntGaugeVec,
@@ -188,7 +188,7 @@ impl Metrics {
             network: NetworkMetrics::register(&registrar)?,
             storage: StorageMetrics::register(&registrar)?,
             clock: ClockMetrics::register(&registrar)?,
-            outstanding: registrar.gauges(
+            outstanding_records: registrar.gauges(
                 "precinto_outstanding_records",
                 "Private records by partner and state: owed (pending delivery) or lacking (not yet received).",
                 &["partner", "state"],
@@ -239,8 +239,8 @@ impl Metrics {
         // in transit.
         let cutoff_ms =
             super::clock::wall_clock_ms().saturating_sub(DELIVERY_GRACE.as_millis() as u64);
-        let is_late = |it: &&Partner| {
-            [it.total.owed_since_ms, it.total.lacking_since_ms]
+        let is_late = |partner: &&Partner| {
+            [partner.total.owed_since_ms, partner.total.lacking_since_ms]
                 .into_iter()
                 .flatten()
                 .any(|since_ms| since_ms < cutoff_ms)
@@ -251,13 +251,13 @@ impl Metrics {
             .then(|| format!("records for or from {} are not delivered", late_partners.join(", ")));
         self.problems.set_after(Code::RecordsOutstanding, detail, DELIVERY_GRACE);
         for Partner { member, total, .. } in partners {
-            let owed = ("owed", total.owed, total.owed_since_ms);
-            let lacking = ("lacking", total.lacking, total.lacking_since_ms);
-            for (state, records, since_ms) in [owed, lacking] {
+            let to_deliver = ("owed", total.owed, total.owed_since_ms);
+            let to_receive = ("lacking", total.lacking, total.lacking_since_ms);
+            for (state, records, since_ms) in [to_deliver, to_receive] {
                 let labels = [member.as_str(), state];
-                let since = since_ms.unwrap_or(0) / 1000;
-                self.outstanding.with_label_values(&labels).set(records as i64);
-                self.outstanding_since.with_label_values(&labels).set(since as i64);
+                let since_seconds = since_ms.unwrap_or(0) / 1000;
+                self.outstanding_records.with_label_values(&labels).set(records as i64);
+                self.outstanding_since.with_label_values(&labels).set(since_seconds as i64);
             }
         }
     }
@@ -270,11 +270,11 @@ impl Metrics {
         for identity in identities {
             let key = precinto_protocol::identity::KeyId::of(&identity.public_key).to_string();
             let roles: Vec<String> = identity.roles.iter().map(ToString::to_string).collect();
-            let left_ms = identity.valid_until_ms as f64 - now_ms as f64;
+            let remaining_ms = identity.valid_until_ms as f64 - now_ms as f64;
             // The first eight bytes are enough to distinguish a member's keys.
             let labels = [&key[..16], &roles.join("+")];
-            self.identity_days_left.with_label_values(&labels).set(left_ms / DAY_MS);
-            if (0.0..KEY_WARNING_DAYS).contains(&(left_ms / DAY_MS)) {
+            self.identity_days_left.with_label_values(&labels).set(remaining_ms / DAY_MS);
+            if (0.0..KEY_WARNING_DAYS).contains(&(remaining_ms / DAY_MS)) {
                 expiring.push((identity.valid_until_ms, key));
             }
         }

@@ -22,10 +22,20 @@ pub(in crate::node) struct Problems(Mutex<State>);
 
 #[derive(Default)]
 struct State {
-    /// The current conditions, each with the time from which it counts as a problem.
-    conditions: BTreeMap<Code, (String, Instant)>,
-    /// The recent events, each with the time until which it counts as a problem.
-    events: BTreeMap<Code, (String, Instant)>,
+    conditions: BTreeMap<Code, Condition>,
+    events: BTreeMap<Code, Event>,
+}
+
+/// A lasting state, such as a full disk. It counts as a problem until it is cleared.
+struct Condition {
+    detail: String,
+    active_from: Instant,
+}
+
+/// A single occurrence, such as an invalid message. It counts as a problem for a limited time.
+struct Event {
+    detail: String,
+    active_until: Instant,
 }
 
 impl Problems {
@@ -37,8 +47,10 @@ impl Problems {
     /// Reports a condition that is a problem only once it has lasted for `delay`.
     pub(in crate::node) fn set_after(&self, code: Code, detail: Option<String>, delay: Duration) {
         let conditions = &mut self.0.lock().conditions;
-        let from = conditions.remove(&code).map_or_else(|| Instant::now() + delay, |it| it.1);
-        conditions.extend(detail.map(|it| (code, (it, from))));
+        let active_from = conditions
+            .remove(&code)
+            .map_or_else(|| Instant::now() + delay, |previous| previous.active_from);
+        conditions.extend(detail.map(|detail| (code, Condition { detail, active_from })));
     }
 
     /// Reports an alarm as an event. Ignores alarms that are already reported as a condition.
@@ -61,15 +73,24 @@ impl Problems {
         let lifetime =
             if code == Code::MissingModule { MISSING_MODULE_LIFETIME } else { EVENT_LIFETIME };
         let detail = format!("the node raised the alarm {kind}; its log has the details");
-        self.0.lock().events.insert(code, (detail, Instant::now() + lifetime));
+        self.0
+            .lock()
+            .events
+            .insert(code, Event { detail, active_until: Instant::now() + lifetime });
     }
 
     /// Returns the problems that are active at `now`, with their details.
     pub(in crate::node) fn at(&self, now: Instant) -> BTreeMap<Code, String> {
         let State { conditions, events } = &*self.0.lock();
-        let events = events.iter().filter(|(_, (_, until))| now < *until);
-        let conditions = conditions.iter().filter(|(_, (_, from))| now >= *from);
-        events.chain(conditions).map(|(code, (detail, _))| (*code, detail.clone())).collect()
+        let events = events
+            .iter()
+            .filter(|(_, event)| now < event.active_until)
+            .map(|(code, event)| (*code, event.detail.clone()));
+        let conditions = conditions
+            .iter()
+            .filter(|(_, condition)| now >= condition.active_from)
+            .map(|(code, condition)| (*code, condition.detail.clone()));
+        events.chain(conditions).collect()
     }
 }
 

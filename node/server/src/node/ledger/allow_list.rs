@@ -165,9 +165,9 @@ impl AllowList {
         loop {
             let group = status.borrow().membership.clone();
             let registered = self.registered.borrow_and_update().clone();
-            let current = (group.clone(), registered, self.contacts.clone());
+            let current = (group.clone(), registered.clone(), self.contacts.clone());
             if published.as_ref() != Some(&current) {
-                self.publish(&current.1, &group).await;
+                self.publish(&registered, &group).await;
                 published = Some(current);
             }
             let membership_changed = |status: &Arc<Status>| status.membership != group;
@@ -224,11 +224,21 @@ mod tests {
         let registered = [node(1, 1), retired.clone(), node(3, 3)];
         let mut contacts = Contacts::default();
         // An outdated report of node 2, an unknown node with node 3's key, and an invalid key.
-        let no_key = Node { network_key: [0; 32], ..node(7, 7) };
-        contacts.add(vec![node(2, 2), node(5, 5), node(6, 3), no_key, Node { id: 8, ..retired }]);
+        let invalid_key_node = Node { network_key: [0; 32], ..node(7, 7) };
+        contacts.add(vec![
+            node(2, 2),
+            node(5, 5),
+            node(6, 3),
+            invalid_key_node,
+            Node { id: 8, ..retired },
+        ]);
         assert_eq!(ids(&contacts.peers(&registered, &Membership::default())), [1, 3, 5]);
         let group = Membership { voters: [1, 2, 3].into(), ..Membership::default() };
-        assert_eq!(ids(&contacts.peers(&registered, &group)), [1, 2, 3, 5], "2 may hand over");
+        assert_eq!(
+            ids(&contacts.peers(&registered, &group)),
+            [1, 2, 3, 5],
+            "retired node 2 may connect while it is still in the Raft group"
+        );
     }
 
     #[test]
@@ -239,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_contact_reports_a_promotion_and_a_move_that_the_registry_lacks() {
+    fn a_contact_supplies_a_role_and_an_address_that_are_not_registered_yet() {
         let learner = |id| Node { role: NodeRole::Learner, ..node(id, id as u8) };
         let registered = [learner(1), learner(2)];
         let promoted =

@@ -83,8 +83,8 @@ impl Applier {
     pub(in crate::node) fn start(mut self, jobs: mpsc::Receiver<Job>) {
         owner::spawn("apply", move || {
             for job in jobs {
-                // A halted node keeps its state and executes nothing more. Dropping the job drops
-                // its sender, which notifies a thread that waits for an installation.
+                // A halted node keeps its state and executes nothing more. Dropping an `Install`
+                // job drops its `done` sender, which wakes the thread that waits for the snapshot.
                 if self.halt.reason().is_some() {
                     continue;
                 }
@@ -122,6 +122,7 @@ impl Applier {
     }
 
     fn finish_entry(&mut self, result: JobResult, bytes: usize, started: std::time::Instant) {
+        // The boolean says whether the membership change took effect.
         match result.change {
             Some((change, true)) => tracing::info!(?change, "the raft group changed"),
             Some((change, false)) => {
@@ -134,13 +135,13 @@ impl Applier {
         }
         if let Some(effects) = &result.effects {
             self.report_invalid_items(effects);
-            let took = started.elapsed();
-            self.metrics.ledger.block(effects, bytes, took);
+            let elapsed = started.elapsed();
+            self.metrics.ledger.block(effects, bytes, elapsed);
             tracing::debug!(
                 height = effects.height,
                 raft_index = self.steps.last().index,
                 outcomes = effects.outcomes.len(),
-                took_us = took.as_micros() as u64,
+                took_us = elapsed.as_micros() as u64,
                 "executed"
             );
         }
@@ -155,7 +156,7 @@ impl Applier {
             Err(error) => owner::halt(&format!("failed to activate a snapshot: {error:#}")),
         };
         match self.steps.install(ledger, executor) {
-            Ok(done) => self.publish(done),
+            Ok(result) => self.publish(result),
             Err(error) => owner::halt(&error.to_string()),
         }
         // The log writer waits for this signal before it resets the Raft log.

@@ -70,28 +70,35 @@ pub(in crate::node) async fn run(
     gossip: mpsc::Receiver<Frame>,
 ) {
     let node = attester.node;
-    let steps = Attestation::new(attester, deps.nodes.borrow().clone());
-    let steps = or_abort(steps);
-    let signs = std::env::var_os(UNSIGNED_VARIABLE).is_none();
-    let earlier_dispute = deps.halt.is_disputed().then(|| *heights.borrow());
-    Task { node, deps, steps, signs, earlier_dispute, logged: BTreeSet::new() }
-        .run(heights, gossip)
-        .await;
+    let attestation = Attestation::new(attester, deps.nodes.borrow().clone());
+    let attestation = or_abort(attestation);
+    let is_signing_enabled = std::env::var_os(UNSIGNED_VARIABLE).is_none();
+    let earlier_dispute_height = deps.halt.is_disputed().then(|| *heights.borrow());
+    Task {
+        node,
+        deps,
+        attestation,
+        is_signing_enabled,
+        earlier_dispute_height,
+        logged_drops: BTreeSet::new(),
+    }
+    .run(heights, gossip)
+    .await;
 }
 
 /// The state of the attestation task.
 struct Task {
     node: NodeId,
     deps: Dependencies,
-    steps: Attestation,
+    attestation: Attestation,
     /// Whether this node signs at all.
-    signs: bool,
+    is_signing_enabled: bool,
     /// The height at startup, if the previous run ended in a dispute. That dispute ends when a
     /// majority has signed this node's history up to this height, or when a node is replaced.
-    earlier_dispute: Option<u64>,
+    earlier_dispute_height: Option<u64>,
     /// The kinds of dropped gossip already logged for each peer. Each is logged only once, because
     /// a peer can repeat it without limit.
-    logged: BTreeSet<(&'static str, NodeId)>,
+    logged_drops: BTreeSet<(&'static str, NodeId)>,
 }
 
 impl Task {
@@ -111,7 +118,7 @@ impl Task {
                         return;
                     }
                     self.attest(false).await;
-                    or_abort(self.steps.check_waiting());
+                    or_abort(self.attestation.check_waiting());
                     idle_at = Some(Instant::now() + IDLE_DELAY);
                 }
                 () = sleep_until(idle_at.unwrap_or_else(Instant::now)), if idle_at.is_some() => {
@@ -120,54 +127,63 @@ impl Task {
                 }
                 Some(frame) = gossip.recv() => self.handle_gossip(&frame),
                 Ok(()) = nodes.changed() => {
+                    // A change of the nodes ends the earlier dispute at any height.
                     self.end_earlier_dispute(u64::MAX);
-                    self.steps.set_nodes(nodes.borrow_and_update().clone());
+                    self.attestation.set_nodes(nodes.borrow_and_update().clone());
                 }
                 _ = regossip.tick() => {
-                    or_abort(self.steps.review());
+                    or_abort(self.attestation.review());
                     self.gossip_block();
-                    if let Some(checkpoint) = self.steps.newest() {
+                    if let Some(checkpoint) = self.attestation.newest() {
                         self.gossip_checkpoint(checkpoint);
                     }
                     self.gossip_nodes();
                 }
             }
-            for (to, message) in or_abort(self.steps.take_disputes()) {
+            for (to, message) in or_abort(self.attestation.take_disputes()) {
                 // Ignore a failed send: the periodic `review` call generates the message again.
                 let frame = cbor::encode(&Gossip::Dispute(message));
                 let _ = self.deps.network.send(to, FrameLane::Gossip, frame);
             }
-            for notice in self.steps.take_notices() {
+            for notice in self.attestation.take_notices() {
                 self.handle_notice(notice);
             }
-            let attested = or_abort(self.steps.attested());
+            let attested = or_abort(self.attestation.attested());
             self.deps.metrics.attested_size.set(attested as i64);
-            let before = *self.deps.signed.borrow();
-            let by_majority = or_abort(self.steps.signed_by_majority());
-            let advanced = (by_majority > before.by_majority)
+            let previous = *self.deps.signed.borrow();
+            let by_majority = or_abort(self.attestation.signed_by_majority());
+            let advanced = (by_majority > previous.by_majority)
                 .then(std::time::Instant::now)
-                .or(before.advanced);
-            let signed =
-                SignatureProgress { attested, proven: self.steps.proven(), by_majority, advanced };
-            self.end_earlier_dispute(signed.proven);
-            self.deps.signed.send_if_modified(|before| mem::replace(before, signed) != signed);
+                .or(previous.advanced);
+            let progress = SignatureProgress {
+                attested,
+                proven: self.attestation.proven(),
+                by_majority,
+                advanced,
+            };
+            self.end_earlier_dispute(progress.proven);
+            self.deps
+                .signed
+                .send_if_modified(|previous| mem::replace(previous, progress) != progress);
         }
     }
 
-    fn end_earlier_dispute(&mut self, proven: u64) {
-        if self.earlier_dispute.take_if(|height| proven >= *height).is_some() {
+    /// Ends the dispute of the previous run, if `provable_height` has reached the height at
+    /// startup.
+    fn end_earlier_dispute(&mut self, provable_height: u64) {
+        if self.earlier_dispute_height.take_if(|height| provable_height >= *height).is_some() {
             self.deps.halt.dispute(false);
         }
     }
 
     async fn attest(&mut self, is_idle: bool) {
-        if !self.signs || self.deps.halt.reason().is_some() {
+        if !self.is_signing_enabled || self.deps.halt.reason().is_some() {
             return;
         }
-        let draft = or_abort(self.steps.draft(is_idle, wall_clock_ms() / 1000));
+        let draft = or_abort(self.attestation.draft(is_idle, wall_clock_ms() / 1000));
         let Some(draft) = draft else { return };
         let saved = owner::blocking(|| draft.save()).await;
-        let saved = self.steps.saved(saved);
+        let saved = self.attestation.saved(saved);
         if let Some(signed) = or_abort(saved) {
             self.deps.metrics.checkpoints.inc();
             self.gossip_checkpoint(&signed);
@@ -179,7 +195,7 @@ impl Task {
     }
 
     fn gossip_block(&self) {
-        if let Some(block) = or_abort(self.steps.signed_block()) {
+        if let Some(block) = or_abort(self.attestation.signed_block()) {
             self.gossip(&Gossip::Block(block));
         }
     }
@@ -193,8 +209,8 @@ impl Task {
     fn gossip(&self, gossip: &Gossip) {
         let frame = cbor::encode(gossip);
         let nodes = self.deps.nodes.borrow();
-        let others = nodes.iter().filter(|node| node.is_active() && node.id != self.node);
-        for node in others {
+        let peers = nodes.iter().filter(|node| node.is_active() && node.id != self.node);
+        for node in peers {
             // Ignore a failed send: an offline peer catches up from later gossip.
             let _ = self.deps.network.send(node.id, FrameLane::Gossip, frame.clone());
         }
@@ -203,7 +219,7 @@ impl Task {
     fn handle_gossip(&mut self, frame: &Frame) {
         match cbor::decode(&frame.bytes) {
             Ok(Gossip::Checkpoint(signed)) => {
-                or_abort(self.steps.receive_checkpoint(signed, frame.from))
+                or_abort(self.attestation.receive_checkpoint(signed, frame.from))
             }
             Ok(Gossip::Nodes(mut nodes)) => {
                 // Only a voter may report the role and the addresses of a known node.
@@ -217,18 +233,18 @@ impl Task {
                 let _ = self.deps.contact_reports.try_send(nodes);
             }
             Ok(Gossip::Block(peer_header)) => {
-                or_abort(self.steps.receive_header(&peer_header, frame.from))
+                or_abort(self.attestation.receive_header(&peer_header, frame.from))
             }
             Ok(Gossip::Dispute(message)) => {
-                or_abort(self.steps.receive_dispute(message, frame.from))
+                or_abort(self.attestation.receive_dispute(message, frame.from))
             }
-            Err(_) => self.dropped("malformed-gossip", frame.from),
+            Err(_) => self.report_dropped_gossip("malformed-gossip", frame.from),
         }
     }
 
     fn handle_notice(&mut self, notice: Notice) {
         match notice {
-            Notice::Dropped { kind, node } => self.dropped(kind, node),
+            Notice::Dropped { kind, node } => self.report_dropped_gossip(kind, node),
             Notice::Contradiction { signed, first } => {
                 self.alarm("contradiction");
                 if first {
@@ -239,14 +255,14 @@ impl Task {
                     let size = checkpoint.size;
                     let root = checkpoint.root;
                     self.gossip_block();
-                    if let Some(block) = or_abort(self.steps.header_at_size(size)) {
+                    if let Some(block) = or_abort(self.attestation.header_at_size(size)) {
                         self.gossip(&Gossip::Block(block));
                     }
                     tracing::error!(node, size, %root, "a node signed a different history");
                 }
             }
             Notice::Split { size } => {
-                self.earlier_dispute = None;
+                self.earlier_dispute_height = None;
                 self.deps.halt.dispute(true);
                 self.alarm("split");
                 tracing::error!(
@@ -271,9 +287,9 @@ impl Task {
         self.deps.metrics.alarm(kind);
     }
 
-    fn dropped(&mut self, kind: &'static str, node: NodeId) {
+    fn report_dropped_gossip(&mut self, kind: &'static str, node: NodeId) {
         self.alarm(kind);
-        if self.logged.insert((kind, node)) {
+        if self.logged_drops.insert((kind, node)) {
             tracing::warn!(node, kind, "dropped a gossip message from a peer");
         }
     }

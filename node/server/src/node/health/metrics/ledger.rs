@@ -9,11 +9,13 @@ use prometheus::{Histogram, IntCounter, IntCounterVec, IntGauge, Result};
 
 use super::register::Registrar;
 
-const SECONDS: &[f64] = &[0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.5];
+const EXECUTION_SECONDS_BUCKETS: &[f64] =
+    &[0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.5];
 /// Buckets of the block interval. An idle network creates one empty block a minute.
-const INTERVAL_SECONDS: &[f64] = &[0.002, 0.005, 0.01, 0.025, 0.1, 0.5, 1.0, 10.0, 60.0, 90.0];
+const INTERVAL_SECONDS_BUCKETS: &[f64] =
+    &[0.002, 0.005, 0.01, 0.025, 0.1, 0.5, 1.0, 10.0, 60.0, 90.0];
 /// Buckets of the block size, up to the maximum size.
-const BYTES: &[f64] =
+const BLOCK_BYTES_BUCKETS: &[f64] =
     &[512.0, 2048.0, 8192.0, 32_768.0, 131_072.0, 262_144.0, 524_288.0, 1_048_576.0];
 
 /// Outcome labels. Each counter is exported as zero from the start, so that Prometheus sees its
@@ -26,7 +28,7 @@ pub(in crate::node) struct LedgerMetrics {
     block_seconds: Histogram,
     block_bytes: Histogram,
     block_interval: Histogram,
-    last_block: Mutex<Option<Instant>>,
+    last_block_at: Mutex<Option<Instant>>,
     height: IntGauge,
     time: IntGauge,
     log_size: IntGauge,
@@ -50,15 +52,19 @@ impl LedgerMetrics {
             block_seconds: registrar.histogram(
                 "precinto_block_seconds",
                 "Time to execute and commit a block.",
-                SECONDS,
+                EXECUTION_SECONDS_BUCKETS,
             )?,
-            block_bytes: registrar.histogram("precinto_block_bytes", "Size of a block.", BYTES)?,
+            block_bytes: registrar.histogram(
+                "precinto_block_bytes",
+                "Size of a block.",
+                BLOCK_BYTES_BUCKETS,
+            )?,
             block_interval: registrar.histogram(
                 "precinto_block_interval_seconds",
                 "Time between two executed blocks.",
-                INTERVAL_SECONDS,
+                INTERVAL_SECONDS_BUCKETS,
             )?,
-            last_block: Mutex::new(None),
+            last_block_at: Mutex::new(None),
             height: registrar.gauge("precinto_height", "Height of the newest executed block.")?,
             time: registrar
                 .gauge("precinto_ledger_time_seconds", "Ledger time of the newest block.")?,
@@ -80,7 +86,7 @@ impl LedgerMetrics {
         self.block_seconds.observe(elapsed.as_secs_f64());
         self.block_bytes.observe(bytes as f64);
         let now = Instant::now();
-        let last = self.last_block.lock().replace(now);
+        let last = self.last_block_at.lock().replace(now);
         if let Some(last) = last {
             self.block_interval.observe(now.duration_since(last).as_secs_f64());
         }
@@ -104,10 +110,11 @@ impl LedgerMetrics {
         }
     }
 
-    /// Records the progress of the backfill.
-    pub(in crate::node) fn history(&self, missing: u64, replayed: u64) {
-        self.history_missing.set(missing as i64);
-        self.history_replayed.set(replayed as i64);
+    /// Records the progress of the backfill, which fetches and replays the blocks from before a
+    /// snapshot.
+    pub(in crate::node) fn history(&self, missing_blocks: u64, replayed_height: u64) {
+        self.history_missing.set(missing_blocks as i64);
+        self.history_replayed.set(replayed_height as i64);
     }
 
     /// Sets the gauges for the ledger's height, time and log size. Also called periodically, so

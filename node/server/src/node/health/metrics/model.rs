@@ -17,6 +17,8 @@ const CODES: [&str; 5] = [
 #[derive(Clone)]
 pub(in crate::node) struct ModelMetrics {
     warnings: IntGaugeVec,
+    /// Fractions of declarations with some property, in the recent input and in the model's test
+    /// data.
     shares: GaugeVec,
 }
 
@@ -40,16 +42,17 @@ impl ModelMetrics {
         for code in CODES {
             self.warnings
                 .with_label_values(&[code])
-                .set(warnings.iter().any(|entry| entry.code == code).into());
+                .set(warnings.iter().any(|warning| warning.code == code).into());
         }
         if shares.is_empty() {
             self.shares.reset();
         }
-        for entry in shares.iter().filter(|entry| entry.of > 0) {
+        // `of` is the denominator: the number of declarations that were compared.
+        for comparison in shares.iter().filter(|comparison| comparison.of > 0) {
             self.shares
-                .with_label_values(&[entry.name, "recent"])
-                .set(entry.count as f64 / entry.of as f64);
-            self.shares.with_label_values(&[entry.name, "test"]).set(entry.expected);
+                .with_label_values(&[comparison.name, "recent"])
+                .set(comparison.count as f64 / comparison.of as f64);
+            self.shares.with_label_values(&[comparison.name, "test"]).set(comparison.expected);
         }
     }
 }

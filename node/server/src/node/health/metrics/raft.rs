@@ -7,7 +7,7 @@ use super::register::{Registrar, raise_to};
 
 pub(in crate::node) struct RaftMetrics {
     term: IntGauge,
-    leads: IntGauge,
+    is_leader: IntGauge,
     leader: IntGauge,
     commit: IntGauge,
     applied: IntGauge,
@@ -26,7 +26,7 @@ impl RaftMetrics {
     pub(super) fn register(registrar: &Registrar<'_>) -> Result<RaftMetrics> {
         Ok(RaftMetrics {
             term: registrar.gauge("precinto_raft_term", "Raft term.")?,
-            leads: registrar.gauge("precinto_raft_leads", "1 if this node is the leader.")?,
+            is_leader: registrar.gauge("precinto_raft_leads", "1 if this node is the leader.")?,
             leader: registrar.gauge("precinto_raft_leader", "Id of the leader; 0 if unknown.")?,
             commit: registrar
                 .gauge("precinto_raft_commit_index", "Newest committed Raft entry.")?,
@@ -72,7 +72,7 @@ impl RaftMetrics {
     pub(in crate::node) fn observe(&self, status: &Status, synced_index: u64) {
         let entries_after = |index: u64| status.last_index.saturating_sub(index) as i64;
         self.term.set(status.term as i64);
-        self.leads.set(i64::from(status.role == RaftRole::Leader));
+        self.is_leader.set(i64::from(status.role == RaftRole::Leader));
         self.leader.set(status.leader.unwrap_or(0) as i64);
         self.commit.set(status.commit as i64);
         self.applied.set(status.applied as i64);

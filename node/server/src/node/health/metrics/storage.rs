@@ -11,7 +11,7 @@ const LOG_WRITE_SECONDS: &[f64] =
 
 pub(in crate::node) struct StorageMetrics {
     bytes: IntGaugeVec,
-    write_stopped: IntGaugeVec,
+    write_stalled: IntGaugeVec,
     /// Time of one synced write of the Raft log.
     pub log_write: Histogram,
     disk_free: IntGauge,
@@ -26,7 +26,7 @@ impl StorageMetrics {
                 "Size of a store's files.",
                 &["store"],
             )?,
-            write_stopped: registrar.gauges(
+            write_stalled: registrar.gauges(
                 "precinto_storage_write_stalled",
                 "1 while a store stalls writes because compaction is behind.",
                 &["store"],
@@ -49,7 +49,7 @@ impl StorageMetrics {
 
     pub(in crate::node) fn store(&self, name: &str, metrics: DatabaseMetrics) {
         self.bytes.with_label_values(&[name]).set(metrics.bytes as i64);
-        self.write_stopped.with_label_values(&[name]).set(i64::from(metrics.write_stalled));
+        self.write_stalled.with_label_values(&[name]).set(i64::from(metrics.write_stalled));
     }
 
     pub(in crate::node) fn set_free_space(&self, space: &FreeSpace) {

@@ -29,7 +29,7 @@ use fixture::{
     nodes, signed, until,
 };
 
-fn verifies(signed: &SignedCheckpoint) -> bool {
+fn has_valid_signature(signed: &SignedCheckpoint) -> bool {
     let node = nodes().into_iter().find(|node| node.id == signed.node).unwrap();
     signed.verify(&PublicKey::from_bytes(&node.attestation_key).unwrap())
 }
@@ -41,14 +41,14 @@ async fn a_checkpoint_is_signed_and_durable_before_it_is_sent() {
     let expected = fixture.grow();
     let received = fixture.receive(2, expected.size).await;
     assert_eq!((received.checkpoint, received.node), (expected, SUBJECT));
-    assert!(verifies(&received));
+    assert!(has_valid_signature(&received));
     // The checkpoint survives a power failure at this moment.
     fixture.storage.disk.crash(0);
     let reopened = Ledger::open_in_memory(&fixture.storage.disk, &identity()).unwrap();
-    let kept = reopened.view().last_checkpoint(SUBJECT).unwrap();
-    assert_eq!(kept, Some(stored(&received)));
-    let beside = stored(&signed(SUBJECT, false_root(expected, 1)));
-    let refused = reopened.save_own_checkpoint(&beside);
+    let persisted = reopened.view().last_checkpoint(SUBJECT).unwrap();
+    assert_eq!(persisted, Some(stored(&received)));
+    let conflicting = stored(&signed(SUBJECT, false_root(expected, 1)));
+    let refused = reopened.save_own_checkpoint(&conflicting);
     assert!(matches!(refused, Err(StorageError::ContradictsSigned { .. })));
 }
 
@@ -56,11 +56,15 @@ async fn a_checkpoint_is_signed_and_durable_before_it_is_sent() {
 async fn a_restarted_node_resends_its_checkpoint_and_signs_only_larger_sizes() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
     let first = fixture.grow();
-    let before = fixture.receive(2, first.size).await;
+    let earlier_checkpoint = fixture.receive(2, first.size).await;
     let storage = fixture.stop().await;
 
     let mut fixture = Fixture::start(storage, &[2]).await;
-    assert_eq!(fixture.receive(2, first.size).await, before, "told again, not signed again");
+    assert_eq!(
+        fixture.receive(2, first.size).await,
+        earlier_checkpoint,
+        "the stored checkpoint is resent with its original signature"
+    );
     let second = fixture.grow();
     assert_eq!(fixture.receive(2, second.size).await.checkpoint, second);
     assert_eq!(fixture.signed(), 1);
@@ -74,18 +78,18 @@ async fn a_restarted_node_resends_its_checkpoint_and_signs_only_larger_sizes() {
 
 #[tokio::test]
 async fn a_conflict_with_its_own_earlier_checkpoint_halts_the_node() {
-    for lie in [|c| false_root(c, 9), |c: Checkpoint| Checkpoint { size: c.size + 1, ..c }] {
+    for falsify in [|c| false_root(c, 9), |c: Checkpoint| Checkpoint { size: c.size + 1, ..c }] {
         let mut storage = TestLedger::new();
         let executed = storage.grow();
-        let before = signed(SUBJECT, lie(executed));
-        storage.ledger.save_own_checkpoint(&stored(&before)).unwrap();
+        let earlier_checkpoint = signed(SUBJECT, falsify(executed));
+        storage.ledger.save_own_checkpoint(&stored(&earlier_checkpoint)).unwrap();
         let mut fixture = Fixture::start(storage, &[2]).await;
         until(|| fixture.halt.reason().is_some()).await;
         assert!(fixture.halt.reason().unwrap().contains("contradicts its own earlier checkpoint"));
         // The halted node does not sign even a checkpoint that storage would accept.
         fixture.grow_and_wait(2).await;
         assert_eq!(fixture.signed(), 0);
-        assert_eq!(fixture.storage.last_signed(), Some(before.checkpoint.size));
+        assert_eq!(fixture.storage.last_signed(), Some(earlier_checkpoint.checkpoint.size));
     }
 }
 
@@ -108,13 +112,13 @@ async fn agreeing_checkpoints_are_kept_and_those_ahead_wait() {
 #[tokio::test]
 async fn a_contradicting_minority_is_recorded_and_attestation_continues() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3]).await;
-    let size = fixture.grow();
-    fixture.receive(3, size.size).await;
-    fixture.send(2, false_root(size, 9));
+    let correct = fixture.grow();
+    fixture.receive(3, correct.size).await;
+    fixture.send(2, false_root(correct, 9));
     // A repeated checkpoint raises no second alarm.
-    fixture.send(2, false_root(size, 9));
-    fixture.send(2, size);
-    until(|| fixture.storage.has(2, &size)).await;
+    fixture.send(2, false_root(correct, 9));
+    fixture.send(2, correct);
+    until(|| fixture.storage.has(2, &correct)).await;
     assert_eq!(fixture.alarms("contradiction"), 1);
     // Node 2 signed both roots.
     assert_eq!(fixture.storage.convictions(), [(2, "two-histories")]);
@@ -127,12 +131,12 @@ async fn a_contradicting_minority_is_recorded_and_attestation_continues() {
 #[tokio::test]
 async fn equivocation_is_proven_by_the_signers_own_checkpoints() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3]).await;
-    let size = fixture.grow();
-    fixture.send(3, size);
-    until(|| fixture.storage.has(3, &size)).await;
+    let correct = fixture.grow();
+    fixture.send(3, correct);
+    until(|| fixture.storage.has(3, &correct)).await;
     assert_eq!(fixture.storage.evidence(), []);
     // Node 3 had sent node 2 a different checkpoint, which node 2 forwards.
-    fixture.peers[&2].send(gossip(signed(3, false_root(size, 9))));
+    fixture.peers[&2].send(gossip(signed(3, false_root(correct, 9))));
     until(|| !fixture.storage.evidence().is_empty()).await;
     assert_eq!(fixture.storage.convictions(), [(3, "two-histories")]);
     assert_eq!(fixture.alarms("contradiction"), 1);
@@ -143,9 +147,12 @@ async fn only_the_first_contradicting_checkpoint_of_a_node_is_forwarded() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3]).await;
     let first = fixture.grow();
     let second = fixture.grow();
-    let lie = false_root(first, 9);
-    fixture.send(2, lie);
-    assert_eq!(fixture.peers.get_mut(&3).unwrap().receive_signed_by(2).await, signed(2, lie));
+    let false_checkpoint = false_root(first, 9);
+    fixture.send(2, false_checkpoint);
+    assert_eq!(
+        fixture.peers.get_mut(&3).unwrap().receive_signed_by(2).await,
+        signed(2, false_checkpoint)
+    );
     fixture.send(2, false_root(second, 9));
     until(|| fixture.alarms("contradiction") == 2).await;
     let third = fixture.grow();
@@ -162,13 +169,17 @@ async fn only_the_first_contradicting_checkpoint_of_a_node_is_forwarded() {
 #[tokio::test]
 async fn a_false_checkpoint_and_a_later_correct_one_prove_equivocation() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
-    let sizes: Vec<Checkpoint> = (0..5).map(|_| fixture.grow()).collect();
-    fixture.send(2, false_root(sizes[1], 9));
+    let checkpoints: Vec<Checkpoint> = (0..5).map(|_| fixture.grow()).collect();
+    fixture.send(2, false_root(checkpoints[1], 9));
     until(|| fixture.alarms("contradiction") == 1).await;
-    fixture.send(2, sizes[0]);
+    fixture.send(2, checkpoints[0]);
     fixture.wait_processed(2).await;
-    assert_eq!(fixture.storage.convictions(), [], "what came before may well be true");
-    fixture.send(2, sizes[4]);
+    assert_eq!(
+        fixture.storage.convictions(),
+        [],
+        "a correct checkpoint of a smaller size does not prove equivocation"
+    );
+    fixture.send(2, checkpoints[4]);
     until(|| !fixture.storage.convictions().is_empty()).await;
     assert_eq!(fixture.storage.convictions(), [(2, "two-histories")]);
 }
@@ -176,9 +187,9 @@ async fn a_false_checkpoint_and_a_later_correct_one_prove_equivocation() {
 #[tokio::test]
 async fn two_false_roots_at_one_size_prove_equivocation() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
-    let size = fixture.grow();
-    fixture.send(2, false_root(size, 8));
-    fixture.send(2, false_root(size, 9));
+    let correct = fixture.grow();
+    fixture.send(2, false_root(correct, 8));
+    fixture.send(2, false_root(correct, 9));
     until(|| !fixture.storage.convictions().is_empty()).await;
     assert_eq!(fixture.storage.convictions(), [(2, "two-histories")]);
 }
@@ -186,15 +197,15 @@ async fn two_false_roots_at_one_size_prove_equivocation() {
 #[tokio::test]
 async fn a_consistent_false_history_is_outvoted_by_a_majority() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
-    let size = fixture.grow();
-    fixture.receive(3, size.size).await;
-    fixture.send(3, size);
-    until(|| fixture.storage.has(3, &size)).await;
+    let correct = fixture.grow();
+    fixture.receive(3, correct.size).await;
+    fixture.send(3, correct);
+    until(|| fixture.storage.has(3, &correct)).await;
     fixture.show_block(2);
-    fixture.send(2, false_root(size, 9));
+    fixture.send(2, false_root(correct, 9));
     until(|| fixture.alarms("contradiction") == 1).await;
     assert_eq!(fixture.storage.convictions(), [], "two of four members are no majority");
-    fixture.send(4, size);
+    fixture.send(4, correct);
     until(|| !fixture.storage.convictions().is_empty()).await;
     assert_eq!(fixture.storage.convictions(), [(2, "outvoted")]);
 }
@@ -218,7 +229,11 @@ async fn checkpoints_of_an_equivocating_node_no_longer_count() {
     fixture.send(2, second);
     until(|| fixture.storage.has(2, &second)).await;
     fixture.wait_processed(2).await;
-    assert_eq!(fixture.attested(), first.size as i64, "the liar and this node are not two");
+    assert_eq!(
+        fixture.attested(),
+        first.size as i64,
+        "the signature of the equivocating node does not count"
+    );
     fixture.send(3, second);
     until(|| fixture.attested() == second.size as i64).await;
     assert_eq!(fixture.proven().unwrap().0, first.size, "two of four members are no majority");
@@ -227,27 +242,28 @@ async fn checkpoints_of_an_equivocating_node_no_longer_count() {
 #[tokio::test]
 async fn a_false_checkpoint_of_the_empty_log_is_stored_as_evidence() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3]).await;
-    let size = fixture.grow();
-    fixture.send(3, size);
-    until(|| fixture.storage.has(3, &size)).await;
-    fixture.send(2, false_root(Checkpoint { size: 0, ..size }, 9));
+    let correct = fixture.grow();
+    fixture.send(3, correct);
+    until(|| fixture.storage.has(3, &correct)).await;
+    fixture.send(2, false_root(Checkpoint { size: 0, ..correct }, 9));
     until(|| fixture.storage.evidence().len() == 1).await;
 }
 
 #[tokio::test]
 async fn evidence_against_one_node_is_kept_once_across_restarts() {
     let mut storage = TestLedger::new();
-    let sizes: Vec<Checkpoint> = (0..20).map(|_| storage.grow()).collect();
+    let checkpoints: Vec<Checkpoint> = (0..20).map(|_| storage.grow()).collect();
     // After the restart, the node remembers the one checkpoint that it stored as evidence.
-    for (round, news) in [(0, 20), (1, 19)] {
+    for (round, expected_alarms) in [(0, 20), (1, 19)] {
         let fixture = Fixture::start(storage, &[2]).await;
-        for size in &sizes {
+        for checkpoint in &checkpoints {
             // Sign with a new timestamp in each round, so that each would be separate evidence.
             let key = attestation_key(2);
-            let lie = SignedCheckpoint::sign(false_root(*size, 9), 2, round, &key);
-            fixture.peers[&2].send(gossip(lie));
+            let false_checkpoint =
+                SignedCheckpoint::sign(false_root(*checkpoint, 9), 2, round, &key);
+            fixture.peers[&2].send(gossip(false_checkpoint));
         }
-        until(|| fixture.alarms("contradiction") == news).await;
+        until(|| fixture.alarms("contradiction") == expected_alarms).await;
         fixture.wait_processed(2).await;
         assert_eq!(fixture.storage.evidence().len(), 1, "round {round}");
         storage = fixture.stop().await;
@@ -257,12 +273,12 @@ async fn evidence_against_one_node_is_kept_once_across_restarts() {
 #[tokio::test]
 async fn a_contradicting_majority_halts_the_node_permanently() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
-    let size = fixture.grow();
-    fixture.receive(2, size.size).await;
+    let correct = fixture.grow();
+    fixture.receive(2, correct.size).await;
     // Each node signs a different root, but all of them contradict this node.
     for node in [2, 3, 4] {
         assert_eq!(fixture.halt.reason(), None);
-        fixture.send(node, false_root(size, 8 + node as u8));
+        fixture.send(node, false_root(correct, 8 + node as u8));
         until(|| fixture.alarms("contradiction") == node - 1).await;
     }
     until(|| fixture.halt.reason().is_some()).await;
@@ -270,7 +286,7 @@ async fn a_contradicting_majority_halts_the_node_permanently() {
     assert_eq!(fixture.storage.evidence().len(), 3);
     fixture.grow_and_wait(2).await;
     assert_eq!(fixture.signed(), 1);
-    assert_eq!(fixture.storage.last_signed(), Some(size.size));
+    assert_eq!(fixture.storage.last_signed(), Some(correct.size));
     let storage = fixture.stop().await;
     let refused = super::Halt::open(storage.data.path()).err().unwrap().to_string();
     assert!(refused.contains("3 of 4 members at size 2"), "{refused}");
@@ -279,20 +295,20 @@ async fn a_contradicting_majority_halts_the_node_permanently() {
 #[tokio::test]
 async fn an_even_split_suspends_signing_until_a_majority_agrees() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
-    let size = fixture.grow();
-    fixture.receive(4, size.size).await;
-    fixture.send(2, false_root(size, 9));
-    fixture.send(3, false_root(size, 9));
+    let correct = fixture.grow();
+    fixture.receive(4, correct.size).await;
+    fixture.send(2, false_root(correct, 9));
+    fixture.send(3, false_root(correct, 9));
     until(|| fixture.alarms("split") == 1).await;
     assert_eq!(fixture.halt.writes_stopped(), Some(WritesStopped::Disputed));
-    let during = fixture.grow_and_wait(4).await;
-    assert_eq!(fixture.storage.last_signed(), Some(size.size));
+    let during_dispute = fixture.grow_and_wait(4).await;
+    assert_eq!(fixture.storage.last_signed(), Some(correct.size));
     assert_eq!(fixture.halt.reason(), None);
     // Node 2 was repaired. With nodes 2 and 4, three of four members agree with this node.
-    fixture.send(2, during);
-    until(|| fixture.storage.has(2, &during)).await;
-    let after = fixture.grow();
-    assert_eq!(fixture.receive(4, after.size).await.checkpoint, after);
+    fixture.send(2, during_dispute);
+    until(|| fixture.storage.has(2, &during_dispute)).await;
+    let after_dispute = fixture.grow();
+    assert_eq!(fixture.receive(4, after_dispute.size).await.checkpoint, after_dispute);
     assert_eq!(fixture.alarms("split"), 1);
     assert_eq!(fixture.halt.writes_stopped(), None);
 }
@@ -300,10 +316,10 @@ async fn an_even_split_suspends_signing_until_a_majority_agrees() {
 #[tokio::test]
 async fn a_dispute_is_over_when_a_node_that_contradicts_is_replaced() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
-    let size = fixture.grow();
-    fixture.receive(4, size.size).await;
-    fixture.send(2, false_root(size, 9));
-    fixture.send(3, false_root(size, 9));
+    let correct = fixture.grow();
+    fixture.receive(4, correct.size).await;
+    fixture.send(2, false_root(correct, 9));
+    fixture.send(3, false_root(correct, 9));
     until(|| fixture.halt.writes_stopped() == Some(WritesStopped::Disputed)).await;
     let mut nodes = nodes();
     nodes[1].retired_ms = Some(1);
@@ -314,34 +330,39 @@ async fn a_dispute_is_over_when_a_node_that_contradicts_is_replaced() {
 #[tokio::test]
 async fn invalid_gossip_is_dropped_and_counted_without_evidence_or_a_halt() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
-    let within = fixture.storage.ahead_by(1);
-    let size = fixture.grow();
-    fixture.receive(2, size.size).await;
-    let good = signed(2, size);
-    let lie = false_root(size, 9);
-    let mut broken = good;
-    broken.signature[10] ^= 1;
-    let by_another_key = SignedCheckpoint::sign(lie, 2, 1, &attestation_key(3));
-    let elsewhere = [
-        Checkpoint { genesis: Hash([8; 32]), ..lie },
-        Checkpoint { epoch: u64::from(ORIGIN.epoch) + 1, ..lie },
+    let within_block = fixture.storage.ahead_by(1);
+    let correct = fixture.grow();
+    fixture.receive(2, correct.size).await;
+    let good = signed(2, correct);
+    let false_checkpoint = false_root(correct, 9);
+    let mut bad_signature = good;
+    bad_signature.signature[10] ^= 1;
+    let by_another_key = SignedCheckpoint::sign(false_checkpoint, 2, 1, &attestation_key(3));
+    let wrong_origin = [
+        Checkpoint { genesis: Hash([8; 32]), ..false_checkpoint },
+        Checkpoint { epoch: u64::from(ORIGIN.epoch) + 1, ..false_checkpoint },
     ];
-    let mut bad = vec![broken, by_another_key, signed(SUBJECT, lie), signed(9, lie)];
-    bad.extend(elsewhere.map(|checkpoint| signed(2, checkpoint)));
+    let mut bad = vec![
+        bad_signature,
+        by_another_key,
+        signed(SUBJECT, false_checkpoint),
+        signed(9, false_checkpoint),
+    ];
+    bad.extend(wrong_origin.map(|checkpoint| signed(2, checkpoint)));
     for checkpoint in &bad {
         fixture.peers[&2].send(gossip(*checkpoint));
     }
-    let mut long = gossip(good);
-    long.push(0);
-    for malformed in [b"".to_vec(), vec![0xff; 100], long, cbor::encode(&good)] {
+    let mut with_trailing_byte = gossip(good);
+    with_trailing_byte.push(0);
+    for malformed in [b"".to_vec(), vec![0xff; 100], with_trailing_byte, cbor::encode(&good)] {
         fixture.peers[&2].send(malformed);
     }
-    fixture.send(2, within);
+    fixture.send(2, within_block);
     // A valid checkpoint after all the bad gossip is still processed.
     fixture.peers[&2].send(gossip(good));
-    until(|| fixture.storage.has(2, &size)).await;
-    let counted = ["bad-checkpoint", "malformed-gossip", "checkpoint-within-block"];
-    assert_eq!(counted.map(|kind| fixture.alarms(kind)), [bad.len() as u64, 4, 1]);
+    until(|| fixture.storage.has(2, &correct)).await;
+    let alarm_kinds = ["bad-checkpoint", "malformed-gossip", "checkpoint-within-block"];
+    assert_eq!(alarm_kinds.map(|kind| fixture.alarms(kind)), [bad.len() as u64, 4, 1]);
     assert_eq!((fixture.alarms("contradiction"), fixture.storage.evidence().len()), (0, 0));
     assert_eq!(fixture.halt.reason(), None);
 }
@@ -405,13 +426,14 @@ fn the_first_block_of_each_slot_is_signed() {
         ledger: LedgerCell::new(storage.ledger.clone()),
         provable: Provable::default(),
     };
-    let mut steps = Attestation::new(attester, Arc::new(nodes())).unwrap();
+    let mut attestation = Attestation::new(attester, Arc::new(nodes())).unwrap();
     let mut heights = Vec::new();
     for height in 1..=10 {
         storage.grow();
         // An idle period after block 4 causes that block to be signed in the middle of its slot.
-        if let Some(draft) = steps.draft(height == 4, 1).unwrap() {
-            heights.push(steps.saved(draft.save()).unwrap().unwrap().checkpoint.size / LEAVES);
+        if let Some(draft) = attestation.draft(height == 4, 1).unwrap() {
+            heights
+                .push(attestation.saved(draft.save()).unwrap().unwrap().checkpoint.size / LEAVES);
         }
     }
     assert_eq!(heights, [3, 4, 6, 9]);
@@ -433,14 +455,14 @@ fn a_boundary_is_found_at_any_distance_from_the_head() {
 #[test]
 fn boundary_classifies_log_sizes_before_and_after_a_snapshot() {
     let mut storage = TestLedger::new();
-    let sizes: Vec<Checkpoint> = (0..3).map(|_| storage.grow()).collect();
+    let checkpoints: Vec<Checkpoint> = (0..3).map(|_| storage.grow()).collect();
     let view = storage.ledger.view();
-    for (height, checkpoint) in (1..).zip(&sizes) {
+    for (height, checkpoint) in (1..).zip(&checkpoints) {
         let found = boundary(&view, checkpoint.size).unwrap();
         let Boundary::At(summary) = found else { panic!("size {}", checkpoint.size) };
         assert_eq!((summary.height, summary.log_root), (height, checkpoint.root));
-        let within = boundary(&view, checkpoint.size - 1).unwrap();
-        assert!(matches!(within, Boundary::Within), "size {}", checkpoint.size - 1);
+        let within_block = boundary(&view, checkpoint.size - 1).unwrap();
+        assert!(matches!(within_block, Boundary::Within), "size {}", checkpoint.size - 1);
     }
     assert!(matches!(boundary(&view, 0).unwrap(), Boundary::At(genesis) if genesis.height == 0));
     for size in [3 * LEAVES + 1, u64::MAX] {
