@@ -19,9 +19,9 @@ pub struct Kind {
     pub name: &'static str,
     /// The urgency.
     pub severity: Severity,
-    /// The condition.
+    /// The condition that causes the problem.
     pub meaning: &'static str,
-    /// The operator's task.
+    /// The action that the node's administrator should take.
     pub action: &'static str,
 }
 

@@ -30,11 +30,11 @@ pub trait AnalyticsPort: Send + Sync + 'static {
     /// Checks that this node can score with a registered model.
     fn check_model(&self, id: RecordId) -> PortFuture<'_, ()>;
 
-    /// Checks that a registered model is an external one.
+    /// Checks that a registered model is external, which means that it runs outside the node.
     fn check_external(&self, id: RecordId) -> PortFuture<'_, ()>;
 
-    /// For the card of an external model, checks that the member may train on each record in the
-    /// uploaded manifest.
+    /// Checks the model card of an external model. The card comes with an uploaded manifest, which
+    /// lists the training records. The member must be allowed to train on each of them.
     fn check_card(&self, card: String) -> PortFuture<'_, ()>;
 
     /// Returns the hit rates of one member or of all, and whether the node has counted all results.
@@ -72,7 +72,8 @@ pub struct TrainingResult {
     pub agreement: Option<String>,
     /// Whether the agreement shares findings only.
     pub findings_only: bool,
-    /// The document without the fields that the agreement withholds; `None` in an outline.
+    /// The document without the fields that the agreement withholds; `None` if the query leaves
+    /// documents out.
     pub document: Option<String>,
 }
 

@@ -25,7 +25,7 @@ pub trait GovernancePort: Send + Sync + 'static {
     /// Returns the root statements that took effect, oldest first.
     fn root_statements(&self) -> PortFuture<'_, Vec<AppliedStatement>>;
 
-    /// Admits, compiles and stores a module, and returns its code hash.
+    /// Validates, compiles and stores a contract module, and returns its code hash.
     fn store_module(&self, module: Vec<u8>) -> PortFuture<'_, Hash>;
 
     /// Returns the change of the signer set that awaits its seal. The result can be up to a second
@@ -35,7 +35,8 @@ pub trait GovernancePort: Send + Sync + 'static {
     /// Returns the pending seal with the cosignatures that nodes have made.
     fn draft_seal(&self) -> PortFuture<'_, Option<Seal>>;
 
-    /// Checks that a statement fits this ledger, and can be executed by every active node.
+    /// Checks that a root statement applies to this ledger, and that every active node can execute
+    /// it.
     fn check_statement(&self, signed: SignedStatement) -> PortFuture<'_, ()>;
 }
 
@@ -46,7 +47,7 @@ pub struct GovernanceState {
     pub height: u64,
     /// Ledger time of that height, Unix time in milliseconds.
     pub time_ms: u64,
-    /// The end of the log at that height.
+    /// The checkpoint of the ledger's log at that height.
     pub checkpoint: Checkpoint,
     /// Members, nodes, contracts and parameters.
     pub configuration: Configuration,
@@ -110,15 +111,16 @@ pub struct PendingSeal {
 impl PendingSeal {
     /// Determines which members could seal the next signer set of `configuration`.
     pub fn of(configuration: &Configuration, connected: &[NodeId]) -> PendingSeal {
-        let set = &configuration.signers;
-        let all: BTreeSet<&String> = set.signers.iter().map(|it| &it.member).collect();
-        let active = configuration.sealing_members(|_| true);
+        let signer_set = &configuration.signers;
+        let all_members: BTreeSet<&String> =
+            signer_set.signers.iter().map(|it| &it.member).collect();
+        let active_members = configuration.sealing_members(|_| true);
         let signing = configuration.sealing_members(|node| connected.contains(&node));
         PendingSeal {
-            version: set.version + 1,
-            needed: set.majority(),
-            offline: active.difference(&signing).copied().cloned().collect(),
-            root_key_only: all.difference(&active).copied().cloned().collect(),
+            version: signer_set.version + 1,
+            needed: signer_set.majority(),
+            offline: active_members.difference(&signing).copied().cloned().collect(),
+            root_key_only: all_members.difference(&active_members).copied().cloned().collect(),
             signing: signing.into_iter().cloned().collect(),
             stuck: false,
         }

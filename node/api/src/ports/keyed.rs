@@ -11,7 +11,7 @@ pub type Nonce = [u8; 16];
 /// Length of the nonce prefix that identifies the account and the idempotency key, in bytes.
 pub const KEY_BYTES: usize = 7;
 
-/// The last bytes of every keyed call's nonce.
+/// The nonce suffix that marks a keyed call, which is a call made with an idempotency key.
 pub const MARKER: [u8; 4] = *b"\xF7key";
 
 /// The executed calls that share one idempotency key.

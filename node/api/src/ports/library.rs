@@ -19,9 +19,10 @@ pub trait LibraryPort: Send + Sync + 'static {
         limit: usize,
     ) -> PortFuture<'_, ScanPage>;
 
-    /// Counts the scans. The report can list a label as a gap if the member has fewer than `few`
-    /// images of its own with that label.
-    fn report(&self, tables: Arc<LabelTables>, few: u64) -> PortFuture<'_, LibraryReport>;
+    /// Counts the scans. The report can list a label as a gap in the member's collection if the
+    /// member owns fewer than `gap_threshold` images with that label.
+    fn report(&self, tables: Arc<LabelTables>, gap_threshold: u64)
+    -> PortFuture<'_, LibraryReport>;
 
     /// Returns a PNG preview of a record's file, which the node fetches from the owner if
     /// necessary.

@@ -1,4 +1,7 @@
 //! Builds the proof files that the `/proof` paths return.
+//!
+//! A claim ([`ProofOf`]) selects a part of the ledger. A bundle proves a list of claims. A proof
+//! file holds a bundle and the query that it answers; a bare bundle comes without the query.
 
 use std::{collections::BTreeSet, convert::Infallible};
 
@@ -70,8 +73,8 @@ pub struct StateValue {
 /// and the height of the state that was read.
 pub(crate) fn operator_of(node: &dyn NodePort, member: &str, number: &str) -> Option<(Hash, u64)> {
     let key = [aeo::NUMBER, member.as_bytes(), number.as_bytes()];
-    let found = node.state_value(aeo::CONTRACT, &key)?;
-    Some((cbor::decode(&found.value).ok()?, found.height))
+    let stored = node.state_value(aeo::CONTRACT, &key)?;
+    Some((cbor::decode(&stored.value).ok()?, stored.height))
 }
 
 /// Format of the requested proof.
@@ -132,12 +135,14 @@ impl<S: Sync> FromRequestParts<S> for Recipient {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Recipient, Infallible> {
-        if let Some(known) = parts.extensions.get::<Recipient>() {
-            return Ok(*known);
+        if let Some(recipient) = parts.extensions.get::<Recipient>() {
+            return Ok(*recipient);
         }
         Ok(match parts.headers.get(header::USER_AGENT) {
             None => Recipient::EarlierRust,
-            Some(it) if it.as_bytes().starts_with(b"python-httpx/") => Recipient::EarlierPython,
+            Some(agent) if agent.as_bytes().starts_with(b"python-httpx/") => {
+                Recipient::EarlierPython
+            }
             Some(_) => Recipient::Current,
         })
     }
@@ -175,7 +180,7 @@ pub(crate) async fn answer(
     // A node that is cut off takes the effective time from its clock, which is later than its
     // newest block.
     let proven_ms = bundle.head.block.time_ms;
-    let effective_ms = node.cut_off().map_or(proven_ms, |it| it.now_ms.max(proven_ms));
+    let effective_ms = node.cut_off().map_or(proven_ms, |outage| outage.now_ms.max(proven_ms));
     let as_of = as_of.unwrap_or(aeo::AsOf { effective_ms, recorded_ms: proven_ms });
     let file = ProofFile::new(subject, as_of, bundle, details).encode();
     check_size(&file, "its question")?;
@@ -215,7 +220,7 @@ pub(crate) async fn bundle_with(
     claims: Vec<ProofOf>,
     disclosure: Disclosure,
 ) -> Result<Response, ApiError> {
-    Ok(download(name, with_fields(decoded(node, format, claims).await?, disclosure)?))
+    Ok(download(name, encode_with_disclosure(decoded(node, format, claims).await?, disclosure)?))
 }
 
 /// Returns the bundle that proves `claims`.
@@ -229,7 +234,10 @@ pub(crate) async fn decoded(
     Ok(if format == ProofParam::Short { bundle.short() } else { bundle })
 }
 
-fn with_fields(mut bundle: ProofBundle, disclosure: Disclosure) -> Result<Vec<u8>, ApiError> {
+fn encode_with_disclosure(
+    mut bundle: ProofBundle,
+    disclosure: Disclosure,
+) -> Result<Vec<u8>, ApiError> {
     bundle.disclosure = Some(disclosure);
     let file = bundle.encode();
     check_size(&file, "these fields")?;
@@ -260,18 +268,18 @@ pub(crate) fn of_record(contract: &str, member: &str, id: &RecordId) -> ProofOf 
 
 /// Selects the histories of all authorizations of an operator, which determine each one's status at
 /// any time.
-fn of_operator(operator: &Hash) -> ProofOf {
-    of_aeo([aeo::HISTORY, operator.as_bytes()])
+fn operator_claim(operator: &Hash) -> ProofOf {
+    aeo_claim([aeo::HISTORY, operator.as_bytes()])
 }
 
-/// Selects the operator with this `tag`. If the identifier resolves to other operators, adds those
-/// and its aliases.
+/// Selects the history of the operator with this `tag`. If the identifier also resolves to other
+/// operators, adds their histories and the alias declarations for `tag`.
 pub(crate) fn of_identifier(tag: Hash, operators: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
-    let others: BTreeSet<Hash> = operators.filter(|operator| *operator != tag).collect();
-    let mut claims = vec![of_operator(&tag)];
-    if !others.is_empty() {
-        claims.push(of_aeo([aeo::ALIAS, tag.as_bytes()]));
-        claims.extend(others.iter().map(of_operator));
+    let alias_targets: BTreeSet<Hash> = operators.filter(|operator| *operator != tag).collect();
+    let mut claims = vec![operator_claim(&tag)];
+    if !alias_targets.is_empty() {
+        claims.push(aeo_claim([aeo::ALIAS, tag.as_bytes()]));
+        claims.extend(alias_targets.iter().map(operator_claim));
     }
     claims
 }
@@ -294,7 +302,7 @@ pub(crate) fn of_benefit(
             operators.insert(alias.operator);
         }
     }
-    Ok(operators.iter().map(of_operator).chain([of_aeo(aliases), of_mra(mra)]).collect())
+    Ok(operators.iter().map(operator_claim).chain([aeo_claim(aliases), of_mra(mra)]).collect())
 }
 
 /// Selects all inputs of the verdicts on `tags`. `alias_targets` are the operators to which the
@@ -304,21 +312,21 @@ pub(crate) fn of_list(
     alias_targets: impl Iterator<Item = Hash>,
 ) -> Vec<ProofOf> {
     let operators: BTreeSet<Hash> = alias_targets.chain(tags.iter().copied()).collect();
-    let aliases = tags.iter().map(|tag| of_aeo([aeo::ALIAS, tag.as_bytes()]));
-    operators.iter().map(of_operator).chain(aliases).chain([of_aeo([aeo::MRA])]).collect()
+    let aliases = tags.iter().map(|tag| aeo_claim([aeo::ALIAS, tag.as_bytes()]));
+    operators.iter().map(operator_claim).chain(aliases).chain([aeo_claim([aeo::MRA])]).collect()
 }
 
 /// Selects the history of one authorization.
 pub(crate) fn of_authorization(operator: &Hash, member: &str, number: &str) -> ProofOf {
-    of_aeo([aeo::HISTORY, operator.as_bytes(), member.as_bytes(), number.as_bytes()])
+    aeo_claim([aeo::HISTORY, operator.as_bytes(), member.as_bytes(), number.as_bytes()])
 }
 
 /// Selects an arrangement.
 pub(crate) fn of_mra(id: &str) -> ProofOf {
-    of_aeo([aeo::MRA, id.as_bytes()])
+    aeo_claim([aeo::MRA, id.as_bytes()])
 }
 
-fn of_aeo<const N: usize>(components: [&[u8]; N]) -> ProofOf {
+fn aeo_claim<const N: usize>(components: [&[u8]; N]) -> ProofOf {
     ProofOf::Records {
         contract: aeo::CONTRACT.into(),
         components: components.map(<[u8]>::to_vec).into(),
@@ -333,7 +341,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fields_that_a_verifier_would_not_read_are_not_put_into_a_proof() {
+    fn a_disclosure_that_makes_the_proof_too_large_is_refused() {
         let vectors = include_str!("../../../../schemas/vectors/proof.json");
         let vectors: Value = serde_json::from_str(vectors).unwrap();
         let bundle = |vector: &Value| {
@@ -342,10 +350,11 @@ mod tests {
         };
         let mut accepted = vectors["accepted"].as_array().unwrap().iter().map(bundle);
         let bundle = accepted.find(|it| it.disclosure.is_some()).unwrap();
-        let shown = bundle.disclosure.clone().unwrap();
-        assert!(with_fields(bundle.clone(), shown.clone()).is_ok());
+        let disclosure = bundle.disclosure.clone().unwrap();
+        assert!(encode_with_disclosure(bundle.clone(), disclosure.clone()).is_ok());
         let hashes = vec![Hash::ZERO; MAX_BUNDLE_BYTES / 32];
-        let refused = with_fields(bundle, Disclosure { hashes, ..shown }).unwrap_err();
-        assert_eq!(refused.problem().code, codes::PROOF_TOO_LARGE);
+        let error =
+            encode_with_disclosure(bundle, Disclosure { hashes, ..disclosure }).unwrap_err();
+        assert_eq!(error.problem().code, codes::PROOF_TOO_LARGE);
     }
 }

@@ -104,8 +104,8 @@ pub trait RecordsPort: Send + Sync + 'static {
         limit: usize,
     ) -> PortFuture<'_, PendingPage>;
 
-    /// Approves others' proposals as `officer`, and executes them on their behalf. Returns one
-    /// result each, in order.
+    /// Approves other persons' proposals as `officer`, and executes each on behalf of its proposer.
+    /// Returns one result per proposal, in order.
     fn approve(
         &self,
         officer: OnBehalf,
@@ -142,8 +142,8 @@ pub trait RecordsPort: Send + Sync + 'static {
     fn show(&self, record: RecordRef, version: Option<u32>)
     -> PortFuture<'_, Option<StoredRecord>>;
 
-    /// Returns the newest version with the fields that are shared for a purpose; `None` if it may
-    /// not be used for that.
+    /// Returns the newest version with the fields that are shared for a purpose; `None` if the
+    /// record may not be used for that purpose.
     fn show_for(&self, record: RecordRef, purpose: Purpose)
     -> PortFuture<'_, Option<StoredRecord>>;
 

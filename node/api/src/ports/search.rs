@@ -45,13 +45,13 @@ pub trait SearchPort: Send + Sync + 'static {
     /// `index-incomplete` if the wait is too long.
     fn register(&self) -> PortFuture<'_, IndexGuard<Register>>;
 
-    /// Returns the names that the member may use now; `index-incomplete` if that takes longer than
-    /// `within`.
-    fn names(&self, within: Duration) -> PortFuture<'_, IndexGuard<NameIndex>>;
+    /// Returns the index of the operator names that the member may use now. Fails with
+    /// `index-incomplete` if the index is not ready within `timeout`.
+    fn names(&self, timeout: Duration) -> PortFuture<'_, IndexGuard<NameIndex>>;
 
-    /// Returns the findings that may raise an alert now; `index-incomplete` if that takes longer
-    /// than `within`.
-    fn findings(&self, within: Duration) -> PortFuture<'_, IndexGuard<Findings>>;
+    /// Returns the index of the findings that may raise an alert now. Fails with `index-incomplete`
+    /// if the index is not ready within `timeout`.
+    fn findings(&self, timeout: Duration) -> PortFuture<'_, IndexGuard<Findings>>;
 
     /// For each finding, returns the document fields that an alert may show now, or null if there
     /// are none.

@@ -13,7 +13,7 @@ pub struct Submission {
     /// The version that must be the newest, 0 if the record must be new; `None` for any version.
     pub follows: Option<u32>,
     /// The document as its author wrote it, if the node has filled in fields.
-    written: Option<String>,
+    original_text: Option<String>,
 }
 
 impl Submission {
@@ -25,22 +25,22 @@ impl Submission {
         completion: Option<(&str, &str)>,
         follows: Option<u32>,
     ) -> Submission {
-        let (document, written) = match (record_type, completion) {
+        let (document, original_text) = match (record_type, completion) {
             (RecordType::Aeo, _) => (with_normal_number(text), None),
             (RecordType::ControlResult, Some((now, pseudonym))) => {
                 let completed = complete(text, now, pseudonym);
-                let written = (completed != text).then(|| text.to_owned());
-                (completed, written)
+                let original_text = (completed != text).then(|| text.to_owned());
+                (completed, original_text)
             }
             _ => (text.to_owned(), None),
         };
-        Submission { document, follows, written }
+        Submission { document, follows, original_text }
     }
 
     /// Returns the document as its author wrote it, which is the same in each repetition of a
     /// request.
     pub fn as_written(&self) -> &str {
-        self.written.as_ref().unwrap_or(&self.document)
+        self.original_text.as_ref().unwrap_or(&self.document)
     }
 
     /// Returns the differences from a stored document. Spacing, the order of fields, and the time
@@ -48,9 +48,9 @@ impl Submission {
     pub fn changes_from(&self, stored: &Value) -> Vec<Change> {
         let stored_text =
             |pointer| stored.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
-        let written = self.written.as_ref();
-        let completed = written
-            .map(|it| complete(it, stored_text("/entered"), stored_text("/author/pseudonym")));
+        let original_text = self.original_text.as_ref();
+        let completed = original_text
+            .map(|text| complete(text, stored_text("/entered"), stored_text("/author/pseudonym")));
         let document = serde_json::from_str(completed.as_ref().unwrap_or(&self.document));
         changes(stored, &document.unwrap_or_default())
     }

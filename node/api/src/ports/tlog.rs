@@ -75,8 +75,8 @@ impl fmt::Display for Tile {
         let digits = format!("{digits:0>0$}", digits.len().next_multiple_of(3));
         for (group_index, group) in digits.as_bytes().chunks(3).enumerate() {
             let is_last = (group_index + 1) * 3 == digits.len();
-            let (x, slash) = if is_last { ("", "") } else { ("x", "/") };
-            write!(f, "{x}{}{slash}", String::from_utf8_lossy(group))?;
+            let (prefix, separator) = if is_last { ("", "") } else { ("x", "/") };
+            write!(f, "{prefix}{}{separator}", String::from_utf8_lossy(group))?;
         }
         if self.width == Tile::FULL { Ok(()) } else { write!(f, ".p/{}", self.width) }
     }

@@ -32,7 +32,7 @@ pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<T
             changes.into_iter().map(|it| TermChange { record_type: record_type.clone(), ..it }),
         );
     }
-    for ((term, before), (_, after)) in values(old).into_iter().zip(values(new)) {
+    for ((term, before), (_, after)) in scalar_terms(old).into_iter().zip(scalar_terms(new)) {
         if before != after {
             all_changes.push(TermChange { before, after, ..change("changes", term, Vec::new()) });
         }
@@ -42,7 +42,7 @@ pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<T
 
 /// Returns the terms that are single values. `valid_from` is left out, because every successor has
 /// its own first day.
-fn values(terms: &Terms) -> [(&'static str, Option<String>); 5] {
+fn scalar_terms(terms: &Terms) -> [(&'static str, Option<String>); 5] {
     [
         ("valid_until", terms.valid_until.map(|it| it.to_string())),
         ("keep_days", terms.keep_days.map(|it| it.to_string())),
@@ -71,13 +71,15 @@ fn list_changes<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Ve
 
 /// Compares two filter lists of a [`Share`], such as its HS chapters. An empty list means no
 /// restriction.
-fn limit_changes<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<TermChange> {
-    let (effect, limit) = match (old, new) {
+fn filter_changes<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<TermChange> {
+    // A new filter removes everything except its values from the share. Dropping a filter adds
+    // everything except its values, which were shared already.
+    let (effect, filter) = match (old, new) {
         ([], [_, ..]) => ("removes", new),
         ([_, ..], []) => ("adds", old),
         _ => return list_changes(term, old, new),
     };
-    vec![TermChange { except: true, ..change(effect, term, only_in(limit, &[])) }]
+    vec![TermChange { except: true, ..change(effect, term, only_in(filter, &[])) }]
 }
 
 fn share_changes(old: &Share, new: &Share) -> Vec<TermChange> {
@@ -89,15 +91,18 @@ fn share_changes(old: &Share, new: &Share) -> Vec<TermChange> {
         added_and_removed("fields", newly_shared(&new, &old), newly_shared(&old, &new));
     // If a newly shared field has nested fields that stay withheld, list those too.
     if let Some(added) = fields.iter_mut().find(|it| it.effect == "adds") {
-        let wider = Share { withheld: added.values.clone(), ..new.clone() };
-        added.staying = new.withheld.iter().filter(|it| wider.withholds(it)).cloned().collect();
+        // This temporary `Share` only serves to match paths: its `withholds` is true for the added
+        // fields and for the fields nested in them.
+        let added_fields = Share { withheld: added.values.clone(), ..new.clone() };
+        added.staying =
+            new.withheld.iter().filter(|it| added_fields.withholds(it)).cloned().collect();
     }
     [
         fields,
-        limit_changes("chapters", &old.chapters, &new.chapters),
-        limit_changes("categories", &old.categories, &new.categories),
-        limit_changes("aeo_types", &old.aeo_types, &new.aeo_types),
-        limit_changes("aeo_roles", &old.aeo_roles, &new.aeo_roles),
+        filter_changes("chapters", &old.chapters, &new.chapters),
+        filter_changes("categories", &old.categories, &new.categories),
+        filter_changes("aeo_types", &old.aeo_types, &new.aeo_types),
+        filter_changes("aeo_roles", &old.aeo_roles, &new.aeo_roles),
     ]
     .concat()
 }
@@ -132,17 +137,22 @@ mod tests {
         }
     }
 
-    fn described(old: &Share, new: &Share) -> Vec<String> {
-        let words = |it: TermChange| {
-            let except = if it.except { " except" } else { "" };
-            let staying = if it.staying.is_empty() {
+    fn describe_changes(old: &Share, new: &Share) -> Vec<String> {
+        let describe = |change: TermChange| {
+            let except = if change.except { " except" } else { "" };
+            let staying = if change.staying.is_empty() {
                 String::new()
             } else {
-                format!(" but not {}", it.staying.join(" "))
+                format!(" but not {}", change.staying.join(" "))
             };
-            format!("{} {}{except} {}{staying}", it.effect, it.term, it.values.join(" "))
+            format!(
+                "{} {}{except} {}{staying}",
+                change.effect,
+                change.term,
+                change.values.join(" ")
+            )
         };
-        share_changes(old, new).into_iter().map(words).collect()
+        share_changes(old, new).into_iter().map(describe).collect()
     }
 
     #[test]
@@ -150,16 +160,16 @@ mod tests {
         let narrow = share(&["/author", "/place"], &[Category::Narcotics]);
         let wide = share(&[Share::WITH_PHOTOS, "/author/remarks", "/place"], &[]);
         assert_eq!(
-            described(&narrow, &wide),
+            describe_changes(&narrow, &wide),
             [
                 "adds fields /author /photos but not /author/remarks",
                 "adds categories except narcotics"
             ]
         );
         assert_eq!(
-            described(&wide, &narrow),
+            describe_changes(&wide, &narrow),
             ["removes fields /author /photos", "removes categories except narcotics"]
         );
-        assert_eq!(described(&narrow, &narrow), [""; 0]);
+        assert_eq!(describe_changes(&narrow, &narrow), [""; 0]);
     }
 }

@@ -39,7 +39,7 @@ use crate::{
 const ROLE: Role = Role::Supervisor;
 
 /// Number of agreements that one query of the contract returns.
-const PAGE: u32 = 100;
+const PAGE_SIZE: u32 = 100;
 
 /// The terms of an agreement. The terms are immutable: different terms require a new agreement.
 #[serde_with::skip_serializing_none]
@@ -318,8 +318,8 @@ struct PartyAnswer {
 
 impl AgreementAnswer {
     fn new(agreement: Agreement, all_agreements: &[Agreement]) -> AgreementAnswer {
-        let party = |it: Party| {
-            let Party { member, initialled_ms, signed_ms, suspended_ms, left_ms } = it;
+        let party_answer = |party: Party| {
+            let Party { member, initialled_ms, signed_ms, suspended_ms, left_ms } = party;
             PartyAnswer { member, initialled_ms, signed_ms, suspended_ms, left_ms }
         };
         let replaced =
@@ -328,10 +328,10 @@ impl AgreementAnswer {
         AgreementAnswer {
             changes: replaced.map(|old| changes(old, &parties, &agreement.terms)),
             among_all: binds_all(all_agreements, &agreement, now_ms())
-                .map_or_else(|it| it.name(), |()| "in-force"),
+                .map_or_else(|obstacle| obstacle.name(), |()| "in-force"),
             id: agreement.id,
             terms: agreement.terms.into(),
-            parties: agreement.parties.into_iter().map(party).collect(),
+            parties: agreement.parties.into_iter().map(party_answer).collect(),
         }
     }
 }
@@ -351,24 +351,25 @@ pub(crate) struct AgreementsAnswer {
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
 ) -> Result<Json<AgreementsAnswer>, ApiError> {
-    let all = all(&*node).await?;
-    let agreements = all.iter().map(|it| AgreementAnswer::new(it.clone(), &all)).collect();
+    let all_agreements = read_all_agreements(&*node).await?;
+    let agreements =
+        all_agreements.iter().map(|it| AgreementAnswer::new(it.clone(), &all_agreements)).collect();
     Ok(Json(AgreementsAnswer { agreements }))
 }
 
-async fn all(node: &dyn NodePort) -> Result<Vec<Agreement>, ApiError> {
-    let former = node.former_members().await?;
-    let mut all = Vec::new();
+async fn read_all_agreements(node: &dyn NodePort) -> Result<Vec<Agreement>, ApiError> {
+    let former_members = node.former_members().await?;
+    let mut all_agreements = Vec::new();
     let mut after = Vec::new();
     loop {
-        let query = ListQuery { after, limit: PAGE };
+        let query = ListQuery { after, limit: PAGE_SIZE };
         let local = ConsistencyParam::default();
         let (page, _): (AgreementPage, _) =
             query_contract(node, (CONTRACT, "list"), &query, local).await?;
-        all.extend(page.items.into_iter().map(|it| it.after_removals(&former)));
+        all_agreements.extend(page.items.into_iter().map(|it| it.after_removals(&former_members)));
         after = page.next;
         if after.is_empty() {
-            return Ok(all);
+            return Ok(all_agreements);
         }
     }
 }
@@ -397,13 +398,15 @@ pub(crate) async fn show(
 ) -> Result<Json<AgreementAnswer>, ApiError> {
     let query =
         AgreementQuery { id: bounded("id", &id).map_err(FieldError::parameter)?.into(), from: 0 };
-    let (found, _): (Option<Agreement>, _) =
+    let (agreement, _): (Option<Agreement>, _) =
         query_contract(&*node, (CONTRACT, "agreement"), &query, params.consistency).await?;
-    let found = found.ok_or_else(|| unknown(&id))?.after_removals(&node.former_members().await?);
-    Ok(Json(AgreementAnswer::new(found, &all(&*node).await?)))
+    let agreement = agreement
+        .ok_or_else(|| unknown_agreement(&id))?
+        .after_removals(&node.former_members().await?);
+    Ok(Json(AgreementAnswer::new(agreement, &read_all_agreements(&*node).await?)))
 }
 
-fn unknown(id: &str) -> ApiError {
+fn unknown_agreement(id: &str) -> ApiError {
     ApiError::new(codes::UNKNOWN_AGREEMENT, format!("agreement {id:?} does not exist"))
 }
 
@@ -440,7 +443,11 @@ pub(crate) async fn compare(
 ) -> Result<Json<TermChanges>, ApiError> {
     let id = bounded("id", &id).map_err(FieldError::parameter)?;
     let terms = form.terms.read()?;
-    let old = all(&*node).await?.into_iter().find(|it| it.id == id).ok_or_else(|| unknown(id))?;
+    let old = read_all_agreements(&*node)
+        .await?
+        .into_iter()
+        .find(|it| it.id == id)
+        .ok_or_else(|| unknown_agreement(id))?;
     Ok(Json(TermChanges { changes: changes(&old, &form.parties, &terms) }))
 }
 
@@ -489,7 +496,7 @@ pub(crate) async fn grants(
     State(node): State<Arc<dyn NodePort>>,
     ApiQuery(params): ApiQuery<GrantsParams>,
 ) -> Result<Json<GrantsAnswer>, ApiError> {
-    let agreements = all(&*node).await?;
+    let agreements = read_all_agreements(&*node).await?;
     let receiver = params.receiver.unwrap_or_else(|| node.member());
     super::filters::check_member(&*node, "owner", Some(&params.owner)).await?;
     super::filters::check_member(&*node, "receiver", Some(&receiver)).await?;

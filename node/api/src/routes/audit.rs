@@ -136,7 +136,7 @@ async fn search(
         return Err(error.because(Cause::EndsBeforeStart));
     }
     let mut gaps = state.trail.gaps().to_vec();
-    gaps.retain(|it| it.from_ms < search.to_ms && search.from_ms <= it.to_ms);
+    gaps.retain(|gap| gap.from_ms < search.to_ms && search.from_ms <= gap.to_ms);
     let unknown_account = search.account.clone().filter(|it| !state.accounts.exists(it));
     let directory = state.trail.directory().to_owned();
     let newest_first = params.newest_first;
@@ -144,28 +144,29 @@ async fn search(
         true => search.run_backwards(&directory, after),
         false => search.run(&directory, after.unwrap_or_default()),
     };
-    let found = tokio::task::spawn_blocking(run).await;
-    let found = found.expect("searching does not panic").map_err(|error| {
+    let page = tokio::task::spawn_blocking(run).await;
+    let page = page.expect("the search of the audit trail should not panic").map_err(|error| {
         tracing::error!(%error, "failed to read the audit trail");
         ApiError::new(
             codes::INTERNAL,
             "failed to read the audit trail; see the node's log for the cause",
         )
     })?;
-    audit.record(audit_params, None, found.entries.len())?;
-    // An entry for a refused login can contain a name that has no account. A search of the account
-    // entries therefore rejects an unknown name only if the whole trail has no match.
-    let has_no_match = found.entries.is_empty()
+    audit.record(audit_params, None, page.entries.len())?;
+    // Report an unknown account name as an error only if the search matched nothing. An entry for a
+    // refused login can contain a name that has no account. A search of the account entries must
+    // therefore also have reached the end of the trail.
+    let has_no_match = page.entries.is_empty()
         && params.after.is_none()
-        && (kind == Kind::Read || found.next.is_none());
+        && (kind == Kind::Read || page.next.is_none());
     if let Some(account) = unknown_account.filter(|_| has_no_match) {
         let cause = format!("{account:?} is not an account of this node");
         return Err(ApiError::parameter("account", cause));
     }
     let head = state.trail.head();
     Ok(Json(AuditAnswer {
-        entries: found.entries,
-        next: found.next.map(|position| position.to_string()),
+        entries: page.entries,
+        next: page.next.map(|position| position.to_string()),
         first_seq: state.trail.first_seq(),
         gaps,
         head_seq: head.seq,

@@ -32,10 +32,10 @@ pub(crate) struct ChannelAnswer {
 )]
 pub(crate) async fn list(State(state): State<AppState>) -> Json<ChannelsAnswer> {
     let channels = state.channels.borrow();
-    let answer = |(name, opened): (&String, &Result<_, String>)| ChannelAnswer {
+    let answer = |(name, start_result): (&String, &Result<_, String>)| ChannelAnswer {
         name: name.clone(),
-        channel: opened.as_ref().ok().map(ToString::to_string),
-        problem: opened.as_ref().err().cloned(),
+        channel: start_result.as_ref().ok().map(ToString::to_string),
+        problem: start_result.as_ref().err().cloned(),
     };
     Json(ChannelsAnswer { channels: channels.iter().map(answer).collect() })
 }

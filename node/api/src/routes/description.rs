@@ -50,10 +50,11 @@ pub(super) fn complete(document: &mut OpenApi) {
         .build();
     let named_schemas = &mut document.components.get_or_insert_with(Default::default).schemas;
     let original = named_schemas.clone();
-    let resolve = |it: &Ref| match original.get(it.ref_location.rsplit('/').next()?)? {
-        RefOr::T(Schema::Object(object)) => Some(object.clone()),
-        _ => None,
-    };
+    let resolve =
+        |reference: &Ref| match original.get(reference.ref_location.rsplit('/').next()?)? {
+            RefOr::T(Schema::Object(object)) => Some(object.clone()),
+            _ => None,
+        };
     named_schemas.values_mut().for_each(|it| rewrite(it, &resolve));
     for path in document.paths.paths.values_mut() {
         [&mut path.post, &mut path.put].into_iter().flatten().for_each(add_idempotency_header);
@@ -68,7 +69,7 @@ pub(super) fn complete(document: &mut OpenApi) {
                     // a JSON array of numbers.
                     Some(schema @ RefOr::T(Schema::Array(_))) if !media_type.ends_with("json") => {
                         let binary = SchemaFormat::KnownFormat(KnownFormat::Binary);
-                        *schema = string().format(Some(binary)).into();
+                        *schema = string_schema().format(Some(binary)).into();
                     }
                     Some(schema) => rewrite(schema, &resolve),
                     None => {}
@@ -84,7 +85,7 @@ pub(super) fn inline<T>(ref_or_value: &mut RefOr<T>) -> Option<&mut T> {
     if let RefOr::T(value) = ref_or_value { Some(value) } else { None }
 }
 
-fn string() -> ObjectBuilder {
+fn string_schema() -> ObjectBuilder {
     ObjectBuilder::new().schema_type(Type::String)
 }
 
@@ -93,7 +94,8 @@ fn mark_deprecated(operation: &mut Operation) {
         return;
     }
     for parameter in operation.parameters.iter_mut().flatten().filter_map(inline) {
-        if let Some((_, replacement)) = DEPRECATED.iter().find(|it| it.0 == parameter.name) {
+        if let Some((_, replacement)) = DEPRECATED.iter().find(|(name, _)| *name == parameter.name)
+        {
             let meaning = parameter.description.take().unwrap_or_default();
             parameter.description = Some(format!("Deprecated: {replacement}.\n\n{meaning}"));
             parameter.deprecated = Some(Deprecated::True);
@@ -104,9 +106,9 @@ fn mark_deprecated(operation: &mut Operation) {
 /// Adds the header `Idempotency-Key` to a write that the node signs.
 fn add_idempotency_header(operation: &mut Operation) {
     let id = operation.operation_id.as_deref().unwrap_or_default();
-    let waits =
+    let has_wait_parameter =
         operation.parameters.iter_mut().flatten().filter_map(inline).any(|it| it.name == "wait");
-    if (waits && id != "submit_transactions") || GOVERNANCE_WRITES.contains(&id) {
+    if (has_wait_parameter && id != "submit_transactions") || GOVERNANCE_WRITES.contains(&id) {
         let description = "A unique value, such as a UUID. If the account repeats the request with this key at any node of the \
                            member, the node applies nothing twice, and reports the outcome of the first attempt.";
         let key = ParameterBuilder::new()
@@ -114,7 +116,7 @@ fn add_idempotency_header(operation: &mut Operation) {
             .parameter_in(ParameterIn::Header)
             .required(Required::False)
             .description(Some(description))
-            .schema(Some(string().min_length(Some(1)).max_length(Some(MAX_KEY_BYTES))));
+            .schema(Some(string_schema().min_length(Some(1)).max_length(Some(MAX_KEY_BYTES))));
         operation.parameters.get_or_insert_default().push(key.build().into());
     }
 }
@@ -123,7 +125,7 @@ fn add_idempotency_header(operation: &mut Operation) {
 fn rewrite(schema: &mut RefOr<Schema>, resolve: &dyn Fn(&Ref) -> Option<Object>) {
     let Some(schema) = inline(schema) else { return };
     if let Schema::AllOf(parts) = schema
-        && let Some(object) = with_tag(parts, resolve)
+        && let Some(object) = merge_variant_and_tag(parts, resolve)
     {
         *schema = Schema::Object(object);
     }
@@ -134,9 +136,11 @@ fn rewrite(schema: &mut RefOr<Schema>, resolve: &dyn Fn(&Ref) -> Option<Object>)
             if is_free_form(object) {
                 object.additional_properties = Some(Box::new(AdditionalProperties::FreeForm(true)));
             }
-            let values = object.additional_properties.iter_mut().filter_map(|it| match &mut **it {
-                AdditionalProperties::RefOr(values) => Some(values),
-                AdditionalProperties::FreeForm(_) => None,
+            let values = object.additional_properties.iter_mut().filter_map(|additional| {
+                match &mut **additional {
+                    AdditionalProperties::RefOr(values) => Some(values),
+                    AdditionalProperties::FreeForm(_) => None,
+                }
             });
             object.properties.values_mut().chain(values).collect()
         }
@@ -164,12 +168,18 @@ fn is_free_form(object: &Object) -> bool {
 /// Merges an enum variant and its tag into one object schema, if the variant refuses unknown
 /// fields. utoipa writes the two as separate parts of `allOf`. No value can satisfy both, because
 /// the variant refuses the tag field.
-fn with_tag(parts: &AllOf, resolve: &dyn Fn(&Ref) -> Option<Object>) -> Option<Object> {
+fn merge_variant_and_tag(
+    parts: &AllOf,
+    resolve: &dyn Fn(&Ref) -> Option<Object>,
+) -> Option<Object> {
     let [RefOr::Ref(variant), RefOr::T(Schema::Object(tag))] = &parts.items[..] else {
         return None;
     };
-    let mut object = resolve(variant).filter(|it| {
-        matches!(it.additional_properties.as_deref(), Some(AdditionalProperties::FreeForm(false)))
+    let mut object = resolve(variant).filter(|schema| {
+        matches!(
+            schema.additional_properties.as_deref(),
+            Some(AdditionalProperties::FreeForm(false))
+        )
     })?;
     object.properties.extend(tag.properties.clone());
     object.required.extend(tag.required.clone());

@@ -69,8 +69,8 @@ pub(crate) async fn list(
     ApiQuery(params): ApiQuery<DifferencesParams>,
 ) -> Result<Json<DifferencesAnswer>, ApiError> {
     let member = params.member.unwrap_or_else(|| app.node.member());
-    let stopping = || ApiError::new(codes::CHANNEL_CLOSED, "channel main has stopped");
-    let main = app.siblings.main().ok_or_else(stopping)?;
+    let main_stopped_error = || ApiError::new(codes::CHANNEL_CLOSED, "channel main has stopped");
+    let main = app.siblings.main().ok_or_else(main_stopped_error)?;
     if member != app.node.member()
         && main.governance.state().await?.configuration.member(&member).is_none()
     {
@@ -107,7 +107,7 @@ pub(super) async fn of(app: &Shared, main: &Shared, member: &str) -> Vec<Channel
 struct Keys {
     configuration: Configuration,
     identities: Vec<Identity>,
-    founded_ms: u64,
+    channel_created_ms: u64,
     time_ms: u64,
 }
 
@@ -119,12 +119,12 @@ impl Keys {
         Ok(Keys {
             identities: of_member(&*channel.node, member.to_owned()).await?,
             configuration: state.configuration,
-            founded_ms: genesis.created_ms,
+            channel_created_ms: genesis.created_ms,
             time_ms: state.time_ms,
         })
     }
 
-    fn find(&self, other: &Identity) -> Option<&Identity> {
+    fn find_same_key(&self, other: &Identity) -> Option<&Identity> {
         self.identities.iter().find(|it| it.public_key == other.public_key)
     }
 }
@@ -141,7 +141,7 @@ fn compare(main: &Keys, channel_keys: &Keys, name: &str, member: &str) -> Vec<Ch
         differences.push(ChannelDifference { channel, code, key_id, message, commands });
     };
     let precinto = format!("precinto --channel {name}");
-    let root_call = |command: &str, keys: &str, file: &str| {
+    let root_call_commands = |command: &str, keys: &str, file: &str| {
         vec![
             format!(
                 "precinto root {command} --genesis NODE_DIR/channels/{name}/genesis.cbor --member {member} {keys} \
@@ -170,40 +170,48 @@ fn compare(main: &Keys, channel_keys: &Keys, name: &str, member: &str) -> Vec<Ch
              start with `{precinto} root replace-key --key ROOT_KEY --output {name}-key.root` instead",
             KeyId::of(&root)
         );
-        let commands = root_call("rotate", "--root-key OLD_ROOT_KEY --key ROOT_KEY", "root");
+        let commands =
+            root_call_commands("rotate", "--root-key OLD_ROOT_KEY --key ROOT_KEY", "root");
         add("root-key", Some(KeyId::of(&main_root)), message, commands);
-    } else if signers
-        .any(|it| it.node >= FIRST_ROOT_SIGNER && it.member == member && it.key != root)
-    {
+    } else if signers.any(|signer| {
+        signer.node >= FIRST_ROOT_SIGNER && signer.member == member && signer.key != root
+    }) {
         let message = format!("the new root key of {member} is not sealed yet. Keep the old key");
         add("root-key-unsealed", None, message, vec![format!("{precinto} status")]);
     }
 
     let now_ms = main.time_ms.max(channel_keys.time_ms);
-    let is_valid =
-        |it: &Identity| it.status == IdentityStatus::Active && now_ms < it.valid_until_ms;
-    let is_admin = |it: &&Identity| it.roles.contains(&Role::Admin);
-    let valid_keys = || channel_keys.identities.iter().filter(|it| is_valid(it));
-    let ended_keys: Vec<_> =
-        valid_keys().filter(|it| main.find(it).is_some_and(|it| !is_valid(it))).collect();
+    let is_valid = |identity: &Identity| {
+        identity.status == IdentityStatus::Active && now_ms < identity.valid_until_ms
+    };
+    let is_admin = |identity: &&Identity| identity.roles.contains(&Role::Admin);
+    let valid_keys = || channel_keys.identities.iter().filter(|identity| is_valid(identity));
+    let ended_keys: Vec<_> = valid_keys()
+        .filter(|identity| main.find_same_key(identity).is_some_and(|in_main| !is_valid(in_main)))
+        .collect();
     // A revoked or expired admin key may have enrolled other keys. All admin keys must then be
     // replaced, unless one of them is also valid in `main`.
-    let mut replace_admins = ended_keys.iter().any(is_admin)
-        && !valid_keys().filter(is_admin).any(|it| main.find(it).is_some_and(is_valid));
+    let mut must_replace_admins = ended_keys.iter().any(is_admin)
+        && !valid_keys()
+            .filter(is_admin)
+            .any(|identity| main.find_same_key(identity).is_some_and(is_valid));
     let mut admins_replaced = false;
     let admins = main.identities.iter().filter(is_admin);
-    for admin in admins.filter(|it| is_valid(it) && it.valid_until_ms == NO_END_MS) {
-        // Unless all admin keys must be replaced, skip keys that are older than the channel. The
-        // member chose which of those to enrol when it joined.
-        if channel_keys.find(admin).is_none()
-            && (replace_admins || admin.valid_from_ms > channel_keys.founded_ms)
+    for admin in
+        admins.filter(|identity| is_valid(identity) && identity.valid_until_ms == NO_END_MS)
+    {
+        // Unless all admin keys must be replaced, skip keys that are older than the channel. When
+        // the member joined the channel, it chose which of its existing keys to enrol.
+        if channel_keys.find_same_key(admin).is_none()
+            && (must_replace_admins || admin.valid_from_ms > channel_keys.channel_created_ms)
         {
             let id = KeyId::of(&admin.public_key);
-            let option = if replace_admins { " --revoke-others" } else { "" };
+            let option = if must_replace_admins { " --revoke-others" } else { "" };
             let keys = format!("--root-key ROOT_KEY --key ADMIN_KEY{option}");
             let message = format!("admin key {id} of {member} is not enrolled");
-            add("admin-key", Some(id), message, root_call("enrol-admin", &keys, "admin"));
-            admins_replaced |= std::mem::take(&mut replace_admins);
+            add("admin-key", Some(id), message, root_call_commands("enrol-admin", &keys, "admin"));
+            // Only the first enrolment revokes the other admin keys, so clear the flag.
+            admins_replaced |= std::mem::take(&mut must_replace_admins);
         }
     }
     for key in ended_keys {

@@ -20,7 +20,8 @@ pub struct BlockSummary {
 pub struct BlockDetail {
     /// The block.
     pub summary: BlockSummary,
-    /// Executed transactions in order; void and repeated items are left out.
+    /// Executed transactions in order. Invalid (void) and duplicate items are not executed, and are
+    /// left out.
     pub items: Vec<BlockItem>,
 }
 

@@ -95,8 +95,8 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     fn wait(&self, ids: Vec<TransactionId>, wait: Wait) -> PortFuture<'_, Vec<TransactionView>>;
 
     /// Returns an encoded [`ProofBundle`](precinto_protocol::proof::ProofBundle) for `claims`, from
-    /// the newest state that members have signed. If the subject changed since, waits briefly for
-    /// signatures, then fails (`not-attested`).
+    /// the newest state that members have signed. If the claimed data changed after that state,
+    /// waits briefly for newer signatures. Fails with `not-attested` if they do not arrive.
     fn prove(&self, claims: Vec<ProofOf>) -> PortFuture<'_, Vec<u8>>;
 
     /// Runs a contract's query.
@@ -174,8 +174,8 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// cursor before [`NodePort::first_height`] is refused with `history-not-held`.
     fn events(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>>;
 
-    /// Height of the first block that the node has, or will have. A snapshot raises it, and the
-    /// backfill lowers it again.
+    /// Returns the height of the first block that the node has, or will have. The height rises when
+    /// the node installs a snapshot, and falls again as the node fetches the earlier blocks.
     fn first_height(&self) -> PortFuture<'_, u64>;
 
     /// Whether the node expects to receive the blocks below [`NodePort::first_height`].
@@ -252,7 +252,7 @@ pub struct Wait {
     pub within: Duration,
 }
 
-/// The subject of a proof.
+/// A claim: a part of the ledger that a proof must cover.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ProofOf {
     /// The outcome of a transaction.
@@ -261,7 +261,7 @@ pub enum ProofOf {
     Records {
         /// The contract's name.
         contract: String,
-        /// The components.
+        /// The leading components of the state keys.
         components: Vec<Vec<u8>>,
     },
 }

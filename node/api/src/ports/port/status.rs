@@ -49,7 +49,7 @@ pub struct NodeStatus {
     pub network: String,
     /// Genesis hash of the channel.
     pub channel: Hash,
-    /// Quorum-loss recoveries so far.
+    /// Number of recoveries from a loss of quorum.
     pub epoch: u32,
     /// This node's id.
     pub node: NodeId,
@@ -71,9 +71,9 @@ pub struct NodeStatus {
     pub height: u64,
     /// Ledger time of that block, Unix time in milliseconds.
     pub time_ms: u64,
-    /// Leaves in the log.
+    /// Number of leaves in the ledger's log.
     pub log_size: u64,
-    /// Root of the log.
+    /// Root hash of the ledger's log.
     pub log_root: Hash,
     /// Root of the state tree.
     pub state_root: Hash,
@@ -119,7 +119,7 @@ pub struct EvidenceView {
     pub noticed_ms: u64,
     /// Height of the block that recorded this kind of misconduct by the accused node.
     pub notarized: Option<u64>,
-    /// Length of the file.
+    /// Size of the evidence file, in bytes.
     pub bytes: usize,
 }
 
@@ -143,7 +143,7 @@ pub struct Health {
     pub disk_full: bool,
     /// Whether the node's clock disagrees with the clocks of a majority of the voters.
     pub clock_off: bool,
-    /// The reason why no quorum is in reach.
+    /// The reason why the node cannot reach a quorum.
     pub obstacle: Option<String>,
     /// The active nodes whose misconduct is proven.
     pub misconduct: Vec<NodeId>,

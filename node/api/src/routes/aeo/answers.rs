@@ -90,8 +90,8 @@ pub(crate) fn identifier_answer(identifier: aeo::PublicIdentifier) -> Identifier
     IdentifierAnswer { scheme: identifier.scheme, value: identifier.value }
 }
 
-/// Returns the issuer's own status of an authorization, if `shown_status` is `issuer-left` and
-/// therefore hides it.
+/// Returns the status that the authorization would have if its issuer were still a member. The
+/// result is empty unless `shown_status` is `issuer-left`, which hides that status.
 pub(crate) fn own_standing(
     shown_status: &str,
     authorization: &aeo::StandingAuthorization,
@@ -303,8 +303,8 @@ impl AliasAnswer {
     /// declared yet.
     pub(crate) fn as_known(alias: Alias, at_ms: u64) -> Option<AliasAnswer> {
         let in_force = alias.mode_at(at_ms).is_some();
-        let known = alias.periods.into_iter().filter(|period| period.from_ms <= at_ms);
-        let periods: Vec<_> = known
+        let known_periods = alias.periods.into_iter().filter(|period| period.from_ms <= at_ms);
+        let periods: Vec<_> = known_periods
             .map(|period| PeriodAnswer {
                 from_ms: period.from_ms,
                 until_ms: period.until_ms.filter(|until| *until <= at_ms),
@@ -409,14 +409,14 @@ impl From<Mra> for MraAnswer {
             b: pair.b,
             from: pair.from.to_string(),
         });
-        let acceptances = mra
-            .acceptances
-            .into_iter()
-            .map(|it| AcceptanceAnswer { member: it.member, accepted_ms: it.accepted_ms });
-        let departures = mra.departures.into_iter().map(|it| DepartureAnswer {
-            member: it.member,
-            effective_ms: it.effective_ms,
-            recorded_ms: it.recorded_ms,
+        let acceptances = mra.acceptances.into_iter().map(|acceptance| AcceptanceAnswer {
+            member: acceptance.member,
+            accepted_ms: acceptance.accepted_ms,
+        });
+        let departures = mra.departures.into_iter().map(|departure| DepartureAnswer {
+            member: departure.member,
+            effective_ms: departure.effective_ms,
+            recorded_ms: departure.recorded_ms,
         });
         MraAnswer {
             id: mra.id,
@@ -481,8 +481,9 @@ impl AeoPayload {
                     decision,
                     is_implied: false,
                 };
-                payload.withholding =
-                    cbor::decode(bytes).ok().map(|it| withholdings::answer(&recorded(it)));
+                payload.withholding = cbor::decode(bytes)
+                    .ok()
+                    .map(|decision| withholdings::answer(&recorded(decision)));
             }
             _ => {
                 let transition = cbor::decode::<Transition>(bytes).ok();

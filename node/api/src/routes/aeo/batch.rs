@@ -83,7 +83,7 @@ pub(crate) async fn run(
     ApiJson(form): ApiJson<BatchForm>,
 ) -> Result<(StatusCode, Json<BatchAnswer>), ApiError> {
     let officer = caller.acting_as(ROLE, &node.channel())?;
-    let limit = wait.limit()?;
+    let wait_condition = wait.limit()?;
     check_count(form.rows.len())?;
     let mut rows = Vec::with_capacity(form.rows.len());
     for row in form.rows {
@@ -94,19 +94,20 @@ pub(crate) async fn run(
     let has_invalid_rows = rows.iter().any(Result::is_err) && !is_repetition();
     let results =
         if form.mode == BatchMode::Check || (form.mode == BatchMode::Strict && has_invalid_rows) {
-            rows.into_iter().map(|row| not_submitted(row, form.mode)).collect()
+            rows.into_iter().map(|row| unsubmitted_row_result(row, form.mode)).collect()
         } else {
-            let accepted = submit(&*node, officer, rows, Reply::Custom).await;
-            let settled = settle_each(&*node, accepted, limit).await.into_iter().map(|view| {
-                let view = view?;
-                ApiError::of_transaction(&view)
-                    .map(ApiError::explain_older_contract)
-                    .map_or(Ok(view), Err)
-            });
-            settled.map(|row| Some(row.map(TransactionAnswer::from).into())).collect()
+            let submissions = submit(&*node, officer, rows, Reply::Custom).await;
+            let outcomes =
+                settle_each(&*node, submissions, wait_condition).await.into_iter().map(|view| {
+                    let view = view?;
+                    ApiError::of_transaction(&view)
+                        .map(ApiError::explain_older_contract)
+                        .map_or(Ok(view), Err)
+                });
+            outcomes.map(|row| Some(row.map(TransactionAnswer::from).into())).collect()
         };
     let answer = BatchAnswer::new(results);
-    let has_timed_out = limit.is_some() && answer.pending > 0;
+    let has_timed_out = wait_condition.is_some() && answer.pending > 0;
     Ok((if has_timed_out { StatusCode::ACCEPTED } else { StatusCode::OK }, Json(answer)))
 }
 
@@ -124,7 +125,10 @@ impl BatchAnswer {
     }
 }
 
-fn not_submitted(row: Result<OfficerCall, ApiError>, mode: BatchMode) -> Option<ItemAnswer> {
+fn unsubmitted_row_result(
+    row: Result<OfficerCall, ApiError>,
+    mode: BatchMode,
+) -> Option<ItemAnswer> {
     match row {
         Err(error) => Some(ItemAnswer::refused(&error)),
         Ok(_) if mode == BatchMode::Check => None,

@@ -165,13 +165,15 @@ pub(crate) async fn benefit(
     let lookup =
         IdentifierLookup::read(&state, &caller, requested_identifier, &query.member, query.as_of)
             .await?;
-    let IdentifierLookup { found, removals, as_of, .. } = &lookup;
+    let IdentifierLookup { found: tag_matches, removals, as_of, .. } = &lookup;
     let as_of = *as_of;
     let is_withheld = |tag: &_| {
-        let deciding = removals.withholdings().deciding(tag, &query.member, as_of.times());
-        deciding.is_some_and(|it| it.decision.is_withheld)
+        let withholding = removals.withholdings().deciding(tag, &query.member, as_of.times());
+        withholding.is_some_and(|it| it.decision.is_withheld)
     };
-    let tags = || found.iter().map(|it| it.tag);
+    // The identifier can match several lookup tags. Prefer a tag whose benefits are withheld, so
+    // that the decision takes the withholding into account.
+    let tags = || tag_matches.iter().map(|it| it.tag);
     query.tag = tags().find(is_withheld).or(tags().next()).unwrap_or(query.tag);
     let mra = lookup.mras.iter().find(|it| it.id == query.mra);
     let authorizations = Vec::from_iter(lookup.authorizations().cloned());
@@ -185,15 +187,18 @@ pub(crate) async fn benefit(
     let issuer_authorizations =
         authorizations.iter().filter(|it| it.authorization.member == query.partner);
     let keys: Vec<_> = issuer_authorizations.clone().map(|it| key(&it.authorization)).collect();
-    let has_names = params.names && params.proof.is_some_and(|it| it != ProofParam::Bare);
-    let needs_names = has_names || lookup.is_private();
+    let discloses_names = params.names && params.proof.is_some_and(|it| it != ProofParam::Bare);
+    let needs_names = discloses_names || lookup.is_private();
     let names = Names::read(&state, &caller, needs_names, keys.clone()).await;
     let result_count = usize::from(answer.authorization.is_some());
     audit.record(names.audited(audit_params), lookup.height, result_count)?;
-    let names = lookup.report(&state, &caller, names, has_names).await?;
+    let names = lookup.report(&state, &caller, names, discloses_names).await?;
     if let Some(format) = params.proof {
-        let company =
-            if found.is_empty() { &operator } else { subject(&lookup, &query, mra, &answer)? };
+        let company = if tag_matches.is_empty() {
+            &operator
+        } else {
+            choose_proof_identifier(&lookup, &query, mra, &answer)?
+        };
         let parties = mra.map_or(&[][..], |it| &it.terms.parties);
         let claims = proof::of_benefit(&*node, company.tag, &query.mra, parties)?;
         let details =
@@ -212,10 +217,18 @@ pub(crate) async fn benefit(
     }
     let left_ms = |member| removals.removed_ms(member, as_of.times().recorded_ms);
     let tags = issuer_authorizations.map(|it| it.authorization.operator);
-    let withheld =
-        |it| withholdings::in_force(removals, it, &[query.tag], tags, &query.member, answer.as_of);
+    let withholding_for = |authorization| {
+        withholdings::in_force(
+            removals,
+            authorization,
+            &[query.tag],
+            tags,
+            &query.member,
+            answer.as_of,
+        )
+    };
     let answer = BenefitAnswer {
-        withheld: answer.authorization.as_ref().and_then(withheld),
+        withheld: answer.authorization.as_ref().and_then(withholding_for),
         due: answer.is_due(),
         reason: answer.reason_name().into(),
         explanation: aeo::benefit::explain_with(&query, &answer, removals),
@@ -244,24 +257,25 @@ fn decide(
 
 /// Chooses the identifier to put in the proof. Its ledger entries must lead a verifier to the same
 /// decision as the node's.
-fn subject<'a>(
+fn choose_proof_identifier<'a>(
     lookup: &'a IdentifierLookup,
     query: &BenefitQuery,
     mra: Option<&Mra>,
     answer: &aeo::BenefitAnswer,
 ) -> Result<&'a Operator, ApiError> {
     let removals = provable(&lookup.removals);
-    let candidates = lookup.found.iter().filter_map(|it| Some((it.operator.as_ref()?, it)));
-    let decisions = Vec::from_iter(candidates.map(|(operator, it)| {
-        let query = BenefitQuery { tag: it.tag, ..query.clone() };
-        (operator, decide(&query, lookup.as_of, mra, &it.authorizations, &removals))
+    let candidates =
+        lookup.found.iter().filter_map(|tag_match| Some((tag_match.operator.as_ref()?, tag_match)));
+    let decisions = Vec::from_iter(candidates.map(|(operator, tag_match)| {
+        let query = BenefitQuery { tag: tag_match.tag, ..query.clone() };
+        (operator, decide(&query, lookup.as_of, mra, &tag_match.authorizations, &removals))
     }));
     let matching_decisions =
-        decisions.iter().filter(|it| it.1.reason_name() == answer.reason_name());
-    match (
-        matching_decisions.min_by_key(|it| it.1.authorization != answer.authorization),
-        &answer.authorization,
-    ) {
+        decisions.iter().filter(|(_, decision)| decision.reason_name() == answer.reason_name());
+    // Prefer a decision that is based on the same authorization: `false` sorts before `true`.
+    let best_match = matching_decisions
+        .min_by_key(|(_, decision)| decision.authorization != answer.authorization);
+    match (best_match, &answer.authorization) {
         (Some((operator, _)), _) => Ok(operator),
         (None, Some(withheld)) if !decisions.is_empty() => Err(not_recorded(withheld)),
         (None, _) => Err(not_on_ledger()),

@@ -62,7 +62,9 @@ impl CancelScheduledForm {
             own_authorization(node, &number, None, ConsistencyParam::Linearizable).await?.operator;
         let history = History::read(node, operator, &node.member(), &number).await?;
         let mut guard = guarding::following(self.follows.or(Some(history.all.len() as u32)));
-        guard.check_version(history.all.len()).map_err(|it| ApiError::new("not-newest", it))?;
+        guard
+            .check_version(history.all.len())
+            .map_err(|detail| ApiError::new("not-newest", detail))?;
         guard.cancels = true;
 
         let index = self.version.saturating_sub(1) as usize;
@@ -72,10 +74,12 @@ impl CancelScheduledForm {
         }
         let scheduled = &history.all[index].transition;
         let effective_ms = Some(scheduled.effective_ms);
-        let before = deciding_at(&history.moments, scheduled.effective_ms - 1);
+        // Find the history entries that set the status and the terms in force just before the
+        // scheduled change. The cancellation restores their values.
+        let previous_indexes = deciding_at(&history.moments, scheduled.effective_ms - 1);
         let (action, class, reference) = match scheduled.action {
             Action::Amend => {
-                let terms = history.terms(before.terms).clone();
+                let terms = history.terms(previous_indexes.terms).clone();
                 return guarding::amendment(
                     node,
                     Amend { operator, number, effective_ms, terms },
@@ -85,7 +89,7 @@ impl CancelScheduledForm {
             }
             Action::Suspend => (Action::Reinstate, None, scheduled.reference.clone()),
             Action::Reinstate => {
-                let suspension = &history.all[before.status].transition;
+                let suspension = &history.all[previous_indexes.status].transition;
                 (Action::Suspend, suspension.class, suspension.reference.clone())
             }
             Action::Certify | Action::Revoke | Action::Withdraw | Action::Annul => {

@@ -72,7 +72,7 @@ pub(crate) async fn eligibility(
 ) -> Result<Json<EligibilityAnswer>, ApiError> {
     let node = state.node.clone();
     let as_of = times::on_date(params.date.as_deref(), params.known.as_deref())?;
-    let audit_details = json!({ "member": member, "number": number });
+    let audit_params = json!({ "member": member, "number": number });
     let query = NumberQuery { member, number, as_of };
     let (standing, read_at) = by_number(&*node, query, params.consistency).await?;
     // All further queries use the same two times, whatever the ledger records meanwhile.
@@ -86,7 +86,7 @@ pub(crate) async fn eligibility(
     let mut arrangements = verdict.map(|it| it.arrangements).unwrap_or_default();
     arrangements.sort_by(|one, other| one.query.mra.cmp(&other.query.mra));
     let arrangements = arrangements.into_iter().map(arrangement_eligibility).collect();
-    audit.record(audit_details, read_at.height, 1)?;
+    audit.record(audit_params, read_at.height, 1)?;
     let issuer_left_ms = removals.removed_ms(issuer, as_of.recorded_ms);
     let withheld = withholdings::in_force(&removals, &standing, &[], [], &party, as_of);
     Ok(Json(EligibilityAnswer {

@@ -15,11 +15,12 @@ use crate::{error::ApiError, ports::port::NodePort};
 /// * For `not-yet-valid`, modules before release 0.6 can return a time after the `requested` one.
 pub(in crate::routes) async fn date_statuses(
     node: &dyn NodePort,
-    found: Vec<&mut StandingAuthorization>,
+    results: Vec<&mut StandingAuthorization>,
     requested: Option<AsOf>,
 ) -> Result<(), ApiError> {
-    for result in found {
+    for result in results {
         result.since_ms = result.since_ms.min(requested.map_or(u64::MAX, |it| it.effective_ms));
+        // The expiry time can be wrong only if the terms took effect at or after that time.
         if result.standing != Standing::Expired || result.terms_ms < result.since_ms {
             continue;
         }

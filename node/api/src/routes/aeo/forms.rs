@@ -185,12 +185,12 @@ impl AmendForm {
         let mut guard = guarding::following(self.follows);
         guard.renews_from = self.renew_from.map(|it| date("renew_from", &it)).transpose()?;
         guard.corrected_from = self.correct_from.map(|it| date("correct_from", &it)).transpose()?;
-        if [guard.renews_from.is_some(), guard.corrected_from.is_some(), effective_ms.is_some()]
-            .iter()
-            .filter(|it| **it)
-            .count()
-            > 1
-        {
+        let time_field_count =
+            [guard.renews_from.is_some(), guard.corrected_from.is_some(), effective_ms.is_some()]
+                .iter()
+                .filter(|is_set| **is_set)
+                .count();
+        if time_field_count > 1 {
             return Err(FieldError::new(
                 "effective",
                 "only one of `effective`, `renew_from` and `correct_from` is possible",
@@ -321,6 +321,7 @@ impl ChangeForm {
     }
 }
 
+/// Validates a member's reference for its decision.
 pub(in crate::routes) fn reference(text: String) -> Result<String, FieldError> {
     let allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'/' | b'-');
     if text.len() <= MAX_REFERENCE_BYTES && text.bytes().all(allowed) {
@@ -335,7 +336,7 @@ pub(in crate::routes) fn reference(text: String) -> Result<String, FieldError> {
 /// A row of a batch: an action, and the request body of the single operation for that action.
 #[derive(ToSchema)]
 #[serde(tag = "action", rename_all = "kebab-case")]
-#[expect(dead_code, reason = "says in the interface's document what `read_row` reads")]
+#[expect(dead_code, reason = "only describes the rows of a batch in the OpenAPI document")]
 pub(crate) enum BatchRow {
     Certify(CertifyForm),
     Amend(AmendForm),
@@ -361,15 +362,15 @@ pub(in crate::routes) async fn read_row(
         Some(_) => return Err(FieldError::new("action", "expected a string").into()),
     };
     match action {
-        Action::Certify => form::<CertifyForm>(row)?.read(node),
-        Action::Amend => form::<AmendForm>(row)?.read(node).await,
+        Action::Certify => parse_form::<CertifyForm>(row)?.read(node),
+        Action::Amend => parse_form::<AmendForm>(row)?.read(node).await,
         Action::Suspend | Action::Reinstate | Action::Revoke | Action::Withdraw | Action::Annul => {
-            form::<ChangeForm>(row)?.read(node, action).await
+            parse_form::<ChangeForm>(row)?.read(node, action).await
         }
     }
 }
 
-fn form<T: DeserializeOwned>(row: Map<String, Value>) -> Result<T, FieldError> {
+fn parse_form<T: DeserializeOwned>(row: Map<String, Value>) -> Result<T, FieldError> {
     serde_json::from_value(Value::Object(row))
         .map_err(|error| FieldError::new("row", error.to_string()))
 }

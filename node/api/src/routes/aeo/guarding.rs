@@ -42,10 +42,10 @@ pub(super) async fn amendment(
 ) -> Result<OfficerCall, ApiError> {
     let revision = revision(node).await?;
     if revision < RENEWING_REVISION {
-        check_renewing(node, &args, &guard).await?;
+        refuse_unsupported_amendment(node, &args, &guard).await?;
     }
     if revision >= GUARDED_REVISION {
-        return Ok(guarded(Action::Amend, args, guard));
+        return Ok(guarded_call(Action::Amend, args, guard));
     }
     if let Some((history, effective_ms)) =
         checked_history(node, args.operator, &args.number, args.effective_ms, &guard).await?
@@ -56,12 +56,14 @@ pub(super) async fn amendment(
             let later_ms = history.moments[index].effective_ms;
             guard
                 .check_amendment(earlier_terms, &args.terms, (later_terms, later_ms))
-                .map_err(|it| ApiError::new("later-amendment", it))?;
+                .map_err(|detail| ApiError::new("later-amendment", detail))?;
         }
         let terms_in_force = history
             .terms(deciding_at(&history.moments, effective_ms.max(history.at.time_ms)).terms);
+        // An older contract module compares the new terms only with the last recorded ones, even if
+        // those are still scheduled. It would conclude that this amendment changes nothing.
         if args.terms == *history.terms(history.all.len() - 1) && args.terms != *terms_in_force {
-            return Err(cannot_precede());
+            return Err(scheduled_change_conflict());
         }
     }
     Ok(call(Action::Amend.name(), &args))
@@ -76,10 +78,10 @@ pub(super) async fn status_change(
 ) -> Result<OfficerCall, ApiError> {
     let revision = revision(node).await?;
     if revision < RENEWING_REVISION && guard.suspends.is_some() {
-        return Err(outdated("suspend an authorization together with a proposal"));
+        return Err(contract_outdated_error("suspend an authorization together with a proposal"));
     }
     if revision >= GUARDED_REVISION {
-        return Ok(guarded(action, args, guard));
+        return Ok(guarded_call(action, args, guard));
     }
     if let Some((history, effective_ms)) =
         checked_history(node, args.operator, &args.number, args.effective_ms, &guard).await?
@@ -87,9 +89,11 @@ pub(super) async fn status_change(
         // Refuse a change that conflicts with scheduled ones: an older contract module looks only
         // at the last recorded status, and drops all scheduled changes.
         let from_ms = effective_ms.max(history.at.time_ms);
-        let deciding = [deciding_at(&history.moments, from_ms).status];
-        let indexes = deciding.into_iter().chain(statuses_after(&history.moments, from_ms));
-        let mut statuses: Vec<_> = indexes.filter_map(|it| history.moments[it].status).collect();
+        let status_in_force_index = [deciding_at(&history.moments, from_ms).status];
+        let indexes =
+            status_in_force_index.into_iter().chain(statuses_after(&history.moments, from_ms));
+        let mut statuses: Vec<_> =
+            indexes.filter_map(|index| history.moments[index].status).collect();
         statuses.dedup();
         use AeoStatus::{Suspended, Valid};
         if matches!(
@@ -97,15 +101,15 @@ pub(super) async fn status_change(
             (Action::Suspend, [_, .., Suspended])
                 | (Action::Reinstate, [_, .., Valid] | [_, _, .., Suspended])
         ) {
-            return Err(cannot_precede());
+            return Err(scheduled_change_conflict());
         }
     }
     Ok(call(action.name(), &args))
 }
 
-fn guarded<T: Encode<()>>(action: Action, args: T, guard: Guard) -> OfficerCall {
-    // A request with an idempotency key always needs the guard, because the node adds the version
-    // to it.
+fn guarded_call<T: Encode<()>>(action: Action, args: T, guard: Guard) -> OfficerCall {
+    // Omit an empty guard, unless the request has an idempotency key. For such a request, the node
+    // later writes the authorization's version into the guard.
     if guard == Guard::default() && !is_keyed() {
         call(action.name(), &args)
     } else {
@@ -123,9 +127,13 @@ pub(crate) async fn revision(node: &dyn NodePort) -> Result<u32, ApiError> {
 
 /// Refuses an amendment that needs [`RENEWING_REVISION`], with an error that asks for an upgrade.
 /// An earlier module would only report that the change is impossible.
-async fn check_renewing(node: &dyn NodePort, args: &Amend, guard: &Guard) -> Result<(), ApiError> {
+async fn refuse_unsupported_amendment(
+    node: &dyn NodePort,
+    args: &Amend,
+    guard: &Guard,
+) -> Result<(), ApiError> {
     if guard.renews_from.or(guard.corrected_from).is_some() {
-        return Err(outdated(
+        return Err(contract_outdated_error(
             "renew an authorization from a new first day, or correct a first day",
         ));
     }
@@ -137,23 +145,24 @@ async fn check_renewing(node: &dyn NodePort, args: &Amend, guard: &Guard) -> Res
     let has_ended = last.status.is_terminal() && last.effective_ms <= history.at.time_ms;
     let has_expired = end_ms(&last.terms) <= history.at.time_ms;
     if (has_ended || has_expired) && last.terms.consent && !args.terms.consent {
-        return Err(outdated("withdraw a consent after the authorization's end"));
+        return Err(contract_outdated_error("withdraw a consent after the authorization's end"));
     }
     if has_expired && !has_ended && end_ms(&args.terms) > end_ms(&last.terms) {
-        return Err(outdated("extend an authorization that has expired"));
+        return Err(contract_outdated_error("extend an authorization that has expired"));
     }
     Ok(())
 }
 
-fn outdated(change: &str) -> ApiError {
+fn contract_outdated_error(change: &str) -> ApiError {
     ApiError::new(
         codes::CONTRACT_OUTDATED,
         format!("this channel's aeo contract cannot {change}: it needs an upgrade to release 0.4"),
     )
 }
 
-/// Checks the version, and returns the history and the change's effective time. Returns `None` if
-/// this node does not know the authorization: its grant may be an earlier row of the same batch.
+/// Checks that the authorization has the version that `guard` requires. Returns the history and the
+/// change's effective time. Returns `None` if this node does not know the authorization. That is
+/// not an error, because an earlier row of the same batch may grant it.
 async fn checked_history(
     node: &dyn NodePort,
     operator: Hash,
@@ -163,12 +172,12 @@ async fn checked_history(
 ) -> Result<Option<(History, u64)>, ApiError> {
     let history = History::read(node, operator, &node.member(), number).await?;
     let Some(grant) = history.moments.first() else { return Ok(None) };
-    guard.check_version(history.all.len()).map_err(|it| ApiError::new("not-newest", it))?;
+    guard.check_version(history.all.len()).map_err(|detail| ApiError::new("not-newest", detail))?;
     let effective_ms = stated_ms.unwrap_or(history.at.time_ms.max(grant.effective_ms));
     Ok(Some((history, effective_ms)))
 }
 
-fn cannot_precede() -> ApiError {
+fn scheduled_change_conflict() -> ApiError {
     let detail = "this channel's aeo contract cannot record the change before a scheduled one: cancel the scheduled \
                   changes, starting with the last, and then make the change";
     ApiError::new(codes::CONTRACT_OUTDATED, detail)

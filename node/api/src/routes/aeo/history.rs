@@ -134,7 +134,7 @@ pub(crate) async fn of_operator(
     let operator = read_operator(&*node, &scheme, &identifier)?.tag;
     let OperatorHistoryParams { member, number, from, known, consistency } = params;
     let page_params = NumberHistoryParams { from, known, consistency };
-    let answer = history(&*node, operator, (member, number), page_params).await?;
+    let answer = read_history_page(&*node, operator, (member, number), page_params).await?;
     answer.audit_and_respond(audit, &operator)
 }
 
@@ -157,13 +157,13 @@ pub(crate) async fn of_number(
     ApiQuery(params): ApiQuery<NumberHistoryParams>,
 ) -> Result<Json<HistoryAnswer>, ApiError> {
     let query = NumberQuery { member, number, as_of: None };
-    let (found, _) = by_number(&*node, query.clone(), params.consistency).await?;
-    let operator = found.authorization.operator;
-    let answer = history(&*node, operator, (query.member, query.number), params).await?;
+    let (standing, _) = by_number(&*node, query.clone(), params.consistency).await?;
+    let operator = standing.authorization.operator;
+    let answer = read_history_page(&*node, operator, (query.member, query.number), params).await?;
     answer.audit_and_respond(audit, &operator)
 }
 
-async fn history(
+async fn read_history_page(
     node: &dyn NodePort,
     operator: Hash,
     (member, number): (String, String),
@@ -172,11 +172,12 @@ async fn history(
     let known_ms = times::known(page_params.known.as_deref())?;
     let number = precinto_protocol::aeo::normalize_number(&number).unwrap_or(number);
     let query = HistoryQuery { operator, member, number, from: page_params.from };
-    let (found, as_of): (Vec<RecordLogEntry>, _) =
+    let (log_entries, as_of): (Vec<RecordLogEntry>, _) =
         query_aeo(node, "history", &query, page_params.consistency).await?;
-    let known = found.into_iter().take_while(|entry| entry.time_ms <= known_ms);
-    let entries =
-        (page_params.from..).zip(known).map(|(index, entry)| HistoryEntry::read(index, entry));
+    let known_entries = log_entries.into_iter().take_while(|entry| entry.time_ms <= known_ms);
+    let entries = (page_params.from..)
+        .zip(known_entries)
+        .map(|(index, entry)| HistoryEntry::read(index, entry));
     let entries = entries.collect::<Result<Vec<_>, _>>()?;
     if entries.is_empty() && page_params.from == 0 {
         return Err(unknown_authorization(&query.member, &query.number, as_of));

@@ -53,7 +53,7 @@ const MAX_DAYS: u32 = 36_525;
 
 /// Maximum time that a request waits for this node to reach the cursor's height. Nodes are normally
 /// a few milliseconds apart.
-const CATCH_UP_WITHIN: Duration = Duration::from_secs(1);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The filters and the pagination of a list of authorizations.
 #[derive(Default, Deserialize, IntoParams)]
@@ -139,7 +139,7 @@ pub(crate) async fn list(
     let mut read_at;
     let mut as_of;
     let mut removals;
-    let mut calls = 0;
+    let mut query_count = 0;
     loop {
         let remaining = limit - items.len();
         let page;
@@ -147,19 +147,19 @@ pub(crate) async fn list(
         as_of = AsKnown::new(read_at, cursor.as_of.unwrap_or(read_at.present()));
         removals = state.extender.removals().await?;
         items.extend(page.into_iter().filter(|it| cursor.matches_filter(it, &removals, as_of)));
-        calls += 1;
-        if items.len() >= limit || cursor.after.is_empty() || calls >= MAX_LIST_CALLS {
+        query_count += 1;
+        if items.len() >= limit || cursor.after.is_empty() || query_count >= MAX_LIST_CALLS {
             break;
         }
     }
     check_member(&*node, "member", params.member.as_deref()).await?;
-    let read_ms = cursor
+    let changes_after_ms = cursor
         .as_of
         .map(|it| it.recorded_ms)
-        .filter(|it| *it < read_at.time_ms)
+        .filter(|recorded_ms| *recorded_ms < read_at.time_ms)
         .unwrap_or(read_at.now_ms());
     let changes_ms =
-        if params.changes { next_change(&*node, &items, read_ms).await? } else { None };
+        if params.changes { next_change(&*node, &items, changes_after_ms).await? } else { None };
     let keys = items.iter().map(|it| key(&it.authorization)).collect();
     let names = Names::read(&state, &caller, params.names, keys).await;
     audit.record(names.audited(cursor.audit_params()), read_at.height, items.len())?;
@@ -185,8 +185,9 @@ pub(in crate::routes) async fn next_change(
         )
         .await?
         .moments;
-        let later = [statuses_after(&moments, after_ms), amendments_after(&moments, after_ms)];
-        times.extend(later.concat().into_iter().map(|index| moments[index].effective_ms));
+        let later_indexes =
+            [statuses_after(&moments, after_ms), amendments_after(&moments, after_ms)];
+        times.extend(later_indexes.concat().into_iter().map(|index| moments[index].effective_ms));
     }
     Ok(times.into_iter().min())
 }
@@ -230,8 +231,8 @@ impl ListCursor {
             return Err(ApiError::parameter("cursor", rule));
         }
         let mut heights = node.heights();
-        let reached = heights.wait_for(|height| *height >= cursor.height);
-        if !matches!(timeout(CATCH_UP_WITHIN, reached).await, Ok(Ok(_))) {
+        let catch_up = heights.wait_for(|height| *height >= cursor.height);
+        if !matches!(timeout(CATCH_UP_TIMEOUT, catch_up).await, Ok(Ok(_))) {
             let height = *node.heights().borrow();
             let detail = format!(
                 "the previous pages were read at height {}, but this node has only reached height {height}",
@@ -302,13 +303,13 @@ impl ListCursor {
     fn audit_params(&self) -> serde_json::Value {
         let ListFilter { member, mra, .. } = &self.filter;
         json!({
-            "member": member, "standing": self.status(), "mra": mra,
+            "member": member, "standing": self.wanted_status(), "mra": mra,
             "after": hex::encode(&self.after),
         })
     }
 
     /// Returns the name of the wanted status.
-    fn status(&self) -> Option<&'static str> {
+    fn wanted_status(&self) -> Option<&'static str> {
         self.issuer_left.map(|_| ISSUER_LEFT).or(self.filter.standing.map(|it| it.name()))
     }
 
@@ -321,7 +322,7 @@ impl ListCursor {
         let (status, _) = removals.authorization(standing, as_of.times());
         let valid_until = standing.authorization.terms.valid_until;
         self.ends_from.is_none_or(|from| valid_until.is_some_and(|until| until >= from))
-            && self.status().is_none_or(|wanted| wanted == status)
+            && self.wanted_status().is_none_or(|wanted| wanted == status)
     }
 }
 
@@ -358,7 +359,7 @@ impl ListParams {
         ];
         common.iter().any(|it| it.is_some()).then(|| {
             let digest = sha256(&[&cbor::encode(&common.map(Option::as_deref))]);
-            digest.as_bytes()[..8].iter().fold(0, |all, byte| all << 8 | u64::from(*byte))
+            digest.as_bytes()[..8].iter().fold(0, |value, byte| value << 8 | u64::from(*byte))
         })
     }
 }

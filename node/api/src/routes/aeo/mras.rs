@@ -115,7 +115,7 @@ impl MraForm {
             activations,
             text: text.map(|it| hash("text", it)).transpose()?,
         };
-        Ok(ProposeMra { id: id(&self.id)?, terms })
+        Ok(ProposeMra { id: parse_mra_id(&self.id)?, terms })
     }
 }
 
@@ -127,7 +127,7 @@ impl ActivationForm {
     }
 }
 
-fn id(text: &str) -> Result<String, FieldError> {
+fn parse_mra_id(text: &str) -> Result<String, FieldError> {
     let allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     if (1..=MAX_MRA_ID_BYTES).contains(&text.len()) && text.bytes().all(allowed) {
         return Ok(text.to_owned());
@@ -168,13 +168,13 @@ pub(crate) async fn accept(
     ApiQuery(wait): ApiQuery<WaitParams>,
 ) -> CommandResult {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
-    let id = id(&mra).map_err(FieldError::parameter)?;
+    let id = parse_mra_id(&mra).map_err(FieldError::parameter)?;
     let stored = node.state_value(aeo::CONTRACT, &[aeo::MRA, id.as_bytes()]);
-    if let Some(found) = stored.and_then(|it| cbor::decode::<Mra>(&it.value).ok()) {
+    if let Some(arrangement) = stored.and_then(|it| cbor::decode::<Mra>(&it.value).ok()) {
         // Refuse if fewer than two parties are still members. An acceptance would then only change
         // the results for past days.
         let members = node.members().await?;
-        if members.iter().filter(|it| found.terms.parties.contains(&it.id)).count() < 2 {
+        if members.iter().filter(|it| arrangement.terms.parties.contains(&it.id)).count() < 2 {
             return Err(ApiError::parameter(
                 "id",
                 "the other parties of this arrangement have left the network",
@@ -208,7 +208,7 @@ pub(crate) async fn leave(
 ) -> CommandResult {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     let args = LeaveMra {
-        id: id(&mra).map_err(FieldError::parameter)?,
+        id: parse_mra_id(&mra).map_err(FieldError::parameter)?,
         effective_ms: times::takes_effect(form.effective.as_ref())?.unwrap_or(0),
     };
     run(&*node, supervisor, &wait, call("leave-mra", &args)).await
@@ -250,26 +250,27 @@ pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
     ApiQuery(params): ApiQuery<MrasParams>,
 ) -> Result<Json<MrasAnswer>, ApiError> {
-    let after = params.cursor.map(|cursor| id(&cursor)).transpose();
+    let after = params.cursor.map(|cursor| parse_mra_id(&cursor)).transpose();
     let after = after.map_err(|_| {
         ApiError::parameter("cursor", "must be the `next` value of the previous page")
     })?;
     let query = MrasQuery { after: after.unwrap_or_default(), limit: read_limit(params.limit)? };
     let (page, as_of): (MraPage, _) = query_aeo(&*node, "mras", &query, params.consistency).await?;
     let next = page.items.last().filter(|_| page.more).map(|mra| mra.id.clone());
-    let former = node.former_members().await?;
-    let mras = page.items.into_iter().map(|mra| with_removals(mra, &former)).collect();
+    let former_members = node.former_members().await?;
+    let mras = page.items.into_iter().map(|mra| with_removals(mra, &former_members)).collect();
     Ok(Json(MrasAnswer { mras, next, as_of }))
 }
 
 /// Builds the response for an arrangement. A party's removal from the channel is shown as a
 /// departure, unless the party had already left the arrangement.
-fn with_removals(mut mra: Mra, former: &[FormerMember]) -> MraAnswer {
-    for FormerMember { member, removed_ms } in former {
+fn with_removals(mut mra: Mra, former_members: &[FormerMember]) -> MraAnswer {
+    for FormerMember { member, removed_ms } in former_members {
         let member = member.id.clone();
         let removed_ms = *removed_ms;
-        mra.departures.retain(|it| it.member != member || it.effective_ms <= removed_ms);
-        let has_left = mra.departures.iter().any(|it| it.member == member);
+        mra.departures
+            .retain(|departure| departure.member != member || departure.effective_ms <= removed_ms);
+        let has_left = mra.departures.iter().any(|departure| departure.member == member);
         if mra.terms.parties.contains(&member) && !has_left {
             mra.departures.push(Departure {
                 member,
@@ -279,9 +280,13 @@ fn with_removals(mut mra: Mra, former: &[FormerMember]) -> MraAnswer {
         }
     }
     mra.departures.sort_by_key(|it| it.recorded_ms);
-    let parties = former.iter().filter(|it| mra.terms.parties.contains(&it.member.id));
+    let parties =
+        former_members.iter().filter(|former| mra.terms.parties.contains(&former.member.id));
     let parties = parties
-        .map(|it| FormerPartyAnswer { member: it.member.id.clone(), removed_ms: it.removed_ms })
+        .map(|former| FormerPartyAnswer {
+            member: former.member.id.clone(),
+            removed_ms: former.removed_ms,
+        })
         .collect();
     let mut answer = MraAnswer::from(mra);
     answer.former_parties = parties;
@@ -326,16 +331,16 @@ pub(crate) async fn show(
     ApiPath(mra): ApiPath<String>,
     ApiQuery(params): ApiQuery<MraParams>,
 ) -> Result<Response, ApiError> {
-    let query = MraQuery { id: id(&mra).map_err(FieldError::parameter)? };
-    let (found, as_of): (Option<Mra>, _) =
+    let query = MraQuery { id: parse_mra_id(&mra).map_err(FieldError::parameter)? };
+    let (arrangement, as_of): (Option<Mra>, _) =
         query_aeo(&*node, "mra", &query, params.consistency).await?;
-    let found = found.ok_or_else(|| {
+    let arrangement = arrangement.ok_or_else(|| {
         let detail = format!("arrangement {mra:?} does not exist as of height {}", as_of.height);
         ApiError::new(codes::UNKNOWN_MRA, detail)
     })?;
     match params.proof {
         None => {
-            let mra = with_removals(found, &node.former_members().await?);
+            let mra = with_removals(arrangement, &node.former_members().await?);
             Ok(Json(OneMraAnswer { mra, as_of }).into_response())
         }
         Some(format) => {

@@ -33,11 +33,16 @@ pub(crate) struct OperatorDetailsAnswer {
 
 /// The operator details for one response, by member and authorization number.
 #[derive(Default)]
-pub(crate) struct Names(BTreeMap<(MemberId, String), OperatorDetails>);
+pub(crate) struct Names {
+    by_authorization: BTreeMap<(MemberId, String), OperatorDetails>,
+}
 
 impl FromIterator<OperatorDetails> for Names {
     fn from_iter<I: IntoIterator<Item = OperatorDetails>>(details: I) -> Names {
-        Names(details.into_iter().map(|it| ((it.member.clone(), it.number.clone()), it)).collect())
+        let entries = details
+            .into_iter()
+            .map(|operator| ((operator.member.clone(), operator.number.clone()), operator));
+        Names { by_authorization: entries.collect() }
     }
 }
 
@@ -76,8 +81,8 @@ impl Names {
         &self,
         mut audit_params: serde_json::Value,
     ) -> serde_json::Value {
-        if !self.0.is_empty() {
-            audit_params["names"] = self.0.len().into();
+        if !self.by_authorization.is_empty() {
+            audit_params["names"] = self.by_authorization.len().into();
         }
         audit_params
     }
@@ -95,28 +100,28 @@ impl Names {
         state: &AppState,
         caller: &Caller,
     ) -> Result<Names, ApiError> {
-        if self.0.is_empty() {
+        if self.by_authorization.is_empty() {
             return Ok(self);
         }
-        let record = |it: &OperatorDetails| RecordRef {
-            owner: it.member.clone(),
+        let record = |details: &OperatorDetails| RecordRef {
+            owner: details.member.clone(),
             record_type: RecordType::Aeo,
-            id: it.id,
+            id: details.id,
         };
-        let records = self.0.values().map(record).collect();
+        let records = self.by_authorization.values().map(record).collect();
         state.records.report_reads(ReadContext::of(caller), Content::Document, records).await?;
         Ok(self)
     }
 
     pub(in crate::routes) fn get(&self, member: &str, number: &str) -> Option<&OperatorDetails> {
-        self.0.get(&(member.to_owned(), number.to_owned()))
+        self.by_authorization.get(&(member.to_owned(), number.to_owned()))
     }
 
     pub(super) fn answer(&self, member: &str, number: &str) -> Option<OperatorDetailsAnswer> {
-        self.get(member, number).map(|it| OperatorDetailsAnswer {
-            record: it.id.to_string(),
-            name: it.name.clone(),
-            identifiers: it.identifiers.iter().cloned().map(identifier_answer).collect(),
+        self.get(member, number).map(|details| OperatorDetailsAnswer {
+            record: details.id.to_string(),
+            name: details.name.clone(),
+            identifiers: details.identifiers.iter().cloned().map(identifier_answer).collect(),
         })
     }
 

@@ -133,15 +133,15 @@ pub(crate) struct ViaAnswer {
 
 impl OperatorAnswer {
     fn new(
-        found: FoundOperator,
-        standing: impl Fn(StandingAuthorization) -> StandingAnswer,
+        operator: FoundOperator,
+        to_answer: impl Fn(StandingAuthorization) -> StandingAnswer,
     ) -> OperatorAnswer {
-        let via = found.via.into_iter();
+        let via = operator.via.into_iter();
         let via = via.map(|it| ViaAnswer { member: it.member, mode: it.mode.to_string() });
         OperatorAnswer {
-            operator: found.operator.to_hex(),
+            operator: operator.operator.to_hex(),
             via: via.collect(),
-            authorizations: found.authorizations.into_iter().map(standing).collect(),
+            authorizations: operator.authorizations.into_iter().map(to_answer).collect(),
         }
     }
 }
@@ -176,9 +176,9 @@ pub(crate) async fn find(
     let operator = read_operator(&*node, &scheme, &identifier)?;
     let as_of = params.as_of()?;
     let query = FindQuery { tag: operator.tag, viewer: Some(node.member()), as_of };
-    let (mut found, read_at) = by_tag(&*node, &query, params.consistency).await?;
+    let (mut result, read_at) = find_by_tag(&*node, &query, params.consistency).await?;
     // All further reads use the same two times, whatever the ledger records meanwhile.
-    let times = AsKnown::new(read_at, found.as_of);
+    let times = AsKnown::new(read_at, result.as_of);
     let requested_identifier = (&*identifier, &operator);
     let lookup = IdentifierLookup::read(
         &state,
@@ -189,9 +189,9 @@ pub(crate) async fn find(
     )
     .await?;
     if !lookup.found.is_empty() {
-        found.operators = operators(&*node, &lookup, &query, found.operators).await?;
+        result.operators = matched_operators(&*node, &lookup, &query, result.operators).await?;
     }
-    let authorizations = found.operators.iter().flat_map(|it| &it.authorizations);
+    let authorizations = result.operators.iter().flat_map(|it| &it.authorizations);
     let keys: Vec<_> = authorizations.map(|it| key(&it.authorization)).collect();
     let needs_names = params.has_names() || lookup.is_private();
     let names = Names::read(&state, &caller, needs_names, keys.clone()).await;
@@ -206,7 +206,7 @@ pub(crate) async fn find(
         let company = best_match.map_or(Some(&operator), |it| it.operator.as_ref());
         let company = company.ok_or_else(not_on_ledger)?;
         let name = format!("{}-{}", company.scheme, company.identifier);
-        let operators = found.operators.iter().map(|it| it.operator);
+        let operators = result.operators.iter().map(|it| it.operator);
         let claims = proof::of_identifier(company.tag, operators);
         let subject = Subject::Operator { operator: named(company), party: node.member() };
         let details =
@@ -219,17 +219,17 @@ pub(crate) async fn find(
         )
         .await;
     }
-    let standing = |it| names.standing(it, &lookup.removals, times);
+    let to_answer = |it| names.standing(it, &lookup.removals, times);
     let answer = FoundOperatorsAnswer {
         scheme: operator.scheme.to_string(),
         identifier: operator.identifier,
         tag: operator.tag.to_hex(),
         head_office: lookup.head_office.clone(),
         matched: lookup.matched.name(),
-        operators: found
+        operators: result
             .operators
             .into_iter()
-            .map(|it| OperatorAnswer::new(it, standing))
+            .map(|it| OperatorAnswer::new(it, to_answer))
             .collect(),
         as_of: times,
     };
@@ -238,28 +238,28 @@ pub(crate) async fn find(
 
 /// Returns the operators that hold the authorizations in `lookup`, with the aliases that resolve to
 /// them. `direct_matches` is the result of `query`, which the caller has already run.
-async fn operators(
+async fn matched_operators(
     node: &dyn NodePort,
     lookup: &IdentifierLookup,
     query: &FindQuery,
     direct_matches: Vec<FoundOperator>,
 ) -> Result<Vec<FoundOperator>, ApiError> {
     let mut operators: Vec<FoundOperator> = Vec::new();
-    for found in &lookup.found {
-        let other =
-            FindQuery { tag: found.tag, as_of: Some(lookup.as_of.times()), ..query.clone() };
-        let candidates = match found.tag == query.tag {
+    for tag_match in &lookup.found {
+        let tag_query =
+            FindQuery { tag: tag_match.tag, as_of: Some(lookup.as_of.times()), ..query.clone() };
+        let candidates = match tag_match.tag == query.tag {
             true => direct_matches.clone(),
-            false => by_tag(node, &other, ConsistencyParam::Local).await?.0.operators,
+            false => find_by_tag(node, &tag_query, ConsistencyParam::Local).await?.0.operators,
         };
         for mut operator in candidates {
-            let listed = Vec::from_iter(operators.iter().flat_map(|it| &it.authorizations));
+            let already_listed = Vec::from_iter(operators.iter().flat_map(|it| &it.authorizations));
             let is_same = |one: &StandingAuthorization, other: &StandingAuthorization| {
                 key(&one.authorization) == key(&other.authorization)
             };
-            operator.authorizations.retain(|it| {
-                found.authorizations.iter().any(|other| is_same(it, other))
-                    && !listed.iter().any(|other| is_same(it, other))
+            operator.authorizations.retain(|candidate| {
+                tag_match.authorizations.iter().any(|other| is_same(candidate, other))
+                    && !already_listed.iter().any(|other| is_same(candidate, other))
             });
             if !operator.authorizations.is_empty() {
                 operators.push(operator);
@@ -269,15 +269,16 @@ async fn operators(
     Ok(operators)
 }
 
-async fn by_tag(
+async fn find_by_tag(
     node: &dyn NodePort,
     query: &FindQuery,
     consistency: ConsistencyParam,
 ) -> Result<(FindAnswer, AsOf), ApiError> {
-    let (mut found, read_at): (FindAnswer, _) = query_aeo(node, "find", query, consistency).await?;
-    let authorizations = found.operators.iter_mut().flat_map(|it| &mut it.authorizations);
+    let (mut result, read_at): (FindAnswer, _) =
+        query_aeo(node, "find", query, consistency).await?;
+    let authorizations = result.operators.iter_mut().flat_map(|it| &mut it.authorizations);
     date_statuses(node, authorizations.collect(), query.as_of).await?;
-    Ok((found, read_at))
+    Ok((result, read_at))
 }
 
 /// One authorization.
@@ -371,12 +372,12 @@ pub(super) async fn by_number(
     consistency: ConsistencyParam,
 ) -> Result<(StandingAuthorization, AsOf), ApiError> {
     query.number = fields::number(&query.number).map_err(FieldError::parameter)?;
-    let (found, read_at): (Option<StandingAuthorization>, _) =
+    let (authorization, read_at): (Option<StandingAuthorization>, _) =
         query_aeo(node, "number", &query, consistency).await?;
-    let mut found =
-        found.ok_or_else(|| unknown_authorization(&query.member, &query.number, read_at))?;
-    date_statuses(node, vec![&mut found], query.as_of).await?;
-    Ok((found, read_at))
+    let mut authorization = authorization
+        .ok_or_else(|| unknown_authorization(&query.member, &query.number, read_at))?;
+    date_statuses(node, vec![&mut authorization], query.as_of).await?;
+    Ok((authorization, read_at))
 }
 
 /// Returns the error for a number that the member has not granted.

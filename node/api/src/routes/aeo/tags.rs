@@ -56,15 +56,17 @@ pub(crate) async fn tags(
     ApiJson(form): ApiJson<TagsForm>,
 ) -> Result<Json<TagsAnswer>, ApiError> {
     check_count(form.identifiers.len())?;
-    let tag = |it: &(Scheme, String)| node.lookup_tag(it.0, &it.1).to_hex();
+    let tag =
+        |(scheme, identifier): &(Scheme, String)| node.lookup_tag(*scheme, identifier).to_hex();
     let mut answer = TagsAnswer { tags: Vec::new(), lookups: Vec::new() };
     for identifier_form in &form.identifiers {
         let operator = identifier_form.read(&*node)?;
         let equivalent = equivalent_identifier(operator.scheme, &operator.identifier);
         let spellings: Vec<_> =
             [(operator.scheme, operator.identifier)].into_iter().chain(equivalent).collect();
-        let head_office_tags =
-            spellings.iter().filter_map(|it| Some(tag(&(it.0, head_office(it.0, &it.1)?))));
+        let head_office_tags = spellings.iter().filter_map(|(scheme, identifier)| {
+            Some(tag(&(*scheme, head_office(*scheme, identifier)?)))
+        });
         answer.tags.push(operator.tag.to_hex());
         answer.lookups.push(TagLookup {
             own: spellings.iter().map(tag).collect(),

@@ -34,8 +34,12 @@ use crate::{
 
 /// The whole history of an authorization; empty if the authorization does not exist.
 pub(in crate::routes) struct History {
+    /// The grant and every change, in order of recording.
     pub(in crate::routes) all: Vec<Recorded>,
+    /// A summary of each change, at the same index. The summaries determine which change is in
+    /// force at a given time.
     pub(super) moments: Vec<Moment>,
+    /// The ledger state from which the history was read.
     pub(super) at: AsOf,
 }
 
@@ -135,7 +139,7 @@ struct ChangedTerm {
     to: String,
 }
 
-fn text(term: Term, terms: &Terms) -> String {
+fn format_term(term: Term, terms: &Terms) -> String {
     match term {
         Term::Types => terms.types.iter().map(|it| it.name()).collect::<Vec<_>>().join("+"),
         Term::Roles => terms.roles.iter().map(|it| it.name()).collect::<Vec<_>>().join("+"),
@@ -147,7 +151,7 @@ fn text(term: Term, terms: &Terms) -> String {
     }
 }
 
-fn version(history: &History, index: usize, phase: Phase) -> AuthorizationVersion {
+fn describe_version(history: &History, index: usize, phase: Phase) -> AuthorizationVersion {
     let transition = &history.all[index].transition;
     // Compare a scheduled amendment with the terms just before its effective time. This skips any
     // amendment with the same effective time that it replaces.
@@ -162,11 +166,11 @@ fn version(history: &History, index: usize, phase: Phase) -> AuthorizationVersio
         .then(|| ChangedTerm { term: "valid_from".into(), from, to: to.clone() });
     let changed_terms = Term::ALL
         .iter()
-        .filter(|it| transition.action == Action::Amend && it.differs(before, after));
+        .filter(|term| transition.action == Action::Amend && term.differs(before, after));
     let describe = |&term: &Term| ChangedTerm {
         term: term.to_string(),
-        from: text(term, before),
-        to: text(term, after),
+        from: format_term(term, before),
+        to: format_term(term, after),
     };
     AuthorizationVersion {
         version: index as u32 + 1,
@@ -197,15 +201,17 @@ pub(crate) async fn list(
 ) -> Result<Json<AuthorizationVersions>, ApiError> {
     let as_of = times::as_of(None, params.known.as_deref())?;
     let query = NumberQuery { member, number, as_of };
-    let found = by_number(&*node, query, params.consistency).await?.0.authorization;
-    let history = History::read(&*node, found.operator, &found.member, &found.number).await?;
+    let authorization = by_number(&*node, query, params.consistency).await?.0.authorization;
+    let history =
+        History::read(&*node, authorization.operator, &authorization.member, &authorization.number)
+            .await?;
     let known_ms = as_of.map_or(u64::MAX, |it| it.recorded_ms).min(history.at.time_ms);
     let now_ms = if known_ms == history.at.time_ms { history.at.now_ms() } else { known_ms };
     let count = history.all.partition_point(|it| it.recorded_ms <= known_ms);
     let phases = phases(&history.all[..count], now_ms).into_iter().enumerate();
-    let versions = phases.map(|(index, phase)| version(&history, index, phase)).collect();
+    let versions = phases.map(|(index, phase)| describe_version(&history, index, phase)).collect();
     let kept = kept_statuses(&history.all[..count]).into_iter().map(Into::into).collect();
-    let audit_params = json!({ "operator": found.operator.to_hex(), "history": true });
+    let audit_params = json!({ "operator": authorization.operator.to_hex(), "history": true });
     audit.record(audit_params, history.at.height, count)?;
     Ok(Json(AuthorizationVersions { version: count as u32, versions, kept, as_of: history.at }))
 }

@@ -59,12 +59,12 @@ pub(crate) async fn show(
 ) -> Result<Json<Value>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
     let audit_params = json!({ "model": model, "against": against, "from": from, "until": until });
-    let day = |name: &str, text: Option<String>| {
+    let parse_date = |name: &str, text: Option<String>| {
         let invalid = || ApiError::parameter(name, "expected a date as YYYY-MM-DD");
         text.map(|it| Date::parse(&it).ok_or_else(invalid)).transpose()
     };
-    let from = day("from", from)?;
-    let until = day("until", until)?;
+    let from = parse_date("from", from)?;
+    let until = parse_date("until", until)?;
     if from.zip(until).is_some_and(|(from, until)| from > until) {
         return Err(ApiError::parameter("until", "must not be before `from`"));
     }

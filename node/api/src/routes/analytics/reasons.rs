@@ -51,6 +51,8 @@ pub(super) async fn arguments(
     id: RecordId,
     reason: &str,
 ) -> Result<Vec<u8>, ApiError> {
+    // Check that the contract can store reasons: an older contract lacks this query. The query's
+    // result is not needed.
     query_encrypted_reason(node, id, 1).await.map_err(|error| {
         if !is_outdated(&error) {
             return error;
@@ -71,8 +73,9 @@ impl ActivationReason {
         records_port: &dyn RecordsPort,
         version: &Version<Facts>,
     ) -> Result<ActivationReason, ApiError> {
-        let is_decision = matches!(&version.facts, Facts::Model(it) if it.status != ModelStatus::Retired && version.number > 1);
-        if !is_decision || version.member != node.member() {
+        // Version 1 is the registration of the model.
+        let is_activation_or_approval = matches!(&version.facts, Facts::Model(facts) if facts.status != ModelStatus::Retired && version.number > 1);
+        if !is_activation_or_approval || version.member != node.member() {
             return Ok(ActivationReason::default());
         }
         let encrypted = match query_encrypted_reason(node, version.id, version.number).await {
@@ -95,6 +98,7 @@ async fn query_encrypted_reason(
     Ok(query_contract(node, (model::CONTRACT, "reason"), &query, ConsistencyParam::Local).await?.0)
 }
 
+/// Whether the error means that the channel's contract is too old to have the called method.
 pub(super) fn is_outdated(error: &ApiError) -> bool {
     error.problem().code == "unknown-method"
 }

@@ -1,7 +1,7 @@
 //! Scoring declarations.
 
 use axum::{Json, extract::State};
-use precinto_records::{Problem as Fault, RecordType};
+use precinto_records::{Problem as ValidationError, RecordType};
 use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
@@ -111,9 +111,9 @@ struct ScoreAnswer {
     faults: Vec<FaultAnswer>,
 }
 
-impl From<Result<DeclarationScore, Vec<Fault>>> for ScoreAnswer {
-    fn from(scored: Result<DeclarationScore, Vec<Fault>>) -> ScoreAnswer {
-        match scored {
+impl From<Result<DeclarationScore, Vec<ValidationError>>> for ScoreAnswer {
+    fn from(result: Result<DeclarationScore, Vec<ValidationError>>) -> ScoreAnswer {
+        match result {
             Ok(DeclarationScore { reference, score, line, random, reasons, details }) => {
                 ScoreAnswer {
                     reference: Some(reference),

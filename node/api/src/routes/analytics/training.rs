@@ -50,10 +50,11 @@ pub(crate) struct TrainingAnswer {
 
 impl TrainingForm {
     /// Validates the fields, and converts them to command-line options for `precinto model train`.
-    fn options(self) -> Result<Vec<String>, ApiError> {
+    fn into_cli_options(self) -> Result<Vec<String>, ApiError> {
         let mut options = Vec::new();
         if let Some(name) = self.name {
-            let is_allowed = |it: u8| it.is_ascii_lowercase() || it.is_ascii_digit() || it == b'-';
+            let is_allowed =
+                |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
             if !(1..=40).contains(&name.len()) || !name.bytes().all(is_allowed) {
                 let rule = "must have 1 to 40 lower-case letters, digits and hyphens";
                 return Err(ApiError::field("name", rule));
@@ -93,8 +94,8 @@ pub(crate) async fn start(
     OptionalJson(form): OptionalJson<TrainingForm>,
 ) -> Result<(StatusCode, Json<TrainingJob>), ApiError> {
     caller.require(Role::Analyst)?;
-    let prefix = route.as_str().strip_suffix("/v1/analytics/training").unwrap_or_default();
-    let job = training::start(&state, &caller, prefix, form.options()?).await?;
+    let channel_prefix = route.as_str().strip_suffix("/v1/analytics/training").unwrap_or_default();
+    let job = training::start(&state, &caller, channel_prefix, form.into_cli_options()?).await?;
     Ok((StatusCode::ACCEPTED, Json(job)))
 }
 

@@ -82,21 +82,21 @@ pub(in crate::routes) async fn run(
     wait: &WaitParams,
     call: OfficerCall,
 ) -> CommandResult {
-    let limit = wait.limit()?;
+    let wait_condition = wait.limit()?;
     let id = submit_one(node, officer, call, Reply::Transaction).await?;
-    command_outcome(node, id, limit).await
+    command_outcome(node, id, wait_condition).await
 }
 
 /// Waits for the transaction of a command as requested. A refusal by the ledger is an error.
 pub(crate) async fn command_outcome(
     node: &dyn NodePort,
     id: TransactionId,
-    limit: Option<Wait>,
+    wait_condition: Option<Wait>,
 ) -> CommandResult {
-    let settled = settle_each(node, vec![Ok(id)], limit).await.pop();
-    let view = settled.ok_or_else(missing_result)??;
+    let outcome = settle_each(node, vec![Ok(id)], wait_condition).await.pop();
+    let view = outcome.ok_or_else(missing_result)??;
     match ApiError::of_transaction(&view) {
-        Some(refused) => Err(refused.explain_older_contract()),
+        Some(error) => Err(error.explain_older_contract()),
         None => Ok(view.into()),
     }
 }

@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 use super::fields::{FieldError, bounded};
 use crate::error::{ApiError, Cause};
 
-const EXPECTED: &str =
+const FORMAT_HINT: &str =
     "expected a date (2026-11-22), a time (2026-11-22T10:00:00Z) or Unix time in milliseconds";
 
 /// A time in a request body.
@@ -33,8 +33,8 @@ pub(in crate::routes) fn takes_effect(form: Option<&TimeForm>) -> Result<Option<
     let name = "effective";
     let effective_ms = match form {
         None => return Ok(None),
-        Some(TimeForm::Milliseconds(time_ms)) => in_range(name, *time_ms)?,
-        Some(TimeForm::Text(text)) => match read(name, text)? {
+        Some(TimeForm::Milliseconds(time_ms)) => check_range(name, *time_ms)?,
+        Some(TimeForm::Text(text)) => match parse_time(name, text)? {
             Time::Day(day) => day.start_ms(),
             Time::Moment(time_ms) => time_ms,
         },
@@ -50,7 +50,7 @@ pub(in crate::routes) fn as_of(
     effective: Option<&str>,
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, ApiError> {
-    parse_both(("effective", effective), known).map_err(FieldError::parameter)
+    parse_effective_and_known(("effective", effective), known).map_err(FieldError::parameter)
 }
 
 /// Like [`as_of`], for the query parameters `date` and `known`.
@@ -58,7 +58,7 @@ pub(in crate::routes) fn on_date(
     date: Option<&str>,
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, ApiError> {
-    parse_both(("date", date), known).map_err(FieldError::parameter)
+    parse_effective_and_known(("date", date), known).map_err(FieldError::parameter)
 }
 
 /// Like [`as_of`], for the fields `date` and `known` of a request body.
@@ -66,15 +66,15 @@ pub(in crate::routes) fn in_body(
     date: Option<&str>,
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, FieldError> {
-    parse_both(("date", date), known)
+    parse_effective_and_known(("date", date), known)
 }
 
-fn parse_both(
+fn parse_effective_and_known(
     effective: (&'static str, Option<&str>),
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, FieldError> {
     let parse = |(name, text): (&'static str, Option<&str>)| {
-        text.map(|text| read(name, text).map(Time::last_ms)).transpose()
+        text.map(|text| parse_time(name, text).map(Time::last_ms)).transpose()
     };
     let effective_ms = parse(effective)?;
     let known_ms = parse(("known", known))?;
@@ -95,7 +95,7 @@ pub(in crate::routes) fn known(text: Option<&str>) -> Result<u64, ApiError> {
 /// # Errors
 /// A human-readable description of the mistake.
 pub fn read_time(text: &str) -> Result<u64, String> {
-    read("time", text).map(Time::last_ms).map_err(FieldError::into_rule)
+    parse_time("time", text).map(Time::last_ms).map_err(FieldError::into_rule)
 }
 
 enum Time {
@@ -112,32 +112,34 @@ impl Time {
     }
 }
 
-fn read(name: &'static str, text: &str) -> Result<Time, FieldError> {
+fn parse_time(name: &'static str, text: &str) -> Result<Time, FieldError> {
     let text = bounded(name, text)?;
     if let Some(day) = Date::parse(text) {
         return Ok(Time::Day(day));
     }
     let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    let time_ms = if is_number { text.parse().ok() } else { rfc_3339(text) };
+    let time_ms = if is_number { text.parse().ok() } else { parse_rfc_3339(text) };
     match time_ms {
-        Some(time_ms) => in_range(name, time_ms).map(Time::Moment),
-        None => Err(FieldError::new(name, format!("{text:?}: {EXPECTED}")).because(Cause::BadTime)),
+        Some(time_ms) => check_range(name, time_ms).map(Time::Moment),
+        None => {
+            Err(FieldError::new(name, format!("{text:?}: {FORMAT_HINT}")).because(Cause::BadTime))
+        }
     }
 }
 
 /// Refuses a time after the year 9999, which could not be formatted as text.
-fn in_range(name: &'static str, time_ms: u64) -> Result<u64, FieldError> {
+fn check_range(name: &'static str, time_ms: u64) -> Result<u64, FieldError> {
     if time_ms < Date::LAST.end_ms() {
         Ok(time_ms)
     } else {
-        Err(FieldError::new(name, format!("{time_ms} is after the year 9999; {EXPECTED}"))
+        Err(FieldError::new(name, format!("{time_ms} is after the year 9999; {FORMAT_HINT}"))
             .because(Cause::BadTime))
     }
 }
 
 /// Parses an RFC 3339 time in 1970 or later, and returns Unix time in milliseconds. Fractions of a
 /// millisecond are dropped. A leap second becomes the last millisecond of second 59.
-fn rfc_3339(text: &str) -> Option<u64> {
+fn parse_rfc_3339(text: &str) -> Option<u64> {
     // Keep at most nine fractional digits, which is jiff's limit. RFC 3339 allows any number.
     let mut text = text.to_owned();
     if let Some(start) = text.find('.').map(|dot| dot + 1) {
@@ -160,10 +162,11 @@ fn rfc_3339(text: &str) -> Option<u64> {
 mod tests {
     use super::*;
 
-    const DAY_MS: u64 = 20_779 * aeo::DAY_MS;
+    /// The start of 2026-11-22 in UTC.
+    const DAY_START_MS: u64 = 20_779 * aeo::DAY_MS;
 
     #[test]
-    fn times_of_rfc_3339() {
+    fn valid_rfc_3339_times_are_parsed_and_invalid_ones_are_refused() {
         for (text, ms) in [
             ("2026-11-22T00:00:00Z", 0),
             ("2026-11-22t10:20:30.5z", 37_230_500),
@@ -174,10 +177,10 @@ mod tests {
             ("2026-11-21T21:00:00-03:00", 0),
             ("2026-11-21T23:59:60Z", 0),
         ] {
-            let expected = if text.contains(":60Z") { DAY_MS - 1 } else { DAY_MS + ms };
-            assert_eq!(rfc_3339(text), Some(expected), "{text}");
+            let expected = if text.contains(":60Z") { DAY_START_MS - 1 } else { DAY_START_MS + ms };
+            assert_eq!(parse_rfc_3339(text), Some(expected), "{text}");
         }
-        assert_eq!(rfc_3339("9999-12-31T23:59:59.999Z"), Some(Date::LAST.end_ms() - 1));
+        assert_eq!(parse_rfc_3339("9999-12-31T23:59:59.999Z"), Some(Date::LAST.end_ms() - 1));
         for bad in [
             "2026-11-22T00:00:00",
             "2026-11-22T24:00:00Z",
@@ -192,30 +195,30 @@ mod tests {
             "22/11/2026",
             "",
         ] {
-            assert_eq!(rfc_3339(bad), None, "{bad}");
+            assert_eq!(parse_rfc_3339(bad), None, "{bad}");
         }
     }
 
     #[test]
     fn a_date_means_its_end_in_a_query_and_its_start_in_a_change() {
-        let asked = as_of(Some("2026-11-22"), None).unwrap().unwrap();
-        assert_eq!(asked.effective_ms, DAY_MS + aeo::DAY_MS - 1);
+        let query_times = as_of(Some("2026-11-22"), None).unwrap().unwrap();
+        assert_eq!(query_times.effective_ms, DAY_START_MS + aeo::DAY_MS - 1);
         let form = TimeForm::Text("2026-11-22".into());
-        assert_eq!(takes_effect(Some(&form)).unwrap(), Some(DAY_MS));
+        assert_eq!(takes_effect(Some(&form)).unwrap(), Some(DAY_START_MS));
     }
 
     #[test]
-    fn the_two_times_default_to_each_other_and_to_the_present() {
-        let both = |effective, known| as_of(effective, known).unwrap();
+    fn effective_defaults_to_known_and_known_defaults_to_all_recorded_data() {
+        let parse = |effective, known| as_of(effective, known).unwrap();
         let at = |effective_ms, recorded_ms| Some(aeo::AsOf { effective_ms, recorded_ms });
-        assert_eq!(both(None, None), None);
-        assert_eq!(both(Some("5"), None), at(5, u64::MAX));
-        assert_eq!(both(None, Some("7")), at(7, 7));
-        assert_eq!(both(Some("5"), Some("7")), at(5, 7));
+        assert_eq!(parse(None, None), None);
+        assert_eq!(parse(Some("5"), None), at(5, u64::MAX));
+        assert_eq!(parse(None, Some("7")), at(7, 7));
+        assert_eq!(parse(Some("5"), Some("7")), at(5, 7));
     }
 
     #[test]
-    fn times_beyond_the_calendar_are_refused() {
+    fn times_that_are_malformed_or_after_the_year_9999_are_refused() {
         for text in ["253402300800000", "99999999999999999999", "soon", "-1"] {
             assert!(as_of(Some(text), None).is_err(), "{text}");
         }

@@ -281,6 +281,7 @@ pub(super) fn read_document(text: &str) -> Result<Hash, ApiError> {
     hash("document", text).map_err(FieldError::parameter)
 }
 
+/// Parses a field that holds exactly `N` bytes in hexadecimal.
 pub(super) fn bytes<const N: usize>(name: &'static str, text: &str) -> Result<[u8; N], FieldError> {
     let mut bytes = [0; N];
     hex::decode_to_slice(text, &mut bytes)

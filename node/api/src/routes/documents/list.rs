@@ -117,14 +117,14 @@ pub(crate) async fn list(
             None => Source::Issuer(params.issuer.unwrap_or_else(|| node.member())),
         },
     };
-    let mut after = params.cursor.unwrap_or_else(|| source.start(filter.from_ms));
+    let mut after = params.cursor.unwrap_or_else(|| source.initial_cursor(filter.from_ms));
     let mut documents = Vec::new();
     let as_of = AsOf::newest(&*node).await?;
     let removals = Removals::new(node.former_members().await?);
     for _ in 0..MAX_LIST_CALLS {
         let page;
         (page, after) = source.page(&*node, after, limit - documents.len()).await?;
-        if source.is_past(page.last(), filter.until_ms) {
+        if source.has_passed_time(page.last(), filter.until_ms) {
             after.clear();
         }
         let answers = page.into_iter().map(|document| DocumentAnswer {
@@ -132,11 +132,11 @@ pub(crate) async fn list(
             standing: document.standing(as_of.now_ms()),
             document,
         });
-        let found = answers
+        let views = answers
             .filter(|it| filter.matches_document(&it.document))
             .map(|it| view(it, &removals, as_of.time_ms));
         documents
-            .extend(found.filter(|it| filter.standing.is_none_or(|wanted| wanted == it.standing)));
+            .extend(views.filter(|it| filter.standing.is_none_or(|wanted| wanted == it.standing)));
         if after.is_empty() || documents.len() >= limit {
             break;
         }
@@ -163,9 +163,9 @@ impl Filter {
     fn read(params: &ListParams) -> Result<Filter, ApiError> {
         let holder = params.holder.as_deref().map(|it| bytes("holder", it)).transpose();
         let kind = params.kind.as_deref().map(|it| named("kind", it)).transpose();
-        let standing = params.standing.as_deref().map(|it| match it {
+        let standing = params.standing.as_deref().map(|name| match name {
             ISSUER_LEFT => Ok(ISSUER_LEFT),
-            _ => named("standing", it).map(DocumentStanding::name),
+            _ => named("standing", name).map(DocumentStanding::name),
         });
         Ok(Filter {
             issuer: params.issuer.clone(),
@@ -197,8 +197,10 @@ enum Source<'a> {
 impl Source<'_> {
     /// Returns the initial cursor. In the index by issuer, it skips the documents that were issued
     /// before `from_ms`.
-    fn start(&self, from_ms: u64) -> String {
+    fn initial_cursor(&self, from_ms: u64) -> String {
         let Source::Issuer(issuer) = self else { return String::new() };
+        // The contract id 1 is a placeholder: the cursor holds only the key's suffix, which
+        // leaves that id out.
         let key = StateKey::new(1).component(ISSUED);
         let key = key.and_then(|key| key.component(issuer.as_bytes()));
         let key = key.and_then(|key| key.component(&from_ms.to_be_bytes()));
@@ -206,7 +208,7 @@ impl Source<'_> {
     }
 
     /// Whether all remaining documents were issued after `until_ms`.
-    fn is_past(&self, last: Option<&Document>, until_ms: u64) -> bool {
+    fn has_passed_time(&self, last: Option<&Document>, until_ms: u64) -> bool {
         matches!(self, Source::Issuer(_)) && last.is_some_and(|it| it.issued_ms > until_ms)
     }
 
@@ -220,18 +222,18 @@ impl Source<'_> {
     ) -> Result<(Vec<Document>, String), ApiError> {
         let limit = max as u32;
         let local = ConsistencyParam::default();
-        let key = || {
+        let decode_cursor = || {
             hex::decode(&after).map_err(|_| {
                 ApiError::parameter("cursor", "must be the `next` value of the previous page")
             })
         };
         let (page, _): (DocumentPage, AsOf) = match self {
             Source::Issuer(issuer) => {
-                let query = IssuedQuery { issuer: issuer.clone(), after: key()?, limit };
+                let query = IssuedQuery { issuer: issuer.clone(), after: decode_cursor()?, limit };
                 query_contract(node, (CONTRACT, "issued"), &query, local).await?
             }
             Source::Holder(holder) => {
-                let query = HeldQuery { holder: *holder, after: key()?, limit };
+                let query = HeldQuery { holder: *holder, after: decode_cursor()?, limit };
                 query_contract(node, (CONTRACT, "held"), &query, local).await?
             }
             Source::Text { records_port, caller, text } => {
@@ -267,19 +269,19 @@ async fn search_records(
     caller: &Caller,
     text_query: RecordSearch,
 ) -> Result<(Vec<Document>, String), ApiError> {
-    let found = records_port.find(RecordType::Document, text_query).await?;
-    report_reads(records_port, ReadContext::of(caller), RecordType::Document, &found.records)
+    let page = records_port.find(RecordType::Document, text_query).await?;
+    report_reads(records_port, ReadContext::of(caller), RecordType::Document, &page.records)
         .await?;
-    let digest = |text: &String| -> Option<Hash> {
+    let file_digest = |text: &String| -> Option<Hash> {
         serde_json::from_str::<Value>(text).ok()?.pointer("/file/sha256")?.as_str()?.parse().ok()
     };
     let mut documents = Vec::new();
-    for digest in found.records.iter().filter_map(|it| digest(it.document.as_ref()?)) {
+    for digest in page.records.iter().filter_map(|record| file_digest(record.document.as_ref()?)) {
         let query = DocumentQuery { digest, as_of_ms: None };
         let (answer, _): (Option<DocumentAnswer>, AsOf) =
             query_contract(node, (CONTRACT, "document"), &query, ConsistencyParam::default())
                 .await?;
         documents.extend(answer.map(|it| it.document));
     }
-    Ok((documents, found.next.unwrap_or_default()))
+    Ok((documents, page.next.unwrap_or_default()))
 }

@@ -19,9 +19,9 @@ use crate::{
 };
 
 /// Maximum number of entries that one contract query returns.
-const PAGE: usize = 100;
+const PAGE_SIZE: usize = 100;
 /// Maximum number of entries that one request reads from a log.
-const MAX_ENTRIES: usize = 100 * PAGE;
+const MAX_ENTRIES: usize = 100 * PAGE_SIZE;
 
 /// A border crossing under an ATA carnet.
 #[serde_with::skip_serializing_none]
@@ -48,7 +48,8 @@ pub(crate) struct MovementView {
     cancelled_ms: Option<u64>,
 }
 
-/// Returns all entries of the log that the query `method` pages through.
+/// Returns all entries of one of a document's logs. `method` is the contract query that returns a
+/// page of that log.
 pub(super) async fn read(
     node: &dyn NodePort,
     method: &str,
@@ -59,7 +60,7 @@ pub(super) async fn read(
         let query = HistoryQuery { document, from: entries.len() as u64 };
         let (page, _): (Vec<RecordLogEntry>, AsOf) =
             query_contract(node, (CONTRACT, method), &query, ConsistencyParam::Local).await?;
-        let is_last = page.len() < PAGE;
+        let is_last = page.len() < PAGE_SIZE;
         entries.extend(page);
         if is_last {
             return Ok(entries);
@@ -72,7 +73,10 @@ pub(super) async fn read(
 
 /// Returns a carnet's movement notes, which hold details such as voucher numbers and cancellations.
 /// Returns `None` if the channel's contract is too old to store notes.
-async fn notes(node: &dyn NodePort, carnet: Hash) -> Result<Option<Vec<RecordLogEntry>>, ApiError> {
+async fn read_movement_notes(
+    node: &dyn NodePort,
+    carnet: Hash,
+) -> Result<Option<Vec<RecordLogEntry>>, ApiError> {
     match read(node, "movement-notes", carnet).await {
         Err(error) if error.problem().code == UNKNOWN_METHOD => Ok(None),
         notes => notes.map(Some),
@@ -85,7 +89,7 @@ pub(super) async fn require_notes(
     carnet: Hash,
     action: &str,
 ) -> Result<(), ApiError> {
-    notes(node, carnet).await?.map(drop).ok_or_else(|| {
+    read_movement_notes(node, carnet).await?.map(drop).ok_or_else(|| {
         let message = format!("this channel's version of the contract `documents` cannot {action}");
         ApiError::new(codes::CONTRACT_OUTDATED, message)
     })
@@ -98,10 +102,10 @@ pub(super) async fn movements(
     known_ms: u64,
 ) -> Result<Vec<MovementView>, ApiError> {
     let log = read(node, "movements", carnet).await?;
-    let notes = notes(node, carnet).await?.unwrap_or_default();
-    let all = documents::movements(&log, &notes, known_ms)
+    let notes = read_movement_notes(node, carnet).await?.unwrap_or_default();
+    let movements = documents::movements(&log, &notes, known_ms)
         .map_err(|error| ApiError::undecodable("the movements of a carnet", error))?;
-    Ok(all.into_iter().map(view).collect())
+    Ok(movements.into_iter().map(view).collect())
 }
 
 fn view(recorded: RecordedMovement) -> MovementView {

@@ -180,14 +180,14 @@ pub(crate) async fn show(
 /// Returns the claims that prove a document: its history and, for a carnet, its movements with
 /// their notes.
 fn document_claims(node: &dyn NodePort, digest: Hash) -> Vec<ProofOf> {
-    let listing = |kind: &[u8]| ProofOf::Records {
+    let log_claim = |kind: &[u8]| ProofOf::Records {
         contract: CONTRACT.into(),
         components: vec![kind.to_vec(), digest.as_bytes().to_vec()],
     };
     let stored = node.state_value(CONTRACT, &[DOCUMENT, digest.as_bytes()]);
     match stored.and_then(|it| cbor::decode::<Document>(&it.value).ok()).map(|it| it.kind) {
-        Some(DocumentKind::AtaCarnet) => vec![listing(HISTORY), listing(MOVEMENTS)],
-        _ => vec![listing(HISTORY)],
+        Some(DocumentKind::AtaCarnet) => vec![log_claim(HISTORY), log_claim(MOVEMENTS)],
+        _ => vec![log_claim(HISTORY)],
     }
 }
 
@@ -203,10 +203,10 @@ async fn read_view(
     let (current, mut as_of): (Option<DocumentAnswer>, AsOf) =
         query_contract(node, (CONTRACT, "document"), &query, consistency).await?;
     let Some(current) = current else { return Ok((None, as_of.height)) };
-    let mut places = Vec::new();
+    let mut locations = Vec::new();
     let mut movements = Vec::new();
     if current.document.kind == DocumentKind::AtaCarnet {
-        (places, as_of) = goods(node, digest).await?;
+        (locations, as_of) = read_goods_locations(node, digest).await?;
         movements = logs::movements(node, digest, as_of.time_ms).await?;
     } else if at_ms.is_none() {
         let view = view(current, &Removals::new(node.former_members().await?), as_of.time_ms);
@@ -223,15 +223,15 @@ async fn read_view(
             .map_err(|error| ApiError::undecodable("the history of a document", error))
     };
     let view = document_at(at_ms.unwrap_or(as_of.now_ms()))?.zip(document_at(as_of.now_ms())?).map(
-        |(then, now)| {
+        |(at_requested_time, now)| {
             let status = now.document.status;
-            let later_status = (status != then.document.status).then(|| status.name());
+            let later_status = (status != at_requested_time.document.status).then(|| status.name());
             DocumentView {
                 later_status,
                 movements,
-                goods: places,
+                goods: locations,
                 as_of: Some(as_of),
-                ..view(then, &removals, recorded_ms)
+                ..view(at_requested_time, &removals, recorded_ms)
             }
         },
     );
@@ -240,13 +240,16 @@ async fn read_view(
 
 /// Returns the locations of a carnet's goods, and the ledger state that was read. A local read is
 /// enough, because this node's state is at least as new as the earlier query of the carnet.
-async fn goods(node: &dyn NodePort, carnet: Hash) -> Result<(Vec<GoodsView>, AsOf), ApiError> {
+async fn read_goods_locations(
+    node: &dyn NodePort,
+    carnet: Hash,
+) -> Result<(Vec<GoodsView>, AsOf), ApiError> {
     let query = CarnetQuery { carnet };
     let (answer, as_of): (CarnetAnswer, AsOf) =
         query_contract(node, (CONTRACT, "carnet"), &query, ConsistencyParam::Local).await?;
-    let goods = answer.places.into_iter().map(|it| GoodsView {
-        place: Some(it.place).filter(|place| place != ON_ITS_WAY),
-        pieces: it.stock.pieces,
+    let goods = answer.places.into_iter().map(|location| GoodsView {
+        place: Some(location.place).filter(|place| place != ON_ITS_WAY),
+        pieces: location.stock.pieces,
     });
     Ok((goods.collect(), as_of))
 }
