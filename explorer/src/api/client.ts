@@ -33,13 +33,13 @@ export class ApiError extends Error {
  * After the user has been idle this long, requests are marked as background requests, which do not extend the session.
  */
 const IDLE_MS = 10_000;
-let lastInput = Date.now();
-for (const type of ["keydown", "pointerdown"]) addEventListener(type, () => (lastInput = Date.now()), true);
+let lastInputMs = Date.now();
+for (const type of ["keydown", "pointerdown"]) addEventListener(type, () => (lastInputMs = Date.now()), true);
 
 export const api = createClient<paths>({ baseUrl, fetch: (request) => fetchIdempotent(request, baseUrl) });
 api.use({
   onRequest({ request }) {
-    if (Date.now() - lastInput > IDLE_MS) request.headers.set("Precinto-Background", "1");
+    if (Date.now() - lastInputMs > IDLE_MS) request.headers.set("Precinto-Background", "1");
   },
   onResponse({ response }) {
     const since = response.headers.get("Precinto-Cut-Off");

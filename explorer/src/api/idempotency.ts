@@ -18,18 +18,18 @@ export async function fetchIdempotent(request: Request, baseUrl: string): Promis
   if (request.method === "GET" || !(searchParams.has("wait") || GOVERNANCE_PATH.test(pathname))) return fetch(request);
   // `randomUUID` exists only on pages that are served with TLS.
   request.headers.set("Idempotency-Key", crypto.getRandomValues(new Uint32Array(4)).join("-"));
-  const started = Date.now();
-  const first = fetch(request.clone());
-  if (!(await isOutcomeUnknown(first))) return first;
-  for (const pause of RETRY_DELAYS_MS) {
-    await new Promise((resolve) => setTimeout(resolve, pause));
+  const startedMs = Date.now();
+  const firstAttempt = fetch(request.clone());
+  if (!(await isOutcomeUnknown(firstAttempt))) return firstAttempt;
+  for (const delayMs of RETRY_DELAYS_MS) {
+    await new Promise((resolve) => setTimeout(resolve, delayMs));
     const retentionMs = await keyRetentionMs(baseUrl);
     if (retentionMs === undefined) continue;
-    if (retentionMs <= Date.now() - started || request.signal.aborted) break;
+    if (retentionMs <= Date.now() - startedMs || request.signal.aborted) break;
     const response = await fetch(request.clone()).catch(() => undefined);
     if (response && response.status < 500 && ![401, 403, 429].includes(response.status)) return response;
   }
-  return first;
+  return firstAttempt;
 }
 
 /**

@@ -14,7 +14,7 @@ import { type LedgerEvent, nextDeadline, sourceOf } from "./sources";
 declare module "@tanstack/react-query" {
   interface Register {
     queryMeta: {
-      /** Whether the query is refetched automatically. Overrides `Source.follows`. */
+      /** Whether the query is refetched automatically. Overrides `Source.autoRefetch`. */
       follows?: boolean;
       /** Whether the query is a list or a search, which shows its own `Outdated` notice. */
       list?: boolean;
@@ -37,14 +37,14 @@ const MIN_POLL_INTERVAL_MS = 10_000;
 
 interface Freshness {
   /** The ledger's head when the last request started. */
-  asked: Head;
+  headAtLastRequest: Head;
   /** The ledger's head at the time when the currently shown result was requested. */
-  shown: Head;
+  headOfShownResult: Head;
   /**
    * `height` is the height of the last event that affects the query. `time_ms` is the ledger time at which the result
    * expires.
    */
-  limit: Head;
+  staleAfter: Head;
   /**
    * Set while the query waits for a record. `at` is the time of the next poll, by the browser's clock. `count` is the
    * number of polls since the last event.
@@ -57,13 +57,13 @@ interface Freshness {
 const cache = queries.getQueryCache();
 const freshnessByQuery = new WeakMap<Query, Freshness>();
 const listeners = new Set<() => void>();
-let interrupted = false;
+let isStreamInterrupted = false;
 
 function freshnessOf(query: Query): Freshness {
   const freshness = freshnessByQuery.get(query) ?? {
-    asked: head,
-    shown: head,
-    limit: { height: 0, time_ms: Infinity },
+    headAtLastRequest: head,
+    headOfShownResult: head,
+    staleAfter: { height: 0, time_ms: Infinity },
   };
   freshnessByQuery.set(query, freshness);
   return freshness;
@@ -74,34 +74,34 @@ cache.subscribe((change) => {
   const freshness = freshnessOf(query);
   if (change.type !== "updated" || !sourceOf(query)) return;
   // Fetching the next page of a list does not refresh the earlier pages.
-  if (change.action.type === "fetch" && !query.state.fetchMeta?.fetchMore) freshness.asked = head;
+  if (change.action.type === "fetch" && !query.state.fetchMeta?.fetchMore) freshness.headAtLastRequest = head;
   if (change.action.type !== "success") return;
-  const { time_ms } = (freshness.shown = freshness.asked);
+  const { time_ms } = (freshness.headOfShownResult = freshness.headAtLastRequest);
   const endOfDay = time_ms - (time_ms % DAY_MS) + DAY_MS - 1;
   const expiresMs = query.meta?.list ? time_ms + MAX_LIST_AGE_MS : Infinity;
-  freshness.limit.time_ms = Math.min(endOfDay, expiresMs, nextDeadline(query.state.data, time_ms));
+  freshness.staleAfter.time_ms = Math.min(endOfDay, expiresMs, nextDeadline(query.state.data, time_ms));
 });
 
 // Render after every refetch, even if the result is unchanged. The pages that use these queries compare dates with
 // today's date, so their content can change at midnight.
 for (const key of ["aeo", "agreements"]) queries.setQueryDefaults([key], { notifyOnChangeProps: "all" });
 
-function hasChanged(query: Query, since: "asked" | "shown"): boolean {
-  const { limit, [since]: headAtRequest } = freshnessOf(query);
-  const hasExpired = headAtRequest.time_ms <= limit.time_ms && limit.time_ms < head.time_ms;
-  return query.state.fetchStatus === "idle" && (limit.height > headAtRequest.height || hasExpired);
+function hasChanged(query: Query, since: "headAtLastRequest" | "headOfShownResult"): boolean {
+  const { staleAfter, [since]: headAtRequest } = freshnessOf(query);
+  const hasExpired = headAtRequest.time_ms <= staleAfter.time_ms && staleAfter.time_ms < head.time_ms;
+  return query.state.fetchStatus === "idle" && (staleAfter.height > headAtRequest.height || hasExpired);
 }
 
 /**
  * Whether a query's cached result may be out of date. Unlike `isOutdated`, this also applies to a query that no page
  * shows.
  */
-export const isCacheStale = (query: Query): boolean => hasChanged(query, "shown");
+export const isCacheStale = (query: Query): boolean => hasChanged(query, "headOfShownResult");
 
 const needsRefetch = (query: Query): boolean =>
-  Boolean(query.meta?.follows ?? sourceOf(query)?.follows) && hasChanged(query, "asked");
+  Boolean(query.meta?.follows ?? sourceOf(query)?.autoRefetch) && hasChanged(query, "headAtLastRequest");
 
-function awaitRecord(freshness: Freshness): void {
+function startPollingForRecord(freshness: Freshness): void {
   const nextPollMs = Math.max(
     Date.now() + (POLL_DELAYS_MS[0] ?? 0),
     (freshness.lastPollMs ?? 0) + MIN_POLL_INTERVAL_MS,
@@ -125,7 +125,8 @@ function pollForRecord(query: Query): void {
  * Whether a visible result is out of date and no refetch is due. This includes a query whose automatic refetch has
  * failed.
  */
-const isOutdated = (query: Query): boolean => query.isActive() && hasChanged(query, "shown") && !needsRefetch(query);
+const isOutdated = (query: Query): boolean =>
+  query.isActive() && hasChanged(query, "headOfShownResult") && !needsRefetch(query);
 
 /** Refetches the queries whose keys start with these contracts' names. */
 export async function refresh(...contracts: string[]): Promise<void> {
@@ -140,7 +141,7 @@ export const refreshLists = (): Promise<void> => queries.resetQueries({ predicat
  * input.
  */
 export const refreshPage = (): Promise<void> =>
-  queries.invalidateQueries({ predicate: (it) => (interrupted ? Boolean(sourceOf(it)) : isOutdated(it)) });
+  queries.invalidateQueries({ predicate: (it) => (isStreamInterrupted ? Boolean(sourceOf(it)) : isOutdated(it)) });
 
 /** Subscribes to the ledger's events after block `height`. Returns a function that unsubscribes. */
 export function follow(height: number): () => void {
@@ -153,8 +154,8 @@ export function follow(height: number): () => void {
     const event = JSON.parse(data) as LedgerEvent;
     advanceHead(event);
     for (const query of cache.getAll()) {
-      if (sourceOf(query)?.concerns(event, query)) freshnessOf(query).limit.height = event.height;
-      if (sourceOf(query)?.awaits?.(event, query)) awaitRecord(freshnessOf(query));
+      if (sourceOf(query)?.isAffectedBy(event, query)) freshnessOf(query).staleAfter.height = event.height;
+      if (sourceOf(query)?.startsPollingOn?.(event, query)) startPollingForRecord(freshnessOf(query));
     }
   }
   function openOrCloseStream(): void {
@@ -179,7 +180,7 @@ export function follow(height: number): () => void {
   const reopenTimer = setInterval(openOrCloseStream, REOPEN_MS);
   const batchTimer = setInterval(() => {
     if (document.hidden || stream?.readyState === EventSource.OPEN) lastOpenMs = Date.now();
-    interrupted = Date.now() - lastOpenMs > REOPEN_MS;
+    isStreamInterrupted = Date.now() - lastOpenMs > REOPEN_MS;
     void queries.invalidateQueries({ predicate: needsRefetch });
     cache.getAll().forEach(pollForRecord);
     for (const listener of listeners) listener();
@@ -210,6 +211,6 @@ export function useOutdated(list?: QueryKey): "interrupted" | "outdatedList" | "
   return useSyncExternalStore(subscribe, () => {
     const outdated = cache.getAll().filter(isOutdated);
     if (list) return outdated.some((it) => it.queryHash === hashKey(list)) && "outdatedList";
-    return interrupted ? "interrupted" : outdated.some((it) => !it.meta?.list) && "outdatedPage";
+    return isStreamInterrupted ? "interrupted" : outdated.some((it) => !it.meta?.list) && "outdatedPage";
   });
 }

@@ -8,18 +8,19 @@ import type { Schemas } from "./client";
 export type LedgerEvent = Schemas["EventData"];
 type EventMatcher = (event: LedgerEvent, query: Query) => boolean;
 
+/** The rules for keeping one kind of query up to date with the ledger's events. */
 export interface Source {
-  concerns: EventMatcher;
+  isAffectedBy: EventMatcher;
   /**
    * Whether the query is refetched automatically. Do not set this for a list whose rows would move, or for a query that
    * reads many records.
    */
-  follows?: boolean;
+  autoRefetch?: boolean;
   /**
    * Matches the events that make the query start polling for a partner's record. Polling is needed because a record's
    * arrival emits no event. Set this only for a query that reads no private records.
    */
-  awaits?: EventMatcher;
+  startsPollingOn?: EventMatcher;
 }
 
 const anyEvent: EventMatcher = () => true;
@@ -32,6 +33,8 @@ const eventsOf =
   (...contracts: string[]): EventMatcher =>
   ({ contract, topic }) =>
     contracts.includes(contract) || topic === "governance.proposal";
+
+const isGovernanceProposal = eventsOf();
 
 const affectsSharing = ({ contract, topic }: LedgerEvent): boolean =>
   contract === "agreements" && !/\.(proposed|initialled|(replaced-)?destroyed)$/.test(topic);
@@ -69,7 +72,9 @@ const affectsNotices: EventMatcher = (event, query) => {
   if (event.withholding) return true;
   if (event.transition) return event.transition.action !== "certify";
   if (event.mra) return event.topic !== "aeo.mra-proposed";
-  return results?.some((it) => it.id === event.record?.id) || eventsOf()(event, query) || affectsSharing(event);
+  return (
+    results?.some((it) => it.id === event.record?.id) || isGovernanceProposal(event, query) || affectsSharing(event)
+  );
 };
 
 /**
@@ -87,12 +92,16 @@ const affectsFindings: EventMatcher = (event, query) =>
  */
 const affectsOtherAuthorizations: EventMatcher = (event, query) => {
   const shown = query.queryKey[1] as { member: string; number: string; operator: string };
-  const others = (query.state.data as { rows: Schemas["RegisterRow"][] } | undefined)?.rows ?? [];
-  if (event.withholding) return others.some((it) => it.operator === event.withholding?.operator);
+  const otherAuthorizations = (query.state.data as { rows: Schemas["RegisterRow"][] } | undefined)?.rows ?? [];
+  if (event.withholding) return otherAuthorizations.some((it) => it.operator === event.withholding?.operator);
   const changed = event.transition?.authorization;
-  if (!changed) return Boolean(event.alias) || (others.length > 0 && (Boolean(event.mra) || eventsOf()(event, query)));
+  if (!changed)
+    return (
+      Boolean(event.alias) ||
+      (otherAuthorizations.length > 0 && (Boolean(event.mra) || isGovernanceProposal(event, query)))
+    );
   const isShown = changed.member === shown.member && changed.number === shown.number;
-  return !isShown && [shown, ...others].some((it) => it.operator === changed.operator);
+  return !isShown && [shown, ...otherAuthorizations].some((it) => it.operator === changed.operator);
 };
 
 /**
@@ -110,34 +119,37 @@ const affectsWithholdings: EventMatcher = (event, query) => {
 };
 
 const SOURCES: Record<string, Source> = {
-  aeo: { concerns: eventsOf("aeo"), follows: true },
-  agreements: { concerns: eventsOf("agreements"), follows: true },
-  documents: { concerns: eventsOf("documents"), follows: true },
-  governance: { concerns: eventsOf("governance"), follows: true },
-  grants: { concerns: eventsOf(), follows: true },
-  "reference-tables": { concerns: eventsOf("reference-tables"), follows: true },
-  "tables/labels": { concerns: eventsOf("reference-tables"), follows: true },
-  "control-results": { concerns: recordEventsOf("control-results"), follows: true },
-  "reference-data": { concerns: recordEventsOf("reference-data"), follows: true },
-  "controls/holders": { concerns: recordEventsOf("agreements"), follows: true },
-  "library/holders": { concerns: recordEventsOf("agreements"), follows: true },
-  "controls/versions": { concerns: recordEventsOf(), follows: true },
-  candidates: { concerns: eventsOf("models"), follows: true },
-  "model-health": { concerns: (event, query) => affectsSharing(event) || eventsOf()(event, query), follows: true },
-  authorizations: { concerns: recordEventsOf("aeo", "aeo-details") },
-  "list-check": { concerns: recordEventsOf("aeo", "aeo-details") },
-  "status-changes": { concerns: affectsNotices, follows: true },
-  "status-changes/0": { concerns: affectsNotices, follows: true, awaits: affectsFindings },
-  "other-authorizations": { concerns: affectsOtherAuthorizations, follows: true },
-  withholdings: { concerns: affectsWithholdings, follows: true },
-  "details-record": { concerns: recordEventsOf() },
-  cards: { concerns: eventsOf("models") },
-  controls: { concerns: recordEventsOf("control-results") },
-  details: { concerns: affectsDetails },
-  "issued-documents": { concerns: recordEventsOf("documents", "document-details") },
-  library: { concerns: recordEventsOf("reference-data") },
-  mentions: { concerns: (event, query) => Boolean(event.record) || eventsOf("agreements")(event, query) },
-  "table-list": { concerns: eventsOf("reference-tables") },
+  aeo: { isAffectedBy: eventsOf("aeo"), autoRefetch: true },
+  agreements: { isAffectedBy: eventsOf("agreements"), autoRefetch: true },
+  documents: { isAffectedBy: eventsOf("documents"), autoRefetch: true },
+  governance: { isAffectedBy: eventsOf("governance"), autoRefetch: true },
+  grants: { isAffectedBy: isGovernanceProposal, autoRefetch: true },
+  "reference-tables": { isAffectedBy: eventsOf("reference-tables"), autoRefetch: true },
+  "tables/labels": { isAffectedBy: eventsOf("reference-tables"), autoRefetch: true },
+  "control-results": { isAffectedBy: recordEventsOf("control-results"), autoRefetch: true },
+  "reference-data": { isAffectedBy: recordEventsOf("reference-data"), autoRefetch: true },
+  "controls/holders": { isAffectedBy: recordEventsOf("agreements"), autoRefetch: true },
+  "library/holders": { isAffectedBy: recordEventsOf("agreements"), autoRefetch: true },
+  "controls/versions": { isAffectedBy: recordEventsOf(), autoRefetch: true },
+  candidates: { isAffectedBy: eventsOf("models"), autoRefetch: true },
+  "model-health": {
+    isAffectedBy: (event, query) => affectsSharing(event) || isGovernanceProposal(event, query),
+    autoRefetch: true,
+  },
+  authorizations: { isAffectedBy: recordEventsOf("aeo", "aeo-details") },
+  "list-check": { isAffectedBy: recordEventsOf("aeo", "aeo-details") },
+  "status-changes": { isAffectedBy: affectsNotices, autoRefetch: true },
+  "status-changes/0": { isAffectedBy: affectsNotices, autoRefetch: true, startsPollingOn: affectsFindings },
+  "other-authorizations": { isAffectedBy: affectsOtherAuthorizations, autoRefetch: true },
+  withholdings: { isAffectedBy: affectsWithholdings, autoRefetch: true },
+  "details-record": { isAffectedBy: recordEventsOf() },
+  cards: { isAffectedBy: eventsOf("models") },
+  controls: { isAffectedBy: recordEventsOf("control-results") },
+  details: { isAffectedBy: affectsDetails },
+  "issued-documents": { isAffectedBy: recordEventsOf("documents", "document-details") },
+  library: { isAffectedBy: recordEventsOf("reference-data") },
+  mentions: { isAffectedBy: (event, query) => Boolean(event.record) || eventsOf("agreements")(event, query) },
+  "table-list": { isAffectedBy: eventsOf("reference-tables") },
 };
 
 /**
@@ -156,10 +168,10 @@ export function sourceOf({ queryKey: [first, second] }: Query): Source | undefin
   const shortKey = String(first);
   const longKey = `${String(first)}/${String(second)}`;
   if (UNAFFECTED_BY_EVENTS.has(shortKey) || UNAFFECTED_BY_EVENTS.has(longKey)) return undefined;
-  return SOURCES[longKey] ?? SOURCES[shortKey] ?? { concerns: anyEvent };
+  return SOURCES[longKey] ?? SOURCES[shortKey] ?? { isAffectedBy: anyEvent };
 }
 
-const DEADLINE = /^(changes|effective|expires|not_before|valid_from|\w*until)_ms$/;
+const DEADLINE_FIELD = /^(changes|effective|expires|not_before|valid_from|\w*until)_ms$/;
 
 /**
  * Searches a response for start and end times, and returns the earliest one at or after `since`. Returns `Infinity` if
@@ -169,7 +181,7 @@ export function nextDeadline(data: unknown, since: number): number {
   if (typeof data !== "object" || !data || ArrayBuffer.isView(data)) return Infinity;
   return Object.entries(data).reduce((first, [name, value]: [string, unknown]) => {
     // In an object that also has `known_ms`, `effective_ms` is the time of the query and not a deadline.
-    const isUpcoming = typeof value === "number" && value >= since && DEADLINE.test(name);
+    const isUpcoming = typeof value === "number" && value >= since && DEADLINE_FIELD.test(name);
     const isDeadline = isUpcoming && !(name === "effective_ms" && "known_ms" in data);
     return Math.min(first, isDeadline ? value : nextDeadline(value, since));
   }, Infinity);

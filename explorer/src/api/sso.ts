@@ -36,10 +36,10 @@ export const currentPath = (): string => location.pathname + location.search + l
 export const LOGIN_OPTIONS = {
   queryKey: ["sso"],
   async queryFn() {
-    const { enabled, name, public_url, ...others } = await ok(api.GET("/v1/sso", NODE_SCOPE));
+    const { enabled, name, public_url, ...otherFields } = await ok(api.GET("/v1/sso", NODE_SCOPE));
     const provider: Provider | null =
       enabled && name && public_url ? { name, origin: new URL(public_url).origin } : null;
-    return { ...others, provider };
+    return { ...otherFields, provider };
   },
 };
 

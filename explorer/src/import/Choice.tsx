@@ -19,6 +19,7 @@ interface Props {
 /** A drop-down list of codes for a table cell. The current value is offered even if `options` does not contain it. */
 export function CodeSelect({ label, options, value, isClearable, onChange }: Props): ReactElement {
   const t = useText("import", "common");
+  // Each option value is a code prefixed with "=", so that the empty code differs from "nothing chosen".
   const isListed = value === undefined || options.some(([code]) => code === value);
   return (
     <select

@@ -21,7 +21,7 @@ import { Translations } from "./Translations";
 interface Props extends MappingState {
   kind: MappedKind;
   /** A field whose errors are hidden as outdated, because the user has changed an import option that affects it. */
-  outdated?: string;
+  outdatedField?: string;
   onChange: (mapping: Mapping) => void;
   /** Content to show below the proposed mappings. */
   children?: ReactNode;
@@ -29,20 +29,20 @@ interface Props extends MappingState {
 
 /** The drop-down value that means "ignore this column". It cannot collide with a field name. */
 const IGNORED = "-";
-const MAX_UNTRANSLATED = 50;
+const MAX_KNOWN_VALUES = 50;
 
-export function Columns({ kind, outdated, onChange, children, ...state }: Props): ReactElement {
+export function Columns({ kind, outdatedField, onChange, children, ...state }: Props): ReactElement {
   const t = useText("import", "common");
   const words = useFieldWords(kind);
   const cause = useCause();
-  const [converting, setConverting] = useState<string>();
+  const [editedField, setEditedField] = useState<string>();
   const [reviewNames, setReviewNames] = useState<string[]>([]);
   const { mapping, readWith, reading } = state;
   const columns = fileColumns(state);
   const sources = sourcesOf(state, columns);
   const titles = new Map(sources.map((it) => [it.field, words.title(it.field)]));
   const errors = errorsOf(reading);
-  const filledBy = (column: FileColumn): Source[] => sources.filter((it) => it.columns.includes(column));
+  const sourcesUsing = (column: FileColumn): Source[] => sources.filter((it) => it.columns.includes(column));
   const errorsAt = (column?: FileColumn): RowError[] => errors.filter((it) => column && isNamed(column, it.field));
   const setRule = (field: string, rule: Rule | undefined): void => onChange(withRule(mapping, field, rule));
 
@@ -59,7 +59,7 @@ export function Columns({ kind, outdated, onChange, children, ...state }: Props)
   }
 
   function fieldSelect(column: FileColumn, source: Source | undefined, index: number): ReactElement {
-    const isShared = filledBy(column).length > 1;
+    const isShared = sourcesUsing(column).length > 1;
     // A field that the user has mapped to another column is disabled. The arrow keys select every option that they
     // pass, and would otherwise overwrite that mapping.
     const isTaken = (it: Source): boolean => it !== source && it.columns.length > 0 && !!ruleOf(mapping, it.field);
@@ -87,7 +87,7 @@ export function Columns({ kind, outdated, onChange, children, ...state }: Props)
           {group(t("optionalFields"), false)}
         </select>
         {source?.isProposed && <ProposedBadge />}
-        {source && conversion(source)}
+        {source && conversionButton(source)}
       </div>
     );
   }
@@ -97,9 +97,9 @@ export function Columns({ kind, outdated, onChange, children, ...state }: Props)
     const optionsKey = (it: Mapping): string => JSON.stringify({ ...it, fields: undefined, draft: undefined });
     const stepsKey = (rule?: Rule): string => JSON.stringify({ ...rule, column: undefined });
     const isCurrent = ({ field, rule }: Source): boolean =>
-      field !== outdated && stepsKey(rule) === stepsKey(ruleOf(readWith, field));
+      field !== outdatedField && stepsKey(rule) === stepsKey(ruleOf(readWith, field));
     const isUnchanged = [mapping, state.shown ?? mapping].some((it) => optionsKey(it) === optionsKey(readWith));
-    const columnErrors = isUnchanged && filledBy(column).some(isCurrent) ? errorsAt(column) : [];
+    const columnErrors = isUnchanged && sourcesUsing(column).some(isCurrent) ? errorsAt(column) : [];
     const [first] = columnErrors;
     return (
       first && (
@@ -112,10 +112,10 @@ export function Columns({ kind, outdated, onChange, children, ...state }: Props)
     );
   }
 
-  function conversion({ field, rule }: Source): ReactElement {
+  function conversionButton({ field, rule }: Source): ReactElement {
     const text = t(rule?.value !== undefined ? "condition" : hasSteps(rule) ? "converted" : "convert");
     return (
-      <Button kind="link" aria-label={`${text}: ${titles.get(field)}`} onClick={() => setConverting(field)}>
+      <Button kind="link" aria-label={`${text}: ${titles.get(field)}`} onClick={() => setEditedField(field)}>
         {hasSteps(rule) ? <strong>{text}</strong> : text}
       </Button>
     );
@@ -124,11 +124,11 @@ export function Columns({ kind, outdated, onChange, children, ...state }: Props)
   /** Returns the sample values of a field's first column, followed by the values in it that the node refused. */
   function knownValues({ columns: [column] }: Source): string[] {
     const refused = errorsAt(column).map((it) => it.value);
-    return [...new Set([...(column?.samples ?? []), ...refused.filter(Boolean)])].slice(0, MAX_UNTRANSLATED);
+    return [...new Set([...(column?.samples ?? []), ...refused.filter(Boolean)])].slice(0, MAX_KNOWN_VALUES);
   }
 
-  const editedSource = sources.find((it) => it.field === converting);
-  const parts = { sources, words, mapping, onChange: setRule };
+  const editedSource = sources.find((it) => it.field === editedField);
+  const sharedProps = { sources, words, mapping, onChange: setRule };
   const table = (label: string, rows: FileColumn[]): ReactElement => (
     <div className={css.mapping}>
       <Table<FileColumn>
@@ -149,7 +149,8 @@ export function Columns({ kind, outdated, onChange, children, ...state }: Props)
           {
             title: t("field"),
             cell(it) {
-              const [first, ...others] = filledBy(it);
+              // An unmapped column still gets one drop-down list, for which `first` is undefined.
+              const [first, ...others] = sourcesUsing(it);
               return [first, ...others].map((source, index) => fieldSelect(it, source, index));
             },
           },
@@ -158,15 +159,16 @@ export function Columns({ kind, outdated, onChange, children, ...state }: Props)
     </div>
   );
   // A column stays in the upper table after its problem is resolved, so that no row moves while the user works.
-  const needsReview = (it: FileColumn): boolean => Boolean(filledBy(it).some((it) => it.isProposed) || firstError(it));
+  const needsReview = (column: FileColumn): boolean =>
+    Boolean(sourcesUsing(column).some((it) => it.isProposed) || firstError(column));
   const newReviewNames = columns.filter((it) => !reviewNames.includes(it.name) && needsReview(it)).map((it) => it.name);
   if (newReviewNames.length > 0) setReviewNames([...reviewNames, ...newReviewNames]);
   const reviewColumns = columns.filter((it) => reviewNames.includes(it.name));
   const collapsedColumns = columns.filter((it) => !reviewColumns.includes(it));
   return (
     <Stack>
-      <OtherFields {...parts} columns={columns} conversion={conversion} />
-      <Translations {...parts} />
+      <OtherFields {...sharedProps} columns={columns} conversionButton={conversionButton} />
+      <Translations {...sharedProps} />
       {reviewColumns.length > 0 && (
         <Section title={t("columnsToCheck")}>{table(t("columnsToCheck"), reviewColumns)}</Section>
       )}
@@ -184,9 +186,11 @@ export function Columns({ kind, outdated, onChange, children, ...state }: Props)
           columns={columns.map((it) => [it.name, it.label])}
           values={knownValues(editedSource)}
           choices={words.choices(editedSource.field, editedSource.drafted?.allowed)}
-          others={sources.filter((it) => it.rule && it !== editedSource).map((it) => [it.field, words.title(it.field)])}
+          otherFields={sources
+            .filter((it) => it.rule && it !== editedSource)
+            .map((it) => [it.field, words.title(it.field)])}
           onChange={(rule) => setRule(editedSource.field, rule)}
-          onClose={() => setConverting(undefined)}
+          onClose={() => setEditedField(undefined)}
         />
       )}
     </Stack>

@@ -91,7 +91,7 @@ export function NumberConflicts({
   onResolved: () => void;
 }): ReactElement | false {
   const t = useText("importStatuses");
-  const i = useText("import");
+  const importText = useText("import");
   const { member } = useSession();
   const identifier = useIdentifier();
   const [rowToAlias, setRowToAlias] = useState<ConflictRow>();
@@ -115,7 +115,10 @@ export function NumberConflicts({
           label={t("takenRows")}
           rows={conflicts}
           columns={[
-            { title: i("field.number"), cell: (it) => <OperatorLink of={{ member, number: it.recorded.number }} /> },
+            {
+              title: importText("field.number"),
+              cell: (it) => <OperatorLink of={{ member, number: it.recorded.number }} />,
+            },
             {
               title: t("recordedIdentifier"),
               text: (it) => identifier({ understood: { identifier: it.recorded.identifier ?? "" } }) || t("unknown"),
@@ -147,7 +150,7 @@ function AddAliasDialog({
   onClose: () => void;
 }): ReactElement {
   const t = useText("importStatuses");
-  const o = useText("operators", "common");
+  const operatorText = useText("operators", "common");
   const schemes = useSchemeOptions();
   const identifier = useIdentifier();
   const { number } = row.recorded;
@@ -162,7 +165,7 @@ function AddAliasDialog({
     requireCommitted(
       await ok(api.POST("/v1/aeo/aliases", { params: WAIT, body: { alias, operator, mode: "sender", publish } })),
     );
-    announce(o("done"));
+    announce(operatorText("done"));
     onDone();
   }
   return (
@@ -171,7 +174,7 @@ function AddAliasDialog({
       {!row.recorded.identifier && (
         <>
           <Select
-            label={o("scheme")}
+            label={operatorText("scheme")}
             options={schemes}
             required
             value={operator.scheme}
@@ -185,23 +188,28 @@ function AddAliasDialog({
           />
         </>
       )}
-      <Check label={o("publish")} checked={publish} onChange={setPublish} />
+      <Check label={operatorText("publish")} checked={publish} onChange={setPublish} />
     </FormDialog>
   );
 }
 
 function AnnulDialog({ row, onClose }: { row: ConflictRow; onClose: () => void }): ReactElement {
   const t = useText("importStatuses");
-  const o = useText("operators");
+  const operatorText = useText("operators");
   const { number, version } = row.recorded;
   async function submit(): Promise<void> {
     const body = { number, class: "correction", follows: version };
     requireCommitted(await ok(api.POST("/v1/aeo/authorizations/annul", { params: WAIT, body })));
-    announce(o("proposed"));
+    announce(operatorText("proposed"));
   }
   return (
-    <FormDialog title={`${t("mistyped")}: ${number}`} submit={o("do.annul")} onSubmit={submit} onClose={onClose}>
-      <p>{o("effect.annul")}</p>
+    <FormDialog
+      title={`${t("mistyped")}: ${number}`}
+      submit={operatorText("do.annul")}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <p>{operatorText("effect.annul")}</p>
       <p>{t("mistypedEffect", { number })}</p>
     </FormDialog>
   );

@@ -51,7 +51,7 @@ interface Props {
   values: string[];
   choices: Options;
   /** The other mapped fields. The user can choose one as the rule's `when` condition. */
-  others: Options;
+  otherFields: Options;
   onChange: (rule: Rule) => void;
   onClose: () => void;
 }
@@ -59,17 +59,17 @@ interface Props {
 type Pair = [from: string, to: string];
 const isKeepAll = ([from, to]: Pair): boolean => from === ANY && to === ANY;
 
-export function Conversion({ title, values, choices, others, onChange, onClose, ...props }: Props): ReactElement {
+export function Conversion({ title, values, choices, otherFields, onChange, onClose, ...props }: Props): ReactElement {
   const t = useText("import", "common");
   const [rule, setRule] = useState(props.rule);
-  const initial = Object.entries(props.rule.codes ?? {});
-  const [pairs, setPairs] = useState(initial.filter((it) => !isKeepAll(it)));
-  const [keepsOthers, setKeepsOthers] = useState(initial.some(isKeepAll));
+  const initialPairs = Object.entries(props.rule.codes ?? {});
+  const [pairs, setPairs] = useState(initialPairs.filter((it) => !isKeepAll(it)));
+  const [keepsUnlisted, setKeepsUnlisted] = useState(initialPairs.some(isKeepAll));
   const unlisted = values.filter((value) => !pairs.some(([from]) => from === value));
 
   async function apply(): Promise<void> {
     const trimmedPairs: Pair[] = pairs.map(([from, to]) => [from.trim(), to.trim()]);
-    if (keepsOthers && trimmedPairs.length > 0) trimmedPairs.push([ANY, ANY]);
+    if (keepsUnlisted && trimmedPairs.length > 0) trimmedPairs.push([ANY, ANY]);
     const duplicate = trimmedPairs.find(([from], index) => trimmedPairs.findIndex((it) => it[0] === from) !== index);
     if (duplicate) throw new Error(t("twice", { value: duplicate[0] }));
     onChange({ ...rule, codes: trimmedPairs.length > 0 ? Object.fromEntries(trimmedPairs) : undefined });
@@ -86,12 +86,12 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
   );
   const pairColumn = (title: string, side: 0 | 1, choices?: Options) => ({
     title,
-    cell: ([at, pair]: [number, Pair]) => (
+    cell: ([index, pair]: [number, Pair]) => (
       <CodeInput
-        label={`${title} ${at + 1}`}
+        label={`${title} ${index + 1}`}
         choices={choices}
         value={pair[side]}
-        onChange={(it) => setPairs(pairs.with(at, pair.with(side, it) as Pair))}
+        onChange={(it) => setPairs(pairs.with(index, pair.with(side, it) as Pair))}
       />
     ),
   });
@@ -110,7 +110,7 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
       />
     );
   };
-  const when = others.find(([name]) => fieldKey(name) === fieldKey(rule.when ?? ""))?.[0] ?? "";
+  const when = otherFields.find(([name]) => fieldKey(name) === fieldKey(rule.when ?? ""))?.[0] ?? "";
   return (
     <FormDialog title={`${t("convert")}: ${title}`} submit={t("apply")} onSubmit={apply} onClose={onClose}>
       {joinedColumns.length > 0 && (
@@ -132,11 +132,11 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
                 pairColumn(t("to"), 1, choices),
                 {
                   title: t("remove"),
-                  cell: ([at]) => (
+                  cell: ([index]) => (
                     <Button
                       kind="link"
-                      aria-label={`${t("remove")} ${at + 1}`}
-                      onClick={() => setPairs(pairs.toSpliced(at, 1))}
+                      aria-label={`${t("remove")} ${index + 1}`}
+                      onClick={() => setPairs(pairs.toSpliced(index, 1))}
                     >
                       {t("remove")}
                     </Button>
@@ -151,7 +151,7 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
               <Button onClick={() => setPairs([...pairs, ["", ""]])}>{t("addValue")}</Button>
             </Actions>
             {pairs.length > 0 && <small>{t("translationHint")}</small>}
-            {pairs.length > 0 && <Check label={t("keepOthers")} checked={keepsOthers} onChange={setKeepsOthers} />}
+            {pairs.length > 0 && <Check label={t("keepOthers")} checked={keepsUnlisted} onChange={setKeepsUnlisted} />}
           </div>
           <Row>
             {numberInput("pad")}
@@ -171,7 +171,7 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
       <Select
         label={t("rule.when")}
         blank={t("always")}
-        options={others}
+        options={otherFields}
         value={when}
         onChange={(it) => setRule({ ...rule, when: it || undefined })}
       />

@@ -21,15 +21,15 @@ const MAX_EXPANDED_ROWS = 10;
  * complete.
  */
 export function MissingAuthorizations({
-  of: absence,
+  absence,
   onConfirm,
 }: {
-  of: Absence;
+  absence: Absence;
   onConfirm: (count: number) => void;
 }): ReactElement | false {
   const t = useText("importStatuses");
-  const c = useText("common");
-  const i = useText("import");
+  const commonText = useText("common");
+  const importText = useText("import");
   const rows = absence.authorizations.filter((it) => it.standing !== "suspended");
   const counts = { count: rows.length, all: absence.in_force };
   const willSuspend = rows.some((it) => it.request);
@@ -53,16 +53,16 @@ export function MissingAuthorizations({
             empty=""
             columns={[
               {
-                title: c("status"),
+                title: commonText("status"),
                 cell: (authorization) =>
                   authorization.request ? (
-                    <Status tone="suspended">{i("row.suspend")}</Status>
+                    <Status tone="suspended">{importText("row.suspend")}</Status>
                   ) : (
                     <Standing standing={authorization.standing} />
                   ),
               },
-              { title: c("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
-              { title: i("field.number"), cell: (it) => <code>{it.number}</code> },
+              { title: commonText("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
+              { title: importText("field.number"), cell: (it) => <code>{it.number}</code> },
             ]}
           />
           {rows.length > MAX_SHOWN && <small>{t("andMore", { count: rows.length - MAX_SHOWN })}</small>}

@@ -15,14 +15,14 @@ interface Props {
   columns: FileColumn[];
   words: FieldWords;
   /** Returns the button that opens a field's conversion. */
-  conversion: (source: Source) => ReactElement;
+  conversionButton: (source: Source) => ReactElement;
   onChange: (field: string, rule: Rule | undefined) => void;
 }
 
 /** The fields that differ in every row, so that a constant cannot fill them. */
 const UNIQUE_FIELDS = ["identifier", "number", "reference"];
 
-export function OtherFields({ sources, columns, words, conversion, onChange }: Props): ReactElement {
+export function OtherFields({ sources, columns, words, conversionButton, onChange }: Props): ReactElement {
   const t = useText("import", "common");
   const format = useFormat();
   // Fields that the user has added or edited here stay in the table, so that their controls keep the focus.
@@ -31,7 +31,7 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
   const isFilled = (it: Source): boolean => it.columns.length > 0 && it.columns.length === columnsOf(it.rule).length;
   const isListed = (it: Source): boolean =>
     pinned.includes(it.field) || (!isFilled(it) && (it.isRequired || !!it.rule));
-  const listed = sources.filter(isListed);
+  const listedSources = sources.filter(isListed);
   const addableSources = sources.filter((it) => !it.rule && !isListed(it));
 
   function title({ field, isRequired, drafted }: Source): ReactElement {
@@ -141,14 +141,14 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
   const addFieldControl = addableSources.length > 0 && (
     <AddField options={addableSources.map((it) => [it.field, words.title(it.field)])} onAdd={pin} />
   );
-  if (listed.length === 0) return <>{addFieldControl}</>;
+  if (listedSources.length === 0) return <>{addFieldControl}</>;
   return (
     <Section title={t("otherFields")}>
       <div className={css.mapping}>
         <Table<Source>
           label={t("constant")}
           empty=""
-          rows={listed}
+          rows={listedSources}
           rowKey={(it) => it.field}
           columns={[
             { title: t("field"), cell: title },
@@ -159,7 +159,7 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
                   {source.rule?.digest && source.isProposed && <ProposedBadge />}
                   {constantControl(source)}
                   {source.rule?.value !== undefined && source.isProposed && <ProposedBadge />}
-                  {source.rule?.value !== undefined && conversion(source)}
+                  {source.rule?.value !== undefined && conversionButton(source)}
                 </div>
               ),
             },

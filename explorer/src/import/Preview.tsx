@@ -21,13 +21,13 @@ import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { type Answers, Questions, questionsOf, problemOfRow } from "./Questions";
 import { countRows, isBad, type FilePreview, type PreviewRow, type RowKind } from "./reading";
 import { CHANGE_CODES, StatusPreview, statusTone } from "./Statuses";
-import { isEarlier, isPending, plan } from "./writing";
+import { repeatsEarlierVersion, isPending, planTasks } from "./writing";
 
 interface Props {
   kind: RowKind;
   reading: FilePreview;
   /** The reason class that is recorded with the status changes of this import. */
-  statuses?: string;
+  statusReason?: string;
   /** The options with which the node parsed the file. */
   answers: object;
   /** Requests the preview again, with changed options. */
@@ -36,8 +36,8 @@ interface Props {
   onImport: (restore: boolean) => void;
 }
 
-function changeOf(row: PreviewRow): string {
-  if (isEarlier(row)) return "earlier";
+function changeKindOf(row: PreviewRow): string {
+  if (repeatsEarlierVersion(row)) return "earlier";
   const status = row.status_change;
   if (status && (status.request || row.verdict === "status")) return status.code;
   // Even if the authorization is unchanged, the row may supply the operator's name.
@@ -54,7 +54,7 @@ const COUNTED_KINDS = [
 type Count = [kind: string, rows: number];
 
 function countChanges(rows: PreviewRow[]): Count[] {
-  const counts = COUNTED_KINDS.map((name): Count => [name, countRows(rows.filter((it) => changeOf(it) === name))]);
+  const counts = COUNTED_KINDS.map((name): Count => [name, countRows(rows.filter((it) => changeKindOf(it) === name))]);
   return counts.filter(([, count]) => count > 0);
 }
 
@@ -97,23 +97,31 @@ function Remedies(
   );
 }
 
-export function Preview({ kind, reading, statuses, answers, onUpdatePreview, onBack, onImport }: Props): ReactElement {
+export function Preview({
+  kind,
+  reading,
+  statusReason,
+  answers,
+  onUpdatePreview,
+  onBack,
+  onImport,
+}: Props): ReactElement {
   const { rows, unread, unknown = [], notices = [] } = reading;
   const t = useText("import");
   const format = useFormat();
-  const [skip, setSkip] = useState(false);
+  const [skipsBadRows, setSkipsBadRows] = useState(false);
   // A changed option takes effect only in a new preview, so the import is not offered until the preview is updated.
   const [changes, setChanges] = useState<Answers>();
   const [restore, setRestore] = useState(false);
   const [partnerRowsConfirmed, setPartnerRowsConfirmed] = useState(false);
   const partnerRows = rows.filter((it) => it.partner);
-  const [harmless, setHarmless] = useState(false);
+  const [unknownColumnsAccepted, setUnknownColumnsAccepted] = useState(false);
   const unknownColumns = rows.some((it) => it.verdict === "new") ? unknown : [];
-  const tasks = useMemo(() => plan(reading, restore), [reading, restore]);
+  const tasks = useMemo(() => planTasks(reading, restore), [reading, restore]);
   const writeCount = countRows(tasks.filter(isPending));
   const suspensionCount = tasks.length - rows.length;
   const omittedCount = countRows(tasks.filter((it) => it.omitted && !isPending(it)));
-  const earlierCount = countRows(rows.filter((it) => isEarlier(it) && !isBad(it)));
+  const earlierCount = countRows(rows.filter((it) => repeatsEarlierVersion(it) && !isBad(it)));
   const warnings = new Set(rows.flatMap((row) => row.comparison?.warnings?.map((it) => it.hint) ?? []));
   // Count only the valid rows that change something, so that the summary, the import button and the result agree.
   const willWrite = tasks.map(isPending);
@@ -138,9 +146,12 @@ export function Preview({ kind, reading, statuses, answers, onUpdatePreview, onB
           : t(writeCount > 0 ? "onlySuspensions" : validCount === omittedCount ? "noneGood" : "nothingToImport")}
       </Verdict>
       {skippedCounts.length > 0 && <p>{t("summarySkipped", { list: formatCounts(skippedCounts) })}</p>}
-      {statuses && <StatusPreview rows={rows} reason={statuses} />}
+      {statusReason && <StatusPreview rows={rows} reason={statusReason} />}
       {reading.absence && (
-        <MissingAuthorizations of={reading.absence} onConfirm={(count) => onUpdatePreview({ expect_missing: count })} />
+        <MissingAuthorizations
+          absence={reading.absence}
+          onConfirm={(count) => onUpdatePreview({ expect_missing: count })}
+        />
       )}
       {hasExample && <Note tone="suspended">{t("hasExample", { example: EXAMPLE })}</Note>}
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
@@ -187,8 +198,8 @@ export function Preview({ kind, reading, statuses, answers, onUpdatePreview, onB
               <Check
                 required
                 label={t("harmless", { count: unknownColumns.length })}
-                checked={harmless}
-                onChange={setHarmless}
+                checked={unknownColumnsAccepted}
+                onChange={setUnknownColumnsAccepted}
               />
             </>
           )}
@@ -201,7 +212,12 @@ export function Preview({ kind, reading, statuses, answers, onUpdatePreview, onB
             />
           )}
           {bad.length > 0 && (
-            <Check required label={t("skipBad", { count: total - validCount })} checked={skip} onChange={setSkip} />
+            <Check
+              required
+              label={t("skipBad", { count: total - validCount })}
+              checked={skipsBadRows}
+              onChange={setSkipsBadRows}
+            />
           )}
         </Form>
       ) : (
@@ -225,11 +241,11 @@ export interface PreviewColumn {
  */
 export function PreviewRows(props: { rows: PreviewRow[]; bad: PreviewRow[]; columns: PreviewColumn[] }): ReactElement {
   const t = useText("import");
-  const c = useText("common");
+  const commonText = useText("common");
   const [onlyBad, setOnlyBad] = useState(false);
   const [onlyChanged, setOnlyChanged] = useState(false);
   const changed = props.rows.filter(
-    (it) => ["amend", "correction", "earlier", "withdrawn", "conflict"].includes(changeOf(it)) || it.status_change,
+    (it) => ["amend", "correction", "earlier", "withdrawn", "conflict"].includes(changeKindOf(it)) || it.status_change,
   );
   const filtered = [...new Set([...(onlyBad ? props.bad : []), ...(onlyChanged ? changed : [])])];
   const status = (row: PreviewRow): ReactElement =>
@@ -237,9 +253,12 @@ export function PreviewRows(props: { rows: PreviewRow[]; bad: PreviewRow[]; colu
       <Status tone="ended">{t(row.verdict === "conflict" ? "row.conflict" : "row.bad")}</Status>
     ) : (
       <Status
-        tone={TONES[changeOf(row)] ?? (changeOf(row) === row.status_change?.code ? statusTone(changeOf(row)) : "valid")}
+        tone={
+          TONES[changeKindOf(row)] ??
+          (changeKindOf(row) === row.status_change?.code ? statusTone(changeKindOf(row)) : "valid")
+        }
       >
-        {t.code("row", changeOf(row))}
+        {t.code("row", changeKindOf(row))}
       </Status>
     );
   return (
@@ -255,7 +274,7 @@ export function PreviewRows(props: { rows: PreviewRow[]; bad: PreviewRow[]; colu
         key={`${onlyBad} ${onlyChanged}`}
         label={t("step.preview")}
         rows={onlyBad || onlyChanged ? filtered : props.rows}
-        columns={[{ title: c("status"), cell: status }, ...props.columns]}
+        columns={[{ title: commonText("status"), cell: status }, ...props.columns]}
         span={{ from: 2, cell: (row) => isBad(row) && <RowErrors row={row} /> }}
       />
     </>
@@ -279,18 +298,18 @@ function RowErrors({ row }: { row: PreviewRow }): ReactElement {
 
 function useAuthorizationColumns(): PreviewColumn[] {
   const t = useText("import");
-  const c = useText("common");
-  const o = useText("operators");
+  const commonText = useText("common");
+  const operatorText = useText("operators");
   const format = useFormat();
   /** Formats a field's value from the import file in the page's language. */
   function formatValue(field: string, value: string): string {
-    if (field === "valid_from" || field === "valid_until") return value ? format.day(value) : c("noEnd");
+    if (field === "valid_from" || field === "valid_until") return value ? format.day(value) : commonText("noEnd");
     if (field === "status_since") return value && format.day(value);
-    if (field === "consent" || field === "publish") return c(value === "yes" ? "yes" : "no");
+    if (field === "consent" || field === "publish") return commonText(value === "yes" ? "yes" : "no");
     if (field !== "roles") return value;
     return value
       .split("+")
-      .map((it) => o.code("role", it))
+      .map((it) => operatorText.code("role", it))
       .join(", ");
   }
   const text = (row: PreviewRow, field: string): string => row.understood?.[field] ?? "";
@@ -304,7 +323,7 @@ function useAuthorizationColumns(): PreviewColumn[] {
   });
   return [
     {
-      title: c("operator"),
+      title: commonText("operator"),
       cell: (row) => (
         <>
           {text(row, "name")}
@@ -333,7 +352,9 @@ function useAuthorizationColumns(): PreviewColumn[] {
       cell: (row) => (
         <>
           <code>{text(row, "number")}</code>
-          <small>{text(row, "status") === "ended" ? t("listedEnded") : o.code("standing", text(row, "status"))}</small>
+          <small>
+            {text(row, "status") === "ended" ? t("listedEnded") : operatorText.code("standing", text(row, "status"))}
+          </small>
         </>
       ),
     },
@@ -347,7 +368,7 @@ function useAuthorizationColumns(): PreviewColumn[] {
       ),
     },
     { title: t("field.valid_from"), cell: (row) => day(row, "valid_from") },
-    { title: t("field.valid_until"), cell: (row) => day(row, "valid_until") || c("noEnd") },
+    { title: t("field.valid_until"), cell: (row) => day(row, "valid_until") || commonText("noEnd") },
     yesNoColumn("consent"),
     yesNoColumn("publish"),
   ];
@@ -392,7 +413,7 @@ function useRecordColumns(mapping: Mapping, { fields }: FilePreview): PreviewCol
 
 function WholeRecord({ document }: { document: JsonObject }): ReactElement {
   const t = useText("import");
-  const c = useText("common");
+  const commonText = useText("common");
   const words = useWords();
   const [open, setOpen] = useState(false);
   const reference = textAt(document, "/reference");
@@ -407,7 +428,7 @@ function WholeRecord({ document }: { document: JsonObject }): ReactElement {
             <Facts items={fieldsOf("").map((it) => [words.label(it), words.value(it, get(document, it))])} />
           </div>
           <Actions>
-            <Button onClick={() => setOpen(false)}>{c("close")}</Button>
+            <Button onClick={() => setOpen(false)}>{commonText("close")}</Button>
           </Actions>
         </Dialog>
       )}

@@ -26,7 +26,7 @@ type ImportProblem = Omit<Question, "remedy"> & { remedy?: Remedy | null };
 /** The options that need no question, because the column step has controls for them. */
 const COLUMN_STEP_OPTIONS = ["fields", "defaults"];
 
-const MAX_ENTRIES = 50;
+const MAX_OFFERED_VALUES = 50;
 
 /**
  * Groups problems by the import option that would fix them, and returns one question per option. If the option takes a
@@ -43,7 +43,7 @@ export function questionsOf(problems: (ImportProblem | Error | null | undefined)
     const { option, values, all } = candidate.remedy;
     const existing = questions.get(option);
     if (!existing) questions.set(option, { ...candidate, remedy: candidate.remedy });
-    else if (all && existing.remedy.values.length < MAX_ENTRIES) {
+    else if (all && existing.remedy.values.length < MAX_OFFERED_VALUES) {
       existing.remedy = { option, all, values: [...new Set([...existing.remedy.values, ...values])] };
     }
   }

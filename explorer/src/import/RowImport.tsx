@@ -19,9 +19,9 @@ import { OptionField } from "./OptionField";
 import { MappingFile, Options } from "./Options";
 import { FileField, FileFormatSummary, Problem, type Step, Steps } from "./parts";
 import { Preview } from "./Preview";
-import { confirmed, withProposals } from "./proposals";
+import { asConfirmed, withProposals } from "./proposals";
 import { type Answers, isQuestion, Questions, questionsOf } from "./Questions";
-import { preview as read, type FilePreview, type RowKind, type Upload } from "./reading";
+import { fetchPreview, type FilePreview, type RowKind, type Upload } from "./reading";
 import { Run } from "./Run";
 import { SavedMappings, Template } from "./Saved";
 import { StatusOption } from "./Statuses";
@@ -74,7 +74,7 @@ function splitAnswers(answers: Answers): { switches: Switches; options: Mapping 
   return { switches: part(true), options: part(false) };
 }
 
-const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "center" });
+const scrollIntoView = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "center" });
 
 function ColumnProblem({ kind, reading }: { kind: RowKind; reading: FilePreview }): ReactElement {
   const t = useText("import");
@@ -88,13 +88,13 @@ function ColumnProblem({ kind, reading }: { kind: RowKind; reading: FilePreview 
   );
 }
 
-export default function RowImport({ kind, list }: { kind: RowKind; list: string }): ReactElement {
+export default function RowImport({ kind, listPath }: { kind: RowKind; listPath: string }): ReactElement {
   const t = useText("import", "common");
-  const s = useText("importStatuses");
+  const statusText = useText("importStatuses");
   const stored = useDraft(`import:${kind}`, INITIAL);
   const { mapping } = stored.value;
-  // Not stored with the mapping: this option changes the statuses of authorizations, so the user must choose it for
-  // each file.
+  // `statuses` is the reason class for status changes, or undefined if the rows must not change any status. It is not
+  // stored with the mapping, because the user must allow status changes for each file.
   const [statuses, setStatuses] = useState<string>();
   const [lacksReason, setLacksReason] = useState(false);
   const [switches, setSwitches] = useState<Switches>({});
@@ -110,25 +110,26 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   // Only the callbacks of the latest call run, so a late response for an earlier file is ignored.
   const previewRequest = useMutation({
     gcTime: 0,
-    mutationFn: ({ file, ...settings }: Omit<PreviewState, "reading">) => read(kind, file, settings),
+    mutationFn: ({ file, ...settings }: Omit<PreviewState, "reading">) => fetchPreview(kind, file, settings),
   });
   const drafting = useDrafting(kind, file, mapping, step === "columns" && !previewRequest.isPending && !isTyping);
   const { drafted } = drafting;
   const draft = drafted?.reading.draft ?? undefined;
   // Authorizations need no time zone, because their days are always in UTC.
   const zone = kind === "authorizations" ? undefined : browserZone();
+  // The page shows the user's mapping merged with the node's unconfirmed proposals.
   const shown = withProposals(mapping, drafted?.mapping ?? {}, draft, zone);
 
-  function change(mapping: Mapping): void {
+  function changeMapping(mapping: Mapping): void {
     previewRequest.reset();
     stored.set({ mapping });
   }
   function applyAnswers(answers: Answers): void {
     const changes = splitAnswers(answers);
     setSwitches({ ...switches, ...changes.switches });
-    change({ ...mapping, ...changes.options });
+    changeMapping({ ...mapping, ...changes.options });
   }
-  function choose(chosen: Upload | undefined): void {
+  function chooseFile(chosen: Upload | undefined): void {
     setFile(chosen);
     setFileKey((it) => it + 1);
     setPreviewed(undefined);
@@ -138,9 +139,9 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     setTyping(false);
     setStep(chosen ? "columns" : "file");
     // Reset the sheet. Otherwise the node would not ask which sheet of the new workbook to read.
-    change({ ...withoutFileOptions(mapping), sheet: undefined });
+    changeMapping({ ...withoutFileOptions(mapping), sheet: undefined });
   }
-  function preview(request: Omit<PreviewState, "reading">): void {
+  function requestPreview(request: Omit<PreviewState, "reading">): void {
     function onSuccess(reading: FilePreview): void {
       setPreviewed({ ...request, reading });
       setPreviewKey((it) => it + 1);
@@ -155,7 +156,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     // A changed mapping may produce different rows, so the user's decisions on single rows are reset.
     const undecided = { ...switches, reinstate: undefined, keep_suspended: undefined };
     setSwitches(undecided);
-    preview({ file, ...undecided, statuses, mapping: confirmed(shown) });
+    requestPreview({ file, ...undecided, statuses, mapping: asConfirmed(shown) });
   }
   /**
    * Repeats a preview with additional answers. Reuses that preview's mapping, because the current mapping may contain
@@ -164,14 +165,14 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   function repeatPreview({ file, mapping, statuses }: PreviewState, answers: Answers): void {
     const changes = splitAnswers(answers);
     applyAnswers(answers);
-    preview({ file, ...switches, ...changes.switches, statuses, mapping: { ...mapping, ...changes.options } });
+    requestPreview({ file, ...switches, ...changes.switches, statuses, mapping: { ...mapping, ...changes.options } });
   }
   function confirm(): void {
-    change(confirmed(shown));
+    changeMapping(asConfirmed(shown));
     announce(t("proposalsConfirmed"));
   }
 
-  const isCurrent = (it?: PreviewState): boolean => JSON.stringify(it?.mapping) === JSON.stringify(confirmed(shown));
+  const isCurrent = (it?: PreviewState): boolean => JSON.stringify(it?.mapping) === JSON.stringify(asConfirmed(shown));
   const latestPreview: PreviewState | undefined = step !== "columns" || isCurrent(previewed) ? previewed : drafted;
   const error = previewRequest.error ?? drafting.error;
   // A problem applies only to the mapping with which the node read the file.
@@ -184,14 +185,14 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     <Page title={t(`title.${kind}`)} lead={t(`lead.${kind}`)}>
       <Steps steps={["file", "columns", "preview", "write"]} current={step} />
       {(step === "file" || step === "columns") && (
-        <FileField value={file} hint={kind === "authorizations" ? t("xmlHint") : undefined} onChange={choose} />
+        <FileField value={file} hint={kind === "authorizations" ? t("xmlHint") : undefined} onChange={chooseFile} />
       )}
       {step === "file" && <Template kind={kind} />}
       {latestPreview && <FileFormatSummary {...latestPreview} zone={latestPreview.mapping.zone} />}
       {step === "columns" && (
         <>
           {error && (
-            <div ref={reveal}>
+            <div ref={scrollIntoView}>
               {error instanceof ApiError && error.code === "too-many-items" ? (
                 <Problem detail={error.message}>{t("tooManyRows")}</Problem>
               ) : (
@@ -200,7 +201,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
             </div>
           )}
           {latestPreview && problem && (latestPreview === previewed || !isQuestion(problem)) && (
-            <div ref={reveal} key={`problem ${previewKey}`}>
+            <div ref={scrollIntoView} key={`problem ${previewKey}`}>
               {isQuestion(problem) ? (
                 <Problem detail="">{t("needsDecision")}</Problem>
               ) : (
@@ -230,10 +231,10 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                     {...{ kind, draft, mapping, shown }}
                     reading={latestPreview.reading}
                     readWith={latestPreview.mapping}
-                    outdated={
+                    outdatedField={
                       (statuses !== undefined) !== (latestPreview.statuses !== undefined) ? "status" : undefined
                     }
-                    onChange={change}
+                    onChange={changeMapping}
                   >
                     {shown.draft && (
                       <Note>
@@ -243,10 +244,10 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                     )}
                   </Columns>
                 )}
-                <SavedMappings kind={kind} mapping={shown} onChange={change} />
-                <MappingFile name={`${kind}.toml`} mapping={shown} onChange={change} />
+                <SavedMappings kind={kind} mapping={shown} onChange={changeMapping} />
+                <MappingFile name={`${kind}.toml`} mapping={shown} onChange={changeMapping} />
                 {kind === "authorizations" && (
-                  <Section title={s("title")}>
+                  <Section title={statusText("title")}>
                     <StatusOption kind="apply" value={statuses} onChange={setStatuses} isReasonMissing={lacksReason} />
                     <StatusOption
                       kind="suspend"
@@ -258,7 +259,12 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                 )}
                 <details open={(Boolean(error) && questions.length === 0) || undefined}>
                   <summary>{t("options")}</summary>
-                  <Options kind={kind} errors={errorsOf(latestPreview?.reading)} mapping={mapping} onChange={change}>
+                  <Options
+                    kind={kind}
+                    errors={errorsOf(latestPreview?.reading)}
+                    mapping={mapping}
+                    onChange={changeMapping}
+                  >
                     {kind === "authorizations" &&
                       SWITCHES.map((option) => (
                         <OptionField
@@ -286,7 +292,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
             <Preview
               kind={kind}
               reading={previewed.reading}
-              statuses={previewed.statuses ?? previewed.suspend_missing}
+              statusReason={previewed.statuses ?? previewed.suspend_missing}
               answers={{ ...previewed.mapping, ...switches }}
               onUpdatePreview={(answers) => repeatPreview(previewed, answers)}
               onBack={() => setStep("columns")}
@@ -304,10 +310,14 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
           reading={previewed.reading}
           restore={restoresRecords}
           readAgain={() =>
-            read(kind, previewed.file, { ...switches, mapping: previewed.mapping, statuses: previewed.statuses })
+            fetchPreview(kind, previewed.file, {
+              ...switches,
+              mapping: previewed.mapping,
+              statuses: previewed.statuses,
+            })
           }
-          list={list}
-          onRestart={() => choose(undefined)}
+          listPath={listPath}
+          onRestart={() => chooseFile(undefined)}
         />
       )}
     </Page>

@@ -9,7 +9,7 @@ import { Status, Verdict } from "../ui/marks";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { countRows, type FilePreview, type RowKind } from "./reading";
 import { StatusResult } from "./Statuses";
-import { reconcile, isPending, plan, type Task, write } from "./writing";
+import { reconcile, isPending, planTasks, type Task, writeTasks } from "./writing";
 
 interface Props {
   kind: RowKind;
@@ -19,7 +19,7 @@ interface Props {
   /** Compares the file with the ledger again. */
   readAgain: () => Promise<FilePreview>;
   /** The page that lists what was imported. */
-  list: string;
+  listPath: string;
   onRestart: () => void;
 }
 
@@ -38,10 +38,10 @@ const isUnconfirmed = (error: Error): boolean =>
   error instanceof ApiError && ["unreachable", "still-pending"].includes(error.code);
 
 /** Starts the import on mount. On unmount, the import stops after the current batch. */
-export function Run({ kind, reading, restore, readAgain, list, onRestart }: Props): ReactElement {
+export function Run({ kind, reading, restore, readAgain, listPath, onRestart }: Props): ReactElement {
   const t = useText("import", "common");
   const [[tasks, total]] = useState(() => {
-    const tasks = plan(reading, restore);
+    const tasks = planTasks(reading, restore);
     return [tasks, countRows(tasks.filter(isPending))] as const;
   });
   const [{ pendingCount, running, error }, setState] = useState<State>({ pendingCount: total, running: true });
@@ -55,7 +55,7 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
         report(true);
         if (compareFirst && tasks.some((it) => it.request ?? it.status?.request))
           reconcile(tasks, await compareFirst());
-        await write(kind, tasks, signal, () => report(true));
+        await writeTasks(kind, tasks, signal, () => report(true));
         report(false);
       } catch (error) {
         report(false, error as Error);
@@ -113,7 +113,7 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
       {unsavedNameCount > 0 && <Note tone="suspended">{t("nameless", { count: unsavedNameCount })}</Note>}
       <Notices notices={reading.notices?.filter((it) => ["skipped-rows", "equal-rows", "notes"].includes(it.code))} />
       <Actions>
-        <LinkButton kind="primary" href={list}>
+        <LinkButton kind="primary" href={listPath}>
           {t("toList")}
         </LinkButton>
         <Button onClick={onRestart}>{t("anotherFile")}</Button>
@@ -126,7 +126,7 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
 /** The rows that the node refused, then those that the user skipped. */
 function Failures({ tasks }: { tasks: Task[] }): ReactElement | false {
   const t = useText("import");
-  const c = useText("common");
+  const commonText = useText("common");
   const rows = tasks
     .filter((it) => it.errors.length > 0 || it.omitted)
     .toSorted((a, b) => Number(a.outcome === "skipped") - Number(b.outcome === "skipped"));
@@ -141,7 +141,7 @@ function Failures({ tasks }: { tasks: Task[] }): ReactElement | false {
           rows={rows}
           columns={[
             {
-              title: c("status"),
+              title: commonText("status"),
               cell: (task) => (
                 <Status tone={task.outcome === "refused" ? "ended" : "suspended"}>
                   {t.code("failure", task.errors.length > 0 ? task.outcome : "skipped")}

@@ -45,28 +45,28 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
   const params = { path: { kind } };
   const query = useQuery({ queryKey, queryFn: () => ok(api.GET("/v1/mappings/{kind}", { params })), gcTime: 0 });
   const savedMappings = query.data?.mappings.toSorted((a, b) => a.name.localeCompare(b.name, locale)) ?? [];
-  const [choice, setChoice] = useState("");
+  const [chosenName, setChosenName] = useState("");
   const [dialog, setDialog] = useState<"save" | SavedMapping>();
   const [name, setName] = useState("");
   /** The version that this page last loaded or saved. Overwriting any other version needs a confirmation. */
-  const [base, setBase] = useState<SavedMapping>();
+  const [baseVersion, setBaseVersion] = useState<SavedMapping>();
   /**
    * The conflicting version that the last attempt found under the same name. The next attempt replaces or deletes this
    * version.
    */
   const [conflict, setConflict] = useState<SavedMapping>();
-  const chosen = savedMappings.find((it) => it.name === choice);
+  const chosen = savedMappings.find((it) => it.name === chosenName);
   const savedByText = (it: SavedMapping): string =>
     t("savedBy", { account: it.saved_by, time: format.time(it.saved_ms) });
   const load = useMutation({
     async mutationFn(saved: SavedMapping): Promise<void> {
       onChange(withoutFileOptions(validateMapping(saved.mapping)));
-      setBase(saved);
+      setBaseVersion(saved);
       announce(t("loaded", { name: saved.name }));
     },
   });
   function open(next: typeof dialog): void {
-    setName(base?.name ?? "");
+    setName(baseVersion?.name ?? "");
     setConflict(undefined);
     setDialog(next);
   }
@@ -96,11 +96,12 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
     const body = { name: name.trim(), mapping: withoutFileOptions(mapping) as never };
     const post = (follows?: number) =>
       send(body.name, ok(api.POST("/v1/mappings/{kind}", { params, body: { ...body, follows } })));
-    const follows = (nameConflict ?? (base?.name === body.name ? base : undefined))?.version;
+    // `follows` is the version to replace. If that mapping was deleted meanwhile, save again as a new mapping.
+    const follows = (nameConflict ?? (baseVersion?.name === body.name ? baseVersion : undefined))?.version;
     const list = (await post(follows)) ?? (await post());
     if (!list) throw new Error(t("unchanged"));
-    setBase(list.find((it) => it.name === body.name));
-    setChoice(body.name);
+    setBaseVersion(list.find((it) => it.name === body.name));
+    setChosenName(body.name);
     announce(t("saved", { name: body.name }));
   }
   async function remove({ name, version }: SavedMapping): Promise<void> {
@@ -116,7 +117,7 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
             label={t("choose")}
             options={savedMappings.map((it) => [it.name, it.name])}
             value={chosen?.name ?? ""}
-            onChange={setChoice}
+            onChange={setChosenName}
           />
         )}
         {chosen && <Button onClick={() => load.mutate(chosen)}>{t("use")}</Button>}

@@ -34,7 +34,7 @@ interface OptionProps {
 
 export function StatusOption({ kind, value, onChange, isReasonMissing }: OptionProps): ReactElement {
   const t = useText("importStatuses");
-  const o = useText("operators");
+  const operatorText = useText("operators");
   return (
     <>
       <Check label={t(kind)} checked={value !== undefined} onChange={(it) => onChange(it ? "" : undefined)} />
@@ -45,7 +45,7 @@ export function StatusOption({ kind, value, onChange, isReasonMissing }: OptionP
             label={t(kind === "apply" ? "reason" : "missingReason")}
             hint={t("reasonHint")}
             error={isReasonMissing && !value ? t("needsReason") : undefined}
-            options={o.options("class")}
+            options={operatorText.options("class")}
             required
             value={value}
             onChange={onChange}
@@ -59,9 +59,9 @@ export function StatusOption({ kind, value, onChange, isReasonMissing }: OptionP
 /** The suspensions, reinstatements and proposed revocations of a preview. */
 export function StatusPreview({ rows, reason }: { rows: PreviewRow[]; reason: string }): ReactElement {
   const t = useText("importStatuses");
-  const c = useText("common");
-  const i = useText("import");
-  const o = useText("operators");
+  const commonText = useText("common");
+  const importText = useText("import");
+  const operatorText = useText("operators");
   const format = useFormat();
   const identifier = useIdentifier();
   const changes = rows.flatMap((row) => (row.status_change?.request ? [{ ...row, ...row.status_change }] : []));
@@ -70,17 +70,23 @@ export function StatusPreview({ rows, reason }: { rows: PreviewRow[]; reason: st
   return (
     <Section title={t("changes")}>
       <p>
-        {t("effect", { reason: o.code("class", reason) })}{" "}
+        {t("effect", { reason: operatorText.code("class", reason) })}{" "}
         {changes.some((it) => it.code === "revoke") && t("secondPerson")}
       </p>
       <Rows
         label={t("changeRows")}
         rows={changes}
         columns={[
-          { title: c("change"), cell: ({ code }) => <Status tone={statusTone(code)}>{i.code("row", code)}</Status> },
-          { title: c("operator"), text: (it) => it.understood?.name || identifier(it) },
-          { title: i("field.number"), cell: (it) => <code>{changedNumber(it)}</code> },
-          { title: o("effective"), text: (it) => (it.effective_ms ? format.day(it.effective_ms) : t("now")) },
+          {
+            title: commonText("change"),
+            cell: ({ code }) => <Status tone={statusTone(code)}>{importText.code("row", code)}</Status>,
+          },
+          { title: commonText("operator"), text: (it) => it.understood?.name || identifier(it) },
+          { title: importText("field.number"), cell: (it) => <code>{changedNumber(it)}</code> },
+          {
+            title: operatorText("effective"),
+            text: (it) => (it.effective_ms ? format.day(it.effective_ms) : t("now")),
+          },
           changes.some((it) => it.undoes) && {
             title: t("check"),
             cell: ({ code, undoes }) =>

@@ -34,7 +34,7 @@ export default function TableImport(): ReactElement {
   const [file, setFile] = useState<Upload>();
   const [reading, setReading] = useState<FilePreview>();
   const [layout, setLayout] = useState(AUTOMATIC_LAYOUT);
-  const [refused, setRefused] = useState(false);
+  const [hasPreviewFailed, setHasPreviewFailed] = useState(false);
   const [questions, setQuestions] = useState<Question[]>([]);
   const [fileKey, setFileKey] = useState(0);
   const [acceptsBadRows, setAcceptsBadRows] = useState(false);
@@ -69,7 +69,7 @@ export default function TableImport(): ReactElement {
     draft.clear();
     navigate(`/tables/${common ? "common" : member}/${name}${effective === isoDay() ? "" : `?on=${effective}`}`);
   }
-  function choose(chosen: Upload | undefined): void {
+  function chooseFile(chosen: Upload | undefined): void {
     setFile(chosen);
     setFileKey((it) => it + 1);
     setQuestions([]);
@@ -90,7 +90,7 @@ export default function TableImport(): ReactElement {
     try {
       setReading(file && (await read("table", file, { table: version, mapping })));
     } catch (error) {
-      setRefused(true);
+      setHasPreviewFailed(true);
       setQuestions(questionsOf([error as Error]));
       throw error;
     }
@@ -105,7 +105,7 @@ export default function TableImport(): ReactElement {
     setSentBytes(undefined);
   }
 
-  function preview(file: Upload, reading: FilePreview): ReactElement {
+  function renderPreview(file: Upload, reading: FilePreview): ReactElement {
     const { rows, columns, total_rows: total, remedy } = reading;
     const bad = rows.filter(isBad);
     const fields = [...new Set(rows.flatMap((it) => Object.keys(it.understood ?? {})))];
@@ -170,10 +170,10 @@ export default function TableImport(): ReactElement {
         current={!reading ? "file" : sentBytes === undefined ? "preview" : "publish"}
       />
       {file && reading ? (
-        preview(file, reading)
+        renderPreview(file, reading)
       ) : (
         <Form submit={t("preview")} onSubmit={() => requestPreview()}>
-          <FileField value={file} onChange={choose} />
+          <FileField value={file} onChange={chooseFile} />
           <div className={css.options}>
             <Input
               label={t("tableName")}
@@ -193,7 +193,7 @@ export default function TableImport(): ReactElement {
             answers={Object.fromEntries(Object.entries(layout).filter(([, it]) => it))}
             onChange={(changes) => setLayout({ ...layout, ...asTexts(changes) })}
           />
-          <details open={!isAnswerable && (refused || layout !== AUTOMATIC_LAYOUT)}>
+          <details open={!isAnswerable && (hasPreviewFailed || layout !== AUTOMATIC_LAYOUT)}>
             <summary>{table("layout")}</summary>
             <p>{table("chooseLayout")}</p>
             <div className={css.options}>

@@ -23,14 +23,14 @@ export function useOptionLabel(): (option: string) => string {
  */
 export function useCause(): (error: RowError) => string | undefined {
   const t = useText("rowErrors");
-  const i = useText("import");
+  const importText = useText("import");
   const labelOf = useOptionLabel();
   return (error) => {
     if (error.cause === "rejected") return t("rejected");
-    if (CODE_ERRORS.includes(error.code ?? "") && SCIENTIFIC.test(error.value)) return i("roundedNumber");
+    if (CODE_ERRORS.includes(error.code ?? "") && SCIENTIFIC.test(error.value)) return importText("roundedNumber");
     const key = error.cause ? `${error.code}.${error.cause}` : (error.code ?? "");
     if (!t.has(key)) return undefined;
     const cause = t(key as Key<"rowErrors">);
-    return error.remedy ? `${cause} ${i("setOption", { option: labelOf(error.remedy.option) })}` : cause;
+    return error.remedy ? `${cause} ${importText("setOption", { option: labelOf(error.remedy.option) })}` : cause;
   };
 }

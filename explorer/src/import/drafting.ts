@@ -2,7 +2,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
 import type { Mapping } from "./mapping";
-import { confirmed, draftKey } from "./proposals";
+import { asConfirmed, draftKey } from "./proposals";
 import { read, type FilePreview, type RowKind, type Upload } from "./reading";
 
 interface Request {
@@ -22,21 +22,21 @@ interface Drafting {
 /** The debounce delay. The node reads the file several times for each draft, so quick changes share one request. */
 const DELAY_MS = 400;
 
-/** Requests one draft at a time, and only while `isWanted`. */
-export function useDrafting(kind: RowKind, file: Upload | undefined, mapping: Mapping, isWanted: boolean): Drafting {
+/** Requests one draft at a time, and only while `isEnabled`. */
+export function useDrafting(kind: RowKind, file: Upload | undefined, mapping: Mapping, isEnabled: boolean): Drafting {
   const [drafted, setDrafted] = useState<Drafting["drafted"]>();
   const [failed, setFailed] = useState<Request & { error: Error }>();
   const { mutate, isPending, variables } = useMutation({
     gcTime: 0,
-    mutationFn: (it: Request) => read(kind, it.file, { mapping: confirmed(it.mapping), draft: true }),
+    mutationFn: (it: Request) => read(kind, it.file, { mapping: asConfirmed(it.mapping), draft: true }),
   });
   const current = drafted?.file === file ? drafted : undefined;
   const failure = failed?.file === file ? failed : undefined;
   const newest = failure ?? current;
   const draft = current?.reading.draft ?? undefined;
   const isStale = Boolean(file) && (!newest || draftKey(newest.mapping, draft) !== draftKey(mapping, draft));
-  const isDue = isWanted && isStale && !(isPending && variables.file === file);
-  const delay = newest ? DELAY_MS : 0;
+  const isDue = isEnabled && isStale && !(isPending && variables.file === file);
+  const delayMs = newest ? DELAY_MS : 0;
   useEffect(() => {
     if (!isDue || !file) return;
     const request = { file, mapping };
@@ -48,8 +48,8 @@ export function useDrafting(kind: RowKind, file: Upload | undefined, mapping: Ma
       },
       onError: (error: Error) => setFailed({ ...request, error }),
     };
-    const timer = setTimeout(() => mutate(request, callbacks), delay);
+    const timer = setTimeout(() => mutate(request, callbacks), delayMs);
     return () => clearTimeout(timer);
-  }, [isDue, file, mapping, delay, mutate]);
+  }, [isDue, file, mapping, delayMs, mutate]);
   return { drafted: current, error: failure?.error, isStale };
 }

@@ -27,8 +27,8 @@ export function useIdentifier(): (row: Pick<PreviewRow, "understood">) => string
 
 export function useFieldWords(kind: MappedKind): FieldWords {
   const t = useText("import");
-  const c = useText("common");
-  const o = useText("operators");
+  const commonText = useText("common");
+  const operatorText = useText("operators");
   const words = useWords();
   const declarationWords = useDeclarationWords();
   const countries = useCountries();
@@ -44,15 +44,15 @@ export function useFieldWords(kind: MappedKind): FieldWords {
     return { title: (field) => words.path(`/${field}`), choices };
   }
   const yesNoOptions: Options = [
-    ["yes", c("yes")],
-    ["no", c("no")],
+    ["yes", commonText("yes")],
+    ["no", commonText("no")],
   ];
   const choices = new Map<string, Options>([
     ["scheme", schemes],
     ["country", countries],
-    ["types", o.options("type")],
-    ["roles", o.options("role")],
-    ["status", o.options("standing")],
+    ["types", operatorText.options("type")],
+    ["roles", operatorText.options("role")],
+    ["status", operatorText.options("standing")],
     ["consent", yesNoOptions],
     ["publish", yesNoOptions],
   ]);

@@ -37,5 +37,5 @@ export function Import({ kind }: { kind: Kind }): ReactElement {
       </Page>
     );
   }
-  return kind === "table" ? <TableImport /> : <RowImport kind={kind} list={`${section}?member=${member}`} />;
+  return kind === "table" ? <TableImport /> : <RowImport kind={kind} listPath={`${section}?member=${member}`} />;
 }

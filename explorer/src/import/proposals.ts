@@ -38,8 +38,8 @@ export function withProposals(
       if (!ruleOf(readWith, name) && !columnsOf(proposed).some(isTaken)) propose(name, proposed);
     } else if (proposed && userRule?.column && sameColumn(userRule.column, proposed.column ?? "")) {
       const codes = { ...proposed.codes, ...userRule.codes };
-      const hasNew = Object.keys(codes).length > Object.keys(userRule.codes ?? {}).length;
-      if (hasNew && userRule.codes?.["*"] === undefined) propose(name, { ...userRule, codes });
+      const hasNewCodes = Object.keys(codes).length > Object.keys(userRule.codes ?? {}).length;
+      if (hasNewCodes && userRule.codes?.["*"] === undefined) propose(name, { ...userRule, codes });
     }
   }
   const lacksZone = !userMapping.zone && draft.questions.some((it) => it.remedy?.option === "zone");
@@ -53,7 +53,7 @@ export function withProposals(
 export const isProposed = (userMapping: Mapping, shown: Mapping, field: string): boolean =>
   Boolean(ruleOf(shown, field) && (userMapping.draft || !ruleOf(userMapping, field)));
 
-export const confirmed = (mapping: Mapping): Mapping => ({ ...mapping, draft: undefined });
+export const asConfirmed = (mapping: Mapping): Mapping => ({ ...mapping, draft: undefined });
 
 /**
  * Returns a key for the mapping. A new draft is needed only when the key changes. Two kinds of edit leave the key

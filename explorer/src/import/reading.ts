@@ -56,8 +56,8 @@ export async function read(
   );
 }
 
-/** Reads a file for its preview. */
-export async function preview(
+/** Requests a file's preview. For authorizations, also requests those that are missing from the file. */
+export async function fetchPreview(
   kind: RowKind,
   file: Upload,
   options: Settings & { expect_missing?: number },

@@ -24,6 +24,7 @@ export interface Source {
   columns: FileColumn[];
   isRequired: boolean;
   isProposed: boolean;
+  /** The field's entry in the draft, which is the mapping that the node proposes. */
   drafted?: DraftField;
 }
 
@@ -68,9 +69,9 @@ export function sourcesOf(state: MappingState, columns: FileColumn[]): Source[] 
     .map((field): Source => {
       const previewField = reading.fields.find((it) => it.name === field);
       const drafted = draftField(draft, field);
-      const matched = previewField?.column && !ruleOf(readWith, field) ? find(previewField.column) : undefined;
-      const isMatched = matched && !matched.isIgnored && !usedColumns.includes(matched);
-      const rule = ruleOf(shown, field) ?? (isMatched ? { column: matched.name } : undefined);
+      const matchingColumn = previewField?.column && !ruleOf(readWith, field) ? find(previewField.column) : undefined;
+      const canUseMatchingColumn = matchingColumn && !matchingColumn.isIgnored && !usedColumns.includes(matchingColumn);
+      const rule = ruleOf(shown, field) ?? (canUseMatchingColumn ? { column: matchingColumn.name } : undefined);
       // The draft takes precedence, because it accounts for exceptions such as the fields that are optional in a JSON
       // file.
       const isRequired = drafted

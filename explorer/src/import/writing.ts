@@ -36,20 +36,20 @@ const BATCH_ROWS = 200;
 const BATCH_CHARACTERS = 1_000_000;
 /** The maximum number of attempts for rows that the node refuses temporarily, for example because of its rate limit. */
 const MAX_ATTEMPTS = 5;
-const PAUSE_MS = 1_000;
+const RETRY_DELAY_MS = 1_000;
 /** The error codes that can mean that an earlier attempt has already made the change. */
 const MAYBE_APPLIED_CODES = ["number-taken", "nothing-to-amend", "duplicate"];
 
 export const isPending = (task: Task): boolean => Boolean(task.request ?? task.status?.request ?? task.document);
 
 /** Whether the row would undo a later change. */
-export const isEarlier = (row: PreviewRow): boolean => row.comparison?.verdict === "earlier";
+export const repeatsEarlierVersion = (row: PreviewRow): boolean => row.comparison?.verdict === "earlier";
 
 /**
  * Turns a preview into the tasks to write. `restore` says whether the user has agreed to import rows that repeat an
  * earlier version.
  */
-export const plan = ({ rows, absence }: FilePreview, restore: boolean): Task[] => [
+export const planTasks = ({ rows, absence }: FilePreview, restore: boolean): Task[] => [
   ...planRows(rows, restore),
   ...(absence?.authorizations ?? []).flatMap(({ number, request }): Task[] =>
     // This task has no row in the file. The placeholder line 0 makes `countRows` count it as one row.
@@ -89,12 +89,13 @@ const planRows = (rows: PreviewRow[], restore: boolean): Task[] =>
  */
 export function reconcile(tasks: Task[], { rows, problem, absence }: FilePreview): void {
   if (problem) throw new ApiError(problem.code, problem.detail, problem.hint);
-  for (const [at, task] of tasks.entries()) {
+  for (const [index, task] of tasks.entries()) {
     // Match rows by index, because the same file always yields the same rows in the same order. Line numbers would not
     // work: a JSON file may be a single line.
-    const row = rows[at];
+    const row = rows[index];
     if (!(task.request ?? task.status?.request)) continue;
     if (!row) {
+      // A task without a row suspends an authorization that is missing from the file.
       const missing = absence?.authorizations.find((it) => it.number === task.status?.number);
       if (missing?.standing === "suspended") confirmStatus(task);
       task.isUnconfirmed = false;
@@ -103,7 +104,7 @@ export function reconcile(tasks: Task[], { rows, problem, absence }: FilePreview
     if (isBad(row) && !(task.status?.conflict && task.status.conflict === conflictOf(row))) {
       // The row grants and then suspends an authorization, and the grant may already be on the ledger.
       if (task.status && task.request && task.isUnconfirmed) task.outcome = "imported";
-      refuse(task, row.errors);
+      markRefused(task, row.errors);
       continue;
     }
     if (task.request && task.isUnconfirmed && !row.request) task.outcome = "imported";
@@ -126,7 +127,7 @@ function confirmStatus(task: Task): void {
  * Marks a task as refused. If the authorization was imported and only its name was refused, the task stays imported and
  * gets the errors.
  */
-function refuse(task: Task, errors: RowError[]): void {
+function markRefused(task: Task, errors: RowError[]): void {
   const isImported = task.outcome === "imported";
   const outcome = isImported && !task.status?.request ? "imported" : "refused";
   if (task.status?.request) Object.assign(task.status, { request: undefined, isGranted: isImported });
@@ -143,8 +144,10 @@ const errorAt = (task: Task, code: string, field: string, reason: string, hint =
   hint,
 });
 
-const refuseWith = (task: Task, { code, detail, hint }: Schemas["Problem"]): void =>
-  refuse(task, [errorAt(task, code, task.lines[0] ? "" : (task.status?.number ?? ""), `${detail} [${code}]`, hint)]);
+const markRefusedWith = (task: Task, { code, detail, hint }: Schemas["Problem"]): void =>
+  markRefused(task, [
+    errorAt(task, code, task.lines[0] ? "" : (task.status?.number ?? ""), `${detail} [${code}]`, hint),
+  ]);
 
 async function sendBatch(
   tasks: Task[],
@@ -169,7 +172,7 @@ async function sendStatuses(tasks: Task[]): Promise<void> {
     if (!("error" in result)) {
       if (result.status === "committed") confirmStatus(task);
     } else if (result.error.retryable) task.isUnconfirmed = task.status.isSent = false;
-    else if (!MAYBE_APPLIED_CODES.includes(result.error.code)) refuseWith(task, result.error);
+    else if (!MAYBE_APPLIED_CODES.includes(result.error.code)) markRefusedWith(task, result.error);
   });
 }
 
@@ -181,7 +184,7 @@ async function sendRequests(tasks: Task[]): Promise<void> {
     if (!("error" in result)) {
       if (result.status === "committed") Object.assign(task, { outcome: "imported", request: undefined });
     } else if (result.error.retryable) task.isUnconfirmed = false;
-    else if (!MAYBE_APPLIED_CODES.includes(result.error.code)) refuseWith(task, result.error);
+    else if (!MAYBE_APPLIED_CODES.includes(result.error.code)) markRefusedWith(task, result.error);
   });
 }
 
@@ -200,12 +203,12 @@ async function sendDocuments(kind: RowKind, tasks: Task[]): Promise<void> {
   tasks.forEach((task, index) => {
     const { outcome, faults = [], error, transaction } = results[index] ?? {};
     if (faults.length > 0)
-      refuse(
+      markRefused(
         task,
         faults.map((it) => errorAt(task, it.code, it.pointer.slice(1), it.hint)),
       );
     else if (error?.retryable) task.isUnconfirmed = false;
-    else if (error) refuseWith(task, error);
+    else if (error) markRefusedWith(task, error);
     else if (outcome === "proposed") Object.assign(task, { outcome, document: undefined });
     else if (outcome === "unchanged") task.document = undefined;
     else if (transaction?.status === "committed") Object.assign(task, { outcome: "imported", document: undefined });
@@ -231,13 +234,18 @@ function* batches(tasks: Task[]): Generator<Task[]> {
 /**
  * Writes the pending tasks, status changes first, until `signal` aborts. Throws if the outcome of a batch is unknown.
  */
-export async function write(kind: RowKind, tasks: Task[], signal: AbortSignal, onProgress: () => void): Promise<void> {
+export async function writeTasks(
+  kind: RowKind,
+  tasks: Task[],
+  signal: AbortSignal,
+  onProgress: () => void,
+): Promise<void> {
   const pendingTasks = tasks.filter(isPending).toSorted((a, b) => Number(!a.status) - Number(!b.status));
   for (const batch of batches(pendingTasks)) {
     for (let attempt = 1; batch.some(isPending); attempt++) {
       if (signal.aborted) return;
       if (attempt > MAX_ATTEMPTS) throw new ApiError("overloaded");
-      if (attempt > 1) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      if (attempt > 1) await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
       await sendRequests(batch.filter((it) => it.request));
       // Send a status change only after the row's grant or amendment is committed.
       await sendStatuses(batch.filter((it) => it.status?.request && !it.request));

@@ -57,7 +57,7 @@ pub const CHANNELS_DIRECTORY: &str = "channels";
 /// channel.
 pub const LEAVING_FILE: &str = "LEAVING";
 
-/// File with the newest note that outside witnesses cosigned, in a node's directory.
+/// File with the newest signed note that outside witnesses cosigned, in a node's directory.
 pub const WITNESSED_FILE: &str = "witnessed.note";
 
 /// File in a node's directory that lists the peers to contact when joining the channel.
@@ -150,11 +150,11 @@ pub struct NodeConfig {
     pub disk_reserve: u64,
     /// Whether clients on this machine may read `/metrics` without a token.
     pub metrics_open_on_loopback: bool,
-    /// Whether anybody may read the log without an account.
+    /// Whether anybody may read the transparency log (`/tlog/`) without an account.
     pub tlog_open: bool,
     /// Outside witnesses that cosign checkpoints.
     pub witnesses: Vec<WitnessAddress>,
-    /// File with the newest note that the witnesses cosigned; need not exist.
+    /// File with the newest signed note that the witnesses cosigned; need not exist.
     pub witnessed: PathBuf,
     /// Rules for the calls that the node refuses to endorse.
     pub endorsement: Rules,
@@ -179,8 +179,8 @@ const KEY_FILES: [&str; 8] = [
 /// Bytes per MiB.
 const MIB: u64 = 1024 * 1024;
 
-/// Minimum reserve, in MiB: the amount that the databases buffer in memory and may have to flush at
-/// one time.
+/// Minimum free disk space to reserve, in MiB. The databases buffer this amount in memory, and may
+/// have to flush all of it at one time.
 const MIN_RESERVE_MIB: u64 = 64;
 
 impl NodeConfig {
@@ -193,8 +193,9 @@ impl NodeConfig {
         let main_config =
             parent_node_dir(base).map(|it| NodeConfig::read(&it.join(NODE_FILE))).transpose()?;
         let config =
-            Self::of_settings(read_layered_settings(file)?.table, base).map_err(|problems| {
-                Problems::check(file, problems).expect_err("a refused file has problems")
+            Self::from_settings(read_layered_settings(file)?.table, base).map_err(|problems| {
+                Problems::check(file, problems)
+                    .expect_err("invalid settings yield at least one problem")
             })?;
         Ok(match main_config {
             Some(main_config) => config.with_process_settings(&main_config),
@@ -258,7 +259,7 @@ impl NodeConfig {
         }
     }
 
-    fn of_settings(settings: Table, base: &Path) -> Result<NodeConfig, Vec<String>> {
+    fn from_settings(settings: Table, base: &Path) -> Result<NodeConfig, Vec<String>> {
         let mut problems = Vec::new();
         let mut fields = Fields::new(settings, "", &mut problems);
         let node = fields.number("node", 1);
@@ -464,7 +465,7 @@ mod tests {
     impl NodeConfig {
         pub(super) fn parse(text: &str, base: &Path) -> Result<NodeConfig, Vec<String>> {
             let table = text.parse().map_err(|it: toml::de::Error| vec![it.to_string()])?;
-            NodeConfig::of_settings(Layered::new(table, None).table, base)
+            NodeConfig::from_settings(Layered::new(table, None).table, base)
         }
     }
 

@@ -75,7 +75,7 @@ impl Secrets {
         Ok(Secrets::new(source.clone()))
     }
 
-    /// Returns the source of the key.
+    /// Returns the source of the encryption key.
     pub fn source(&self) -> &KeySource {
         &self.source
     }
@@ -85,7 +85,7 @@ impl Secrets {
         self.source != KeySource::File
     }
 
-    /// Returns the key, if the files are encrypted.
+    /// Returns the encryption key, if the files are encrypted.
     pub fn key(&self) -> anyhow::Result<Option<&FileKey>> {
         if let Some(key) = self.key.get() {
             return Ok(key.as_ref());
@@ -105,7 +105,7 @@ impl Secrets {
         FileKey::read(key, stored).map_err(anyhow::Error::msg)
     }
 
-    /// Reads a key.
+    /// Reads the key in `file`, decrypting the file if necessary.
     pub fn read(&self, file: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
         let key = self.decode(&keyfile::read_text(file)?).and_then(|it| keyfile::parse(&it));
         key.with_context(|| format!("cannot use the key file {}", file.display()))

@@ -74,7 +74,7 @@ pub const SETTINGS: &[Setting] = &[
 ];
 
 /// The settings that an additional channel never inherits from its node: its identity and paths,
-/// and the settings that publish its log.
+/// and the settings that publish its transparency log.
 const PER_CHANNEL: [&str; 7] =
     ["node", "genesis", "data", "keys", "p2p", "tlog.open", "tlog.witnesses"];
 
@@ -191,12 +191,12 @@ pub fn template(values: &BTreeMap<&str, String>) -> String {
 
 fn render(line: impl Fn(&Setting) -> Option<String>) -> String {
     let mut text = String::new();
-    let mut current = None;
+    let mut current_section = None;
     for setting in SETTINGS {
         let (section, _) = split(setting.name);
         let Some(line) = line(setting) else { continue };
-        if section != current {
-            current = section;
+        if section != current_section {
+            current_section = section;
             let _ = write!(text, "\n[{}]", section.unwrap_or_default());
         }
         text.push('\n');
@@ -254,7 +254,7 @@ mod tests {
         concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operating/CONFIGURATION.md");
 
     #[test]
-    fn settings_are_unique_commented_and_in_one_piece_per_table() {
+    fn settings_are_unique_described_and_grouped_by_table() {
         let names: BTreeSet<_> = SETTINGS.iter().map(|setting| setting.name).collect();
         assert_eq!(names.len(), SETTINGS.len());
         let mut sections: Vec<_> = SETTINGS.iter().map(|setting| split(setting.name).0).collect();
@@ -281,8 +281,8 @@ mod tests {
         assert!(text.contains("node = 7  # node.toml\n"), "{text}");
         assert!(text.contains("level = \"debug\"  # node.toml\n"), "{text}");
         assert!(text.contains("format = \"text\"  # default\n"), "{text}");
-        let again: Table = text.parse().unwrap();
-        assert_eq!(get(&again, "disk.reserve_mib"), Some(&Value::Integer(256)));
+        let reparsed: Table = text.parse().unwrap();
+        assert_eq!(get(&reparsed, "disk.reserve_mib"), Some(&Value::Integer(256)));
     }
 
     #[test]

@@ -58,7 +58,7 @@ pub(crate) struct ReadCorrelation {
 }
 
 impl Job for ReadCorrelation {
-    // The UN's largest table takes 0.3 MiB.
+    // The largest correlation table that the UN publishes takes 0.3 MiB.
     const LIMITS: Limits = Limits { message_mib: 4, ..ReadContents::LIMITS };
 
     fn run(self, file: &[u8], output: &mut Output) {
@@ -135,9 +135,10 @@ impl<J: Job + Clone + PartialEq + Sync, T: DeserializeOwned + Send + Sync + 'sta
         }
         let read =
             |child: &mut Child| Ok((child.message::<Result<T, Refusal>>()?, child.received()));
-        let (result, bytes) = match DECODER.run(key.1.clone(), file.await?, read).await {
-            Ok((read, bytes)) => {
-                (read.map(Arc::new).map_err(|it| NodeError::new(it.code, it.message)), bytes)
+        let (_, job) = &key;
+        let (result, bytes) = match DECODER.run(job.clone(), file.await?, read).await {
+            Ok((decoded, bytes)) => {
+                (decoded.map(Arc::new).map_err(|it| NodeError::new(it.code, it.message)), bytes)
             }
             Err(failure @ Failure::Unavailable(_)) => return Err(unavailable(&failure)),
             Err(failure) => {

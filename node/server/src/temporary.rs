@@ -19,9 +19,10 @@ static PATHS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
 /// Maximum number of attempts to create or remove a directory. An attempt can fail because of a
 /// race with another thread or process.
-const ATTEMPTS: usize = 100;
+const MAX_ATTEMPTS: usize = 100;
 
-/// A path that is removed, with all its content, unless it is published.
+/// A path that is removed on drop, with all its content. To keep the content, move it to its final
+/// name with [`Temporary::publish`].
 pub struct Temporary {
     path: PathBuf,
     /// Shows other processes that the directory is in use.
@@ -45,7 +46,7 @@ impl Temporary {
     /// Creates a directory with mode 0700 in `parent`, and removes this user's abandoned temporary
     /// directories there.
     pub fn directory_in(parent: &Path) -> io::Result<Temporary> {
-        for _ in 0..ATTEMPTS {
+        for _ in 0..MAX_ATTEMPTS {
             let name = format!("precinto-{}.unfinished", hex::encode(keyfile::random::<8>()));
             let mut directory = Temporary::adopt(parent.join(name));
             uninterrupted(|| DirBuilder::new().mode(0o700).create(&directory.path))?;
@@ -106,7 +107,7 @@ pub fn remove_all(exit: impl FnOnce()) {
     let paths = PATHS.lock();
     for path in paths.iter() {
         // Retry, because another thread may still be adding files.
-        let _ = (0..ATTEMPTS).any(|_| remove(path).is_ok() && !path.exists());
+        let _ = (0..MAX_ATTEMPTS).any(|_| remove(path).is_ok() && !path.exists());
     }
     exit();
 }

@@ -90,6 +90,7 @@ fn serve_in(
     let content = copy.join(CONTENT);
     let id = match active_request_id(location) {
         Ok(Some(id)) => id,
+        // No request is active, or the request is unreadable. Remove the copy in both cases.
         other => return remove(&copy).and(other.map(drop)),
     };
     if let Ok(reply) = fs::metadata(copy.join(&id)) {
@@ -130,7 +131,7 @@ struct Request {
     /// Removes the request file and the copy on drop. The node normally removes the copy too, but
     /// it may have stopped meanwhile.
     _paths: [Temporary; 2],
-    _locked: File,
+    _locked_file: File,
 }
 
 impl Request {
@@ -145,7 +146,7 @@ impl Request {
         file.write_all(&id)?;
         file.lock()?;
         unfinished.publish(&request_path)?;
-        Ok(Request { id: hex::encode(id), _paths: paths, _locked: file })
+        Ok(Request { id: hex::encode(id), _paths: paths, _locked_file: file })
     }
 }
 
@@ -281,7 +282,7 @@ mod tests {
         let opened = Vault::open_read_only(&copy.join("content/vault"), &[7; 32]).unwrap();
         assert!(opened.is_some() && exists(&vault));
         // A command that is killed leaves its request behind, without the lock.
-        request._locked.unlock().unwrap();
+        request._locked_file.unlock().unwrap();
         serve(&vault).unwrap();
         assert!(!copy.exists());
     }

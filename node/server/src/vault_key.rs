@@ -19,10 +19,10 @@ pub const FILE: &str = "vault.key";
 pub const ID_KEYS_FILE: &str = "record-ids.key";
 
 /// File that holds the previous key until the vault is encrypted with the new key.
-const FILE_BEFORE: &str = "vault.key.before";
+const PREVIOUS_KEY_FILE: &str = "vault.key.before";
 
 /// File that holds the new key until that key is completely written.
-const FILE_NEXT: &str = "vault.key.next";
+const NEXT_KEY_FILE: &str = "vault.key.next";
 
 /// The key sources of one vault.
 #[derive(Clone, Debug)]
@@ -47,7 +47,7 @@ impl VaultKey {
         let key = self.current_key(directory)?;
         let vault = match Vault::open(directory, &key) {
             Err(VaultError::WrongKey) => {
-                let previous_key = self.key_before(directory)?.ok_or(VaultError::WrongKey);
+                let previous_key = self.find_previous_key(directory)?.ok_or(VaultError::WrongKey);
                 let previous_key =
                     previous_key.with_context(|| format!("the key comes from {}", self.source))?;
                 let vault = Vault::open(directory, &previous_key)?;
@@ -72,7 +72,7 @@ impl VaultKey {
         }
         let open = |key: Zeroizing<[u8; 32]>| anyhow::Ok(Vault::open_read_only(directory, &key)?);
         self.read(&self.source, FILE).and_then(open).or_else(|error| {
-            match self.key_before(directory)? {
+            match self.find_previous_key(directory)? {
                 Some(previous_key) => open(previous_key),
                 None => Err(error),
             }
@@ -97,7 +97,7 @@ impl VaultKey {
         if self.source != KeySource::File {
             return Ok(None);
         }
-        let files = [FILE, FILE_BEFORE].map(|name| self.keys.join(name));
+        let files = [FILE, PREVIOUS_KEY_FILE].map(|name| self.keys.join(name));
         for file in files.iter().filter(|it| it.exists()) {
             let key = self.secrets.read(file)?;
             match Vault::open_read_only(directory, &key) {
@@ -125,16 +125,16 @@ impl VaultKey {
             return Ok(vault.rotate(&*self.read(&self.source, FILE)?)?);
         }
         let [file, previous_file, next_file] =
-            [FILE, FILE_BEFORE, FILE_NEXT].map(|name| self.keys.join(name));
+            [FILE, PREVIOUS_KEY_FILE, NEXT_KEY_FILE].map(|name| self.keys.join(name));
         ensure!(
             !previous_file.exists(),
-            "{FILE_BEFORE} may still be needed: restart the node first"
+            "{PREVIOUS_KEY_FILE} may still be needed: restart the node first"
         );
         remove(&next_file)?;
         let key = Zeroizing::new(keyfile::random());
         self.secrets.create(&next_file, &key)?;
-        // This order is crash-safe: either `FILE` or `FILE_BEFORE` always holds a key that opens
-        // the vault, and the node tries both at startup.
+        // This order is crash-safe: either the current or the previous key file always opens the
+        // vault, and the node tries both at startup.
         fs::rename(&file, &previous_file)?;
         fs::rename(&next_file, &file)?;
         self.sync()?;
@@ -148,10 +148,10 @@ impl VaultKey {
             // Keep both keys, because a failed write may still have reached the disk. At its next
             // start, the node determines which key is in use.
             Err(error @ VaultError::Storage(_)) => Err(error).context(format!(
-                "the vault uses either {FILE} or {FILE_BEFORE}: keep both keys and restart the node"
+                "the vault uses either {FILE} or {PREVIOUS_KEY_FILE}: keep both keys and restart the node"
             )),
             Err(error) => {
-                fs::rename(self.keys.join(FILE_BEFORE), self.keys.join(FILE))?;
+                fs::rename(self.keys.join(PREVIOUS_KEY_FILE), self.keys.join(FILE))?;
                 self.sync()?;
                 Err(error.into())
             }
@@ -161,7 +161,7 @@ impl VaultKey {
     /// Returns the key that the vault should use. If the source is a file, generates the key for a
     /// new vault.
     fn current_key(&self, vault: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
-        let [file, previous_file] = [FILE, FILE_BEFORE].map(|name| self.keys.join(name));
+        let [file, previous_file] = [FILE, PREVIOUS_KEY_FILE].map(|name| self.keys.join(name));
         if self.source == KeySource::File && !file.exists() {
             if previous_file.exists() {
                 // The node stopped in the middle of a rotation.
@@ -182,10 +182,10 @@ impl VaultKey {
 
     /// Returns the previous key that opens the vault: from a leftover key file, or from the setting
     /// `key_before`.
-    fn key_before(&self, vault: &Path) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
-        let leftover_file = self.keys.join(FILE_BEFORE).exists().then_some(&KeySource::File);
+    fn find_previous_key(&self, vault: &Path) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
+        let leftover_file = self.keys.join(PREVIOUS_KEY_FILE).exists().then_some(&KeySource::File);
         for source in leftover_file.into_iter().chain(&self.before) {
-            let key = self.read(source, FILE_BEFORE)?;
+            let key = self.read(source, PREVIOUS_KEY_FILE)?;
             if !matches!(Vault::open_read_only(vault, &key), Err(VaultError::WrongKey)) {
                 return Ok(Some(key));
             }
@@ -201,7 +201,7 @@ impl VaultKey {
 
     /// Removes the previous key's file. The vault must no longer be encrypted with that key.
     fn remove_previous(&self) -> anyhow::Result<()> {
-        remove(&self.keys.join(FILE_BEFORE))
+        remove(&self.keys.join(PREVIOUS_KEY_FILE))
     }
 
     fn sync(&self) -> anyhow::Result<()> {
@@ -245,20 +245,23 @@ mod tests {
         let first = file(FILE).unwrap();
         key.rotate(&vault).unwrap();
         let second = file(FILE).unwrap();
-        assert!(second != first && file(FILE_BEFORE).is_none());
+        assert!(second != first && file(PREVIOUS_KEY_FILE).is_none());
         // A rotation is refused while the previous one is in progress, and changes nothing.
         assert!(key.rotate(&vault).is_err());
         assert_eq!(file(FILE).as_deref(), Some(&second[..]));
         drop(vault);
 
         // Simulate a stop after the first rename, and then after the second.
-        fs::rename(key.keys.join(FILE), key.keys.join(FILE_BEFORE)).unwrap();
+        fs::rename(key.keys.join(FILE), key.keys.join(PREVIOUS_KEY_FILE)).unwrap();
         drop(key.open(&directory).unwrap());
         assert_eq!(file(FILE).as_deref(), Some(&second[..]));
-        fs::rename(key.keys.join(FILE), key.keys.join(FILE_BEFORE)).unwrap();
+        fs::rename(key.keys.join(FILE), key.keys.join(PREVIOUS_KEY_FILE)).unwrap();
         keyfile::create(&key.keys.join(FILE), &[7; 32]).unwrap();
         drop(key.open(&directory).unwrap());
-        assert!(file(FILE_BEFORE).is_none(), "the vault has the new one");
+        assert!(
+            file(PREVIOUS_KEY_FILE).is_none(),
+            "the previous key is removed after the rotation"
+        );
         drop(key.open(&directory).unwrap());
 
         fs::remove_file(key.keys.join(FILE)).unwrap();
@@ -269,16 +272,16 @@ mod tests {
     #[test]
     fn both_key_files_are_kept_when_the_outcome_of_a_rotation_is_unknown() {
         let (_node, key, directory) = fixture("file");
-        let files = || [FILE, FILE_BEFORE].map(|name| fs::read(key.keys.join(name)).ok());
+        let files = || [FILE, PREVIOUS_KEY_FILE].map(|name| fs::read(key.keys.join(name)).ok());
         let vault = key.open(&directory).unwrap();
-        fs::rename(key.keys.join(FILE), key.keys.join(FILE_BEFORE)).unwrap();
+        fs::rename(key.keys.join(FILE), key.keys.join(PREVIOUS_KEY_FILE)).unwrap();
         keyfile::create(&key.keys.join(FILE), &[7; 32]).unwrap();
         let both = files();
         // The database is in use, which causes a storage error like that of a failed disk.
         let failed = Vault::open(&directory, &[7; 32]).map(drop);
         let message = key.finish_rotation(failed).unwrap_err().to_string();
         assert!(message.contains("restart the node"), "{message}");
-        assert!(key.rotate(&vault).is_err(), "not before that");
+        assert!(key.rotate(&vault).is_err(), "rotation is refused until the node restarts");
         assert_eq!(files(), both);
         drop(vault);
         drop(key.open(&directory).unwrap());
@@ -291,7 +294,7 @@ mod tests {
         let printed = node.path().join("key");
         let print = |byte: &str| fs::write(&printed, byte.repeat(32)).unwrap();
         key.source = format!("program cat {}", printed.display()).parse().unwrap();
-        assert!(key.open(&directory).is_err(), "there is none");
+        assert!(key.open(&directory).is_err(), "the program has no key to print yet");
         print("01");
         let vault = key.open(&directory).unwrap();
         let same = key.rotate(&vault).unwrap_err();
@@ -303,8 +306,8 @@ mod tests {
         print("03");
         let wrong = format!("{:#}", key.open(&directory).map(drop).unwrap_err());
         assert!(wrong.contains("a different key") && wrong.contains("program cat"), "{wrong}");
-        // A variable cannot change while the node runs, so the vault is rotated to the new key at
-        // the next start.
+        // If the previous key's source is set, opening the vault rotates it to the new key. A key
+        // in an environment variable needs this, because it cannot change while the node runs.
         let old = node.path().join("old");
         fs::write(&old, "02".repeat(32)).unwrap();
         key.before = Some(format!("program cat {}", old.display()).parse().unwrap());

@@ -200,7 +200,7 @@ pub struct Record {
     pub withheld: Vec<String>,
 }
 
-/// The public facts of a model's record, which the client's type has only as JSON.
+/// The public facts of a model's record. The Rust client exposes these facts only as untyped JSON.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ModelFacts {

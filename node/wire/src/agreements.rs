@@ -9,7 +9,8 @@ use utoipa::ToSchema;
 pub struct TermChange {
     /// The kind of change: `adds` or `removes` for a list, and `changes` for a single value.
     /// `omits` lists the parties that are not in the new agreement. The earlier agreement still
-    /// applies to those parties, so sharing with them ends only when the member leaves it.
+    /// applies to those parties, so a member stops sharing with them only when it leaves the
+    /// earlier agreement.
     #[schema(example = "adds")]
     pub effect: String,
     /// The term that changes. The lists are `parties`, `purposes`, `records` (the record types),

@@ -6,7 +6,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 /// Maximum number of irregularities that an outline lists.
-const MAX_FOUND: usize = 5;
+const MAX_LISTED_IRREGULARITIES: usize = 5;
 
 /// The severities, the highest first.
 const SEVERITIES: [&str; 3] = ["serious", "major", "minor"];
@@ -83,7 +83,7 @@ impl ResultOutline {
             found: irregularities
                 .iter()
                 .copied()
-                .take(MAX_FOUND)
+                .take(MAX_LISTED_IRREGULARITIES)
                 .map(FoundIrregularity::of)
                 .collect(),
             irregularities: irregularities.len(),

@@ -18,7 +18,7 @@ type Action = "roles" | "password" | "disable" | "enable";
 
 export function Accounts(): ReactElement {
   const t = useText("admin");
-  const c = useText("common");
+  const commonText = useText("common");
   const roleNames = useRoleNames();
   const { account } = useSession();
   const [dialog, setDialog] = useState<{ user: User; action: Action }>();
@@ -40,7 +40,7 @@ export function Accounts(): ReactElement {
             empty=""
             columns={[
               {
-                title: c("account"),
+                title: commonText("account"),
                 cell: (user) => (
                   <>
                     <b>{user.name}</b>{" "}
@@ -53,13 +53,13 @@ export function Accounts(): ReactElement {
               },
               { title: t("roles"), text: (it) => roleNames(it.roles) },
               {
-                title: c("status"),
+                title: commonText("status"),
                 cell: (it) => (
                   <Status tone={it.disabled ? "suspended" : "valid"}>{t(it.disabled ? "disabled" : "enabled")}</Status>
                 ),
               },
               {
-                title: c("actions"),
+                title: commonText("actions"),
                 cell: (user) => (
                   <div className={css.links}>
                     {actions(user).map((action, index) => (

@@ -21,10 +21,10 @@ use crate::{
 
 /// Environment variable that lowers the number of Raft entries retained for followers, so that a
 /// test can trigger a snapshot without writing thousands of blocks.
-const KEEP_ENTRIES: &str = "PRECINTO_KEEP_ENTRIES";
+const KEEP_ENTRIES_VARIABLE: &str = "PRECINTO_KEEP_ENTRIES";
 
-/// Returns this node's registration. A joining node finds it in its contacts until its own ledger
-/// contains the registration.
+/// Returns this node's registration. A joining node's ledger does not contain the registration yet,
+/// so the node takes the registration from its contacts file.
 pub(super) fn this_node(
     config: &NodeConfig,
     nodes: &[Node],
@@ -55,7 +55,9 @@ pub(super) fn this_node(
 /// The nodes that are known at startup.
 #[derive(Clone, Copy)]
 pub(super) struct KnownNodes<'a> {
+    /// The registration of this node.
     pub(super) node: &'a Node,
+    /// The nodes that are registered in this node's copy of the ledger.
     pub(super) nodes: &'a [Node],
     pub(super) contacts: &'a Contacts,
 }
@@ -74,8 +76,8 @@ pub(super) fn replica_config(
         node.id
     );
     let mut margin = Margin::default();
-    margin.entries = match std::env::var(KEEP_ENTRIES) {
-        Ok(text) => text.parse().with_context(|| format!("{KEEP_ENTRIES}={text}"))?,
+    margin.entries = match std::env::var(KEEP_ENTRIES_VARIABLE) {
+        Ok(text) => text.parse().with_context(|| format!("{KEEP_ENTRIES_VARIABLE}={text}"))?,
         Err(_) => margin.entries,
     };
     Ok(Config {

@@ -22,7 +22,7 @@ fn optional_path(fields: &mut Fields<'_>, name: &str, base: &Path) -> Option<Pat
 
 /// Parses a URL that will receive passwords or tokens, so it must use HTTPS unless the host is
 /// loopback.
-fn protected_url(text: &str) -> Result<Url, &'static str> {
+fn parse_secure_url(text: &str) -> Result<Url, &'static str> {
     let url: Url = text.parse().map_err(|_| "expected a URL that starts with https://")?;
     let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
     let is_local = host == "localhost" || host.parse().is_ok_and(|it: IpAddr| it.is_loopback());
@@ -37,13 +37,13 @@ fn protected_url(text: &str) -> Result<Url, &'static str> {
 
 pub(super) fn public_url(fields: &mut Fields<'_>) -> Option<String> {
     let text = optional_text(fields, "public_url")?;
-    let origin = protected_url(&text).and_then(|url| match url.path() {
+    let origin = parse_secure_url(&text).and_then(|url| match url.path() {
         "/" => Ok(url.origin().ascii_serialization()),
         _ => Err("the URL must have no path"),
     });
     // Keep an invalid value, so that `[sso]` does not also report it as missing.
-    Some(origin.unwrap_or_else(|rule| {
-        fields.problem("public_url", format_args!("{text:?}: {rule}"));
+    Some(origin.unwrap_or_else(|reason| {
+        fields.problem("public_url", format_args!("{text:?}: {reason}"));
         text
     }))
 }
@@ -85,8 +85,8 @@ pub(super) fn sso(
     let reauthenticate = fields.flag("reauthenticate");
     let roles = roles(&mut fields);
     if let Some(issuer) = &issuer {
-        if let Err(rule) = protected_url(issuer) {
-            fields.problem("issuer", format_args!("{issuer:?}: {rule}"));
+        if let Err(reason) = parse_secure_url(issuer) {
+            fields.problem("issuer", format_args!("{issuer:?}: {reason}"));
         }
         if public_url.is_none() {
             fields.problem("issuer", "single sign-on needs public_url, above the first table");

@@ -23,7 +23,7 @@ pub fn parent_node_dir(dir: &Path) -> Option<PathBuf> {
 /// Reads the effective settings of `file`, without validating them.
 ///
 /// # Errors
-/// If the file, or that of its node, is unreadable or is not TOML.
+/// If the file, or the parent node's `node.toml`, is unreadable or is not TOML.
 pub fn read_layered_settings(file: &Path) -> Result<Layered, Problems> {
     let read = |file: &Path| {
         let text = files::read_small_text(file).map_err(|it| it.to_string());
@@ -45,7 +45,7 @@ impl NodeConfig {
     /// Completes an additional channel's configuration with the process-wide settings of `node`.
     pub fn with_process_settings(self, node: &NodeConfig) -> NodeConfig {
         NodeConfig {
-            weaker: self.weaker_than(node),
+            weaker: self.settings_weaker_than(node),
             vault_key: vault_key::VaultKey { secrets: node.secrets.clone(), ..self.vault_key },
             secrets: node.secrets.clone(),
             api: node.api,
@@ -63,7 +63,7 @@ impl NodeConfig {
         }
     }
 
-    fn weaker_than(&self, node: &NodeConfig) -> Vec<&'static str> {
+    fn settings_weaker_than(&self, node: &NodeConfig) -> Vec<&'static str> {
         let has_plaintext_key =
             |it: &NodeConfig| it.vault_key.source == KeySource::File && !node.secrets.encrypts();
         let settings = [
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn a_channel_has_the_safeguards_of_its_node_and_keeps_its_log_closed() {
+    fn a_channel_inherits_node_settings_except_tlog_open() {
         let config = channel("", false);
         assert_eq!((config.approval.len(), config.quota.bytes), (1, 5 << 20));
         assert_eq!(config.vault_key.source, KeySource::Variable("KEY".into()));
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_vault_with_a_key_file_keeps_that_key_and_is_listed() {
+    fn a_channel_uses_its_own_vault_key_file_and_reports_it_as_weaker() {
         let config = channel("", true);
         assert_eq!(config.vault_key.source, KeySource::File);
         assert!(matches!(config.weaker[..], [it] if it.starts_with("vault.key")));

@@ -45,6 +45,7 @@ const GENERATION_SIZE: usize = 25_000;
 /// The changes that are being drafted or were sent recently. Each is identified by its [`digest`].
 #[derive(Default)]
 pub(super) struct RecentChanges {
+    /// One lock for each digest, so that identical changes are drafted one after the other.
     drafting: KeyedLock,
     /// Two generations, the newer first. The older one is dropped when the newer one is full.
     sent: Mutex<[HashMap<Hash, AcceptedChange>; 2]>,
@@ -59,7 +60,7 @@ impl RecentChanges {
     fn remember(&self, digests: &[Hash], results: &[Result<AcceptedChange, FilingError>]) {
         let mut sent = self.sent.lock();
         // Insert in reverse order, so that the first of two identical changes stays in the cache.
-        // That is the one that commits.
+        // Only the first change commits.
         for (digest, result) in digests.iter().zip(results).rev() {
             if let Ok(accepted @ AcceptedChange { transaction: Some(_), .. }) = result {
                 if sent[0].len() >= GENERATION_SIZE {
@@ -107,7 +108,7 @@ impl RecordService {
             Ok::<_, FilingError>(results)
         };
         // Run in a separate task, so that the transactions are cached even if the client
-        // disconnects. That is when a retry is most likely.
+        // disconnects. A client is most likely to retry after it has lost the connection.
         let results = tokio::spawn(change.in_current_span()).await;
         let results = results.unwrap_or_else(|error| Err(internal(&error.into()).into()));
         results.unwrap_or_else(|error| vec![Err(error); count])
@@ -130,6 +131,7 @@ impl RecordService {
         self.change(vec![digest], draft).await.pop().expect("one result for each change")
     }
 
+    /// Returns, for each digest, the cached change if its transaction is still pending.
     async fn still_pending(
         &self,
         digests: &[Hash],
@@ -170,7 +172,7 @@ impl RecordService {
                     AcceptedChange { transaction: Some(transaction), ..accepted }
                 }
                 Step::Call(_) => {
-                    let sent = sent.next().expect("the node answers every call");
+                    let sent = sent.next().expect("`call_as` returns one result for each call");
                     AcceptedChange {
                         transaction: Some(sent.map_err(FilingError::Refused)?),
                         ..accepted

@@ -29,10 +29,10 @@ impl RecordService {
         T: DeserializeOwned + Send + Sync + 'static,
     {
         let file = version.edition.digest;
-        let mut index = 0;
+        let mut chunk_index = 0;
         // Always read the first chunk, because that read performs the access check.
         for _ in 0..=MAX_FILE_BYTES / CHUNK_BYTES as u64 {
-            self.published_chunk(reader.clone(), file, version.published_ms, index).await?;
+            self.published_chunk(reader.clone(), file, version.published_ms, chunk_index).await?;
             let Some(state) = self.file_state(file).await? else { break };
             if state.bytes > MAX_FILE_BYTES {
                 let message = format!("the table's file exceeds {} MiB", MAX_FILE_BYTES >> 20);
@@ -40,9 +40,9 @@ impl RecordService {
                 return Err(NodeError { hint, ..NodeError::new(codes::TOO_MANY_ITEMS, message) });
             }
             if state.complete {
-                let content = self.blocking(move |it| {
+                let content = self.blocking(move |inner| {
                     let content =
-                        tables::read(&it.exchange.vault, &file).map_err(|it| internal(&it))?;
+                        tables::read(&inner.exchange.vault, &file).map_err(|it| internal(&it))?;
                     // Check the size: the file may have been erased while this call waited for a
                     // decoder.
                     if content.len() as u64 == state.bytes {
@@ -53,7 +53,7 @@ impl RecordService {
                 });
                 return cache.get((file, job), content).await;
             }
-            index = state.chunks;
+            chunk_index = state.chunks;
         }
         Err(incomplete_file_error())
     }

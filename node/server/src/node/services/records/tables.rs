@@ -43,7 +43,7 @@ const MAX_VERSIONS: usize = 12;
 const MAX_TAXONOMY_VERSIONS: usize = 100;
 
 /// Validation waits for a table's file until this many milliseconds after the table was published.
-const ARRIVES_WITHIN_MS: u64 = 5_000;
+const FILE_WAIT_MS: u64 = 5_000;
 
 /// Pause before a table is read again if the decoder process could not be started.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
@@ -82,15 +82,15 @@ enum List {
 struct Source {
     list: List,
     /// The kind of codes that the list validates.
-    checks: tables::List,
+    code_kind: tables::List,
     /// Digest of the file with the codes.
     file: Hash,
     /// The version's `source` field. Its end may specify the layout of the file.
-    text: String,
+    source_field: String,
     /// Whether this node has the file, and the file is within the size limit.
     is_available: bool,
     /// Whether this node lacks the file although other nodes may be validating records against it.
-    missing: bool,
+    is_missing: bool,
     /// The member that published the table, or [`COMMON`].
     owner: String,
     /// Time of the publication, Unix time in milliseconds.
@@ -144,38 +144,43 @@ impl PublishedTables {
         let now_ms = wall_clock_ms();
         for source in &mut sources {
             let is_missing = || {
-                let has_siblings = || !exchange.other_nodes_of(&exchange.member).is_empty();
+                let member_has_other_nodes =
+                    || !exchange.other_nodes_of(&exchange.member).is_empty();
                 exchange.stored_bytes(&source.file).is_none()
                     && (source.owner == COMMON
-                        || (source.owner == exchange.member && has_siblings()))
+                        || (source.owner == exchange.member && member_has_other_nodes()))
             };
-            let until_ms = source.published_ms.min(now_ms) + ARRIVES_WITHIN_MS;
+            // The file of a newly published table may still be in transit, so wait briefly for it.
+            let until_ms = source.published_ms.min(now_ms) + FILE_WAIT_MS;
             while (now_ms..until_ms).contains(&wall_clock_ms()) && is_missing() {
                 sleep(Duration::from_millis(20));
             }
-            source.missing = is_missing();
+            source.is_missing = is_missing();
             let bytes = exchange.stored_bytes(&source.file);
-            source.is_available = bytes.is_some_and(|it| it <= source.checks.max_bytes());
+            source.is_available = bytes.is_some_and(|it| it <= source.code_kind.max_bytes());
         }
         let mut loaded = self.0.lock();
         if loaded.sources != sources || loaded.contents.iter().any(Content::is_retry_due) {
             let mut previous: Vec<_> =
                 take(&mut loaded.sources).into_iter().zip(take(&mut loaded.contents)).collect();
             let content = |source: &Source| {
-                let index = previous.iter().position(|it| it.0 == *source && !it.1.is_retry_due());
+                let index = previous.iter().position(|(old_source, old_content)| {
+                    old_source == source && !old_content.is_retry_due()
+                });
                 index.map_or_else(|| source.load(vault), |index| previous.swap_remove(index).1)
             };
             loaded.contents = sources.iter().map(content).collect();
             // Add the oldest first, so that the newer version wins if two versions have the same HS
             // edition and effective date.
             let versions = sources.iter().zip(&loaded.contents).rev();
-            let tables = versions
-                .fold(Tables::default(), |tables, (source, content)| source.add(content, tables));
+            let tables = versions.fold(Tables::default(), |tables, (source, content)| {
+                source.add_to(content, tables)
+            });
             let versions = || sources.iter().zip(&loaded.contents);
             let labels = versions().filter_map(|(source, content)| source.labels(content));
             let labels = LabelTables::new(&exchange.member, labels.collect());
-            let missing = versions().filter(|it| matches!(it.1, Content::Unknown(_)));
-            let missing = Vec::from_iter(missing.map(|it| it.0.file));
+            let missing = versions().filter(|(_, content)| matches!(content, Content::Unknown(_)));
+            let missing = Vec::from_iter(missing.map(|(source, _)| source.file));
             loaded.checker = Arc::new(Checker::new(with_taxonomies(tables, &labels, &missing)));
             loaded.labels = Arc::new(labels);
             loaded.sources = sources;
@@ -188,8 +193,9 @@ impl PublishedTables {
         self.0.lock().labels.clone()
     }
 
-    /// Records that a schema version is unknown. Returns whether it still needs to be reported.
-    fn is_first_report(&self, table: &str, label: &str) -> bool {
+    /// Records that a schema version is unknown. Returns true if the caller must report the
+    /// version, because it is not the version that was last recorded for this table.
+    fn record_unknown_schema(&self, table: &str, label: &str) -> bool {
         let previous = self.0.lock().unknown_schemas.insert(table.into(), label.into());
         previous.is_none_or(|previous| previous != label)
     }
@@ -217,7 +223,8 @@ impl Inner {
             }
             known_schema.is_none()
         })?;
-        if let Some(label) = unknown_label.filter(|it| self.codes.is_first_report(&name, it)) {
+        if let Some(label) = unknown_label.filter(|it| self.codes.record_unknown_schema(&name, it))
+        {
             self.exchange.metrics.alarm("record");
             tracing::error!(
                 code = "unknown-schema",
@@ -252,7 +259,7 @@ impl Inner {
             let record = RecordRef { owner, record_type, id };
             // Check the time of version 1, because the vault may hold only a later version.
             let first = ledger.version_by_number(&record, 1)?;
-            if first.is_some_and(|(it, _)| it.recorded_ms < published_ms) {
+            if first.is_some_and(|(version, _)| version.recorded_ms < published_ms) {
                 return Ok(true);
             }
         }
@@ -261,14 +268,14 @@ impl Inner {
 }
 
 impl Source {
-    fn new(list: List, checks: tables::List, version: TableVersion) -> Source {
+    fn new(list: List, code_kind: tables::List, version: TableVersion) -> Source {
         Source {
             list,
-            checks,
+            code_kind,
             file: version.edition.digest,
-            text: version.edition.source,
+            source_field: version.edition.source,
             is_available: false,
-            missing: false,
+            is_missing: false,
             owner: version.owner,
             published_ms: version.published_ms,
         }
@@ -286,11 +293,11 @@ impl Source {
     }
 
     /// Adds the codes of this version, unless it is a taxonomy.
-    fn add(&self, content: &Content, tables: Tables) -> Tables {
+    fn add_to(&self, content: &Content, tables: Tables) -> Tables {
         let codes = match content {
             Content::Codes(codes) => Some(codes),
             Content::Unusable => None,
-            Content::Unknown(_) => return self.add_missing(tables),
+            Content::Unknown(_) => return self.add_missing_to(tables),
         };
         match (&self.list, codes) {
             (List::Codes(name, from), Some(codes)) => tables.with(name, *from, codes.iter()),
@@ -302,7 +309,7 @@ impl Source {
     }
 
     /// Adds this version as one whose codes are unknown.
-    fn add_missing(&self, tables: Tables) -> Tables {
+    fn add_missing_to(&self, tables: Tables) -> Tables {
         match &self.list {
             List::Labels(_) => tables,
             List::Codes(name, from) => tables.with_missing(name, *from),
@@ -315,15 +322,15 @@ impl Source {
 
     /// Reads the codes in a decoder process.
     fn load(&self, vault: &Vault) -> Content {
-        let Source { list, checks, file, .. } = self;
-        if self.missing {
+        let Source { list, code_kind, file, .. } = self;
+        if self.is_missing {
             return Content::Unknown(None);
         }
         if !self.is_available {
             return Content::Unusable;
         }
         let label = if let List::Edition(label, _) = list { label.as_str() } else { "" };
-        let layout = match tables::Layout::split(&self.text) {
+        let layout = match tables::Layout::split(&self.source_field) {
             Ok((_, layout)) => layout,
             Err(error) => {
                 tracing::error!(?list, %file, %error, "failed to read the layout of a published table; refusing its codes");
@@ -331,7 +338,7 @@ impl Source {
             }
         };
         let loaded = match read(vault, file) {
-            Ok(bytes) => decoding::load_codes(bytes, *checks, label, layout),
+            Ok(bytes) => decoding::load_codes(bytes, *code_kind, label, layout),
             Err(error) => Err(std::io::Error::other(error).into()),
         };
         match loaded {
@@ -374,7 +381,7 @@ fn with_taxonomies(mut tables: Tables, labels: &LabelTables, missing: &[Hash]) -
 fn sources(ledger: &LedgerState, member: &str) -> Result<Vec<Source>, NodeError> {
     let mut sources: Vec<Source> = Vec::new();
     for name in Tables::PUBLISHED {
-        let Some(checks) = tables::List::of(TableKind::Codes, name) else { continue };
+        let Some(code_kind) = tables::List::of(TableKind::Codes, name) else { continue };
         let own_versions = versions(ledger, member, name)?;
         let versions =
             if own_versions.is_empty() { versions(ledger, COMMON, name)? } else { own_versions };
@@ -386,7 +393,7 @@ fn sources(ledger: &LedgerState, member: &str) -> Result<Vec<Source>, NodeError>
             };
             // For each effective date, the newest version comes first and takes precedence.
             if !sources.iter().any(|it| it.list == list) {
-                sources.push(Source::new(list, checks, version));
+                sources.push(Source::new(list, code_kind, version));
             }
         }
     }

@@ -15,16 +15,17 @@ use crate::node::{
     services::exchange::{AgreementView, Exchange},
 };
 
-/// Discloses the operator's legal name, and each identifier that matches one of `entries`. Omits
-/// the fields that the member may not use now.
+/// Discloses the operator's legal name, and each identifier that matches one of `list_entries`.
+/// These are the entries of the checked list of operators that the proof covers. Omits the fields
+/// that the member may not use now.
 pub(super) fn holder(
     exchange: &Exchange,
-    agreed: &AgreementView,
+    agreements: &AgreementView,
     record: &RecordRef,
-    entries: &[String],
+    list_entries: &[String],
 ) -> Result<Option<Disclosure>, NodeError> {
-    let Some(version) = agreed.version(record)? else { return Ok(None) };
-    let basis = exchange.basis(agreed, (record.record_type, &version), None)?;
+    let Some(version) = agreements.version(record)? else { return Ok(None) };
+    let basis = exchange.basis(agreements, (record.record_type, &version), None)?;
     let Some((basis, copy)) = basis.zip(exchange.copy_of(&version)?) else { return Ok(None) };
     let document: Value = serde_json::from_str(&copy.text).map_err(|it| internal(&it.into()))?;
     let visible = basis.visible(&document, &copy.withheld);
@@ -35,7 +36,8 @@ pub(super) fn holder(
             continue;
         };
         let identifier = PublicIdentifier { scheme: scheme.into(), value: value.into() };
-        if entries.iter().any(|entry| spelt(entry, &identifier).is_some()) {
+        // `spelt` returns `Some` if the entry is a spelling of this identifier.
+        if list_entries.iter().any(|entry| spelt(entry, &identifier).is_some()) {
             pointers.extend(["scheme", "value"].map(|it| format!("/identifiers/{index}/{it}")));
         }
     }

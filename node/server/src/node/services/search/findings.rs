@@ -1,7 +1,7 @@
 //! A projection of the control results with an irregularity: the member's own, and those that
-//! partners share for alerts. The public facts on the ledger show which results have one, so only
-//! their documents are read. If a partner corrects or withdraws a result, the projection also keeps
-//! the earlier findings.
+//! partners share for alerts. The public facts on the ledger show which results have an
+//! irregularity, so only the documents of those results are read. If a partner corrects or
+//! withdraws a result, the projection also keeps the earlier findings.
 
 use std::sync::Arc;
 
@@ -33,15 +33,15 @@ impl Tracker for Alerts {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &AgreementView,
+        agreements: &AgreementView,
         records @ (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
-        let mut schedule = self.0.reconsider(exchange, agreed, records)?;
+        let mut schedule = self.0.reconsider(exchange, agreements, records)?;
         for (index, newest) in versions.iter().enumerate() {
             if newest.number > 1 && newest.member != exchange.member {
-                let (revision, ends_ms) = revision(exchange, agreed, newest)?.unzip();
+                let (revision, retention_end_ms) = revision(exchange, agreements, newest)?.unzip();
                 self.0.revise((newest.member.clone(), newest.id), revision);
-                schedule.extend(ends_ms.flatten().map(|it| (index, Recheck::At(it))));
+                schedule.extend(retention_end_ms.flatten().map(|it| (index, Recheck::At(it))));
             }
         }
         Ok(schedule)
@@ -57,7 +57,7 @@ pub(super) fn has_finding(version: &Version<Facts>) -> bool {
 /// retention periods.
 fn revision(
     exchange: &Exchange,
-    agreed: &AgreementView,
+    agreements: &AgreementView,
     newest: &Version<Facts>,
 ) -> Result<Option<(Revision, Option<u64>)>, NodeError> {
     let from_ms = wall_clock_ms().saturating_sub(ANNOUNCED_MS);
@@ -65,19 +65,19 @@ fn revision(
     let mut retention_ends = Vec::new();
     let mut was_shared = false;
     let mut replaced_ms = newest.recorded_ms;
-    let mut versions = agreed.ledger.earlier(Findings::TYPE, newest);
+    let mut versions = agreements.ledger.earlier(Findings::TYPE, newest);
     while replaced_ms >= from_ms
         && let Some(version) = versions.next().transpose()?
     {
         if has_finding(&version) {
-            let alert_document = exchange.alert_document(agreed, &version, newest)?;
+            let alert_document = exchange.alert_document(agreements, &version, newest)?;
             let document = alert_document.as_ref().map_or(&Value::Null, |it| &it.document);
             if let Some(mut finding) = Finding::read(&version, document) {
                 finding.hides_firms |= alert_document.as_ref().is_some_and(|it| it.hides_operators);
                 earlier.push((Arc::new(finding), replaced_ms));
             }
             retention_ends.extend(alert_document.and_then(|it| it.ends_ms));
-            was_shared = was_shared || exchange.former_alert_basis(agreed, &version).is_some();
+            was_shared = was_shared || exchange.former_alert_basis(agreements, &version).is_some();
         }
         replaced_ms = version.recorded_ms;
     }
@@ -86,13 +86,13 @@ fn revision(
     };
     earlier.reverse();
     let first_version =
-        agreed.ledger.version_by_number(&RecordKey::of(newest).with(Findings::TYPE), 1)?;
+        agreements.ledger.version_by_number(&RecordKey::of(newest).with(Findings::TYPE), 1)?;
     let revision = Revision {
         newest: Arc::new(facts),
         withdrawn: newest.withdrawn,
-        is_shared: Findings::basis(exchange, agreed, newest)?.is_some(),
+        is_shared: Findings::basis(exchange, agreements, newest)?.is_some(),
         was_shared,
-        first_ms: first_version.map_or(0, |it| it.0.recorded_ms),
+        first_ms: first_version.map_or(0, |(version, _)| version.recorded_ms),
         earlier,
     };
     Ok(Some((revision, retention_ends.into_iter().min())))
@@ -102,16 +102,18 @@ fn revision(
 /// there are none.
 pub(super) fn document(
     exchange: &Exchange,
-    agreed: &AgreementView,
+    agreements: &AgreementView,
     finding: &Finding,
 ) -> Result<Value, NodeError> {
     let (owner, id) = finding.key.clone();
     let record = RecordKey { owner, id }.with(Findings::TYPE);
-    let versions =
-        agreed.ledger.version_by_number(&record, finding.version)?.zip(agreed.version(&record)?);
+    let versions = agreements
+        .ledger
+        .version_by_number(&record, finding.version)?
+        .zip(agreements.version(&record)?);
     let Some(((version, _), newest)) = versions else { return Ok(Value::Null) };
     Ok(exchange
-        .alert_document(agreed, &version, &newest)?
+        .alert_document(agreements, &version, &newest)?
         .map(|it| it.document)
         .unwrap_or_default())
 }
@@ -125,10 +127,10 @@ impl Projection for Findings {
 
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a AgreementView,
+        agreements: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        if has_finding(version) { exchange.alert_basis(agreed, version) } else { Ok(None) }
+        if has_finding(version) { exchange.alert_basis(agreements, version) } else { Ok(None) }
     }
 
     fn read(version: &Version<Facts>, document: &Value, _: Basis<'_>) -> Option<Finding> {

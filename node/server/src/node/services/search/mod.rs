@@ -77,14 +77,14 @@ impl Indexes {
             findings,
             register: LiveRegister::default(),
         });
-        owner::spawn_task("indexes", indexes.clone().follow());
-        owner::spawn_task("counters", indexes.clone().follow_controls());
+        owner::spawn_task("indexes", indexes.clone().keep_names_and_register_current());
+        owner::spawn_task("counters", indexes.clone().keep_controls_current());
         indexes
     }
 
     /// Keeps the findings and the control counters current. This is a separate task, so that the
     /// name index does not wait for a pass over millions of control results.
-    async fn follow_controls(self: Arc<Self>) {
+    async fn keep_controls_current(self: Arc<Self>) {
         loop {
             sleep(UPDATE_INTERVAL).await;
             if self.findings.is_in_use().await
@@ -102,7 +102,7 @@ impl Indexes {
         }
     }
 
-    async fn follow(self: Arc<Self>) {
+    async fn keep_names_and_register_current(self: Arc<Self>) {
         loop {
             sleep(UPDATE_INTERVAL).await;
             if self.exchange.is_ready().await
@@ -127,7 +127,9 @@ impl Indexes {
         lookup_key: &[u8; 32],
     ) -> Result<Arc<precinto_register::Links>, NodeError> {
         let register = self.register.current(&self.exchange).await?;
-        let tag = |scheme, it: &str| precinto_protocol::aeo::lookup_tag(lookup_key, scheme, it);
+        let tag = |scheme, identifier: &str| {
+            precinto_protocol::aeo::lookup_tag(lookup_key, scheme, identifier)
+        };
         Ok(register.links(&self.exchange.member, &tag))
     }
 
@@ -136,6 +138,8 @@ impl Indexes {
         self.exchange.loading.error(index, codes::INDEX_INCOMPLETE, &message)
     }
 
+    /// Runs `read` on a blocking thread, with the newest state of the sharing agreements. Fails if
+    /// the node has not caught up with the ledger.
     async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Exchange, &AgreementView) -> Result<T, NodeError> + Send + 'static,
@@ -167,10 +171,10 @@ impl SearchPort for Indexes {
         })
     }
 
-    fn names(&self, within: Duration) -> PortFuture<'_, IndexGuard<NameIndex>> {
+    fn names(&self, max_wait: Duration) -> PortFuture<'_, IndexGuard<NameIndex>> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            let names = timeout(within, self.names.current()).await;
+            let names = timeout(max_wait, self.names.current()).await;
             let names = names.map_err(|_| {
                 self.still_loading_error(NameIndex::NAME, "the names of operators")
             })??;
@@ -178,19 +182,19 @@ impl SearchPort for Indexes {
         })
     }
 
-    fn findings(&self, within: Duration) -> PortFuture<'_, IndexGuard<Findings>> {
+    fn findings(&self, max_wait: Duration) -> PortFuture<'_, IndexGuard<Findings>> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            let found = timeout(within, self.findings.current()).await;
-            let found =
-                found.map_err(|_| self.still_loading_error(Findings::NAME, "the findings"))??;
-            Ok(Box::new(OwnedRwLockReadGuard::map(found, |it| &*it.0)) as IndexGuard<Findings>)
+            let alerts = timeout(max_wait, self.findings.current()).await;
+            let alerts =
+                alerts.map_err(|_| self.still_loading_error(Findings::NAME, "the findings"))??;
+            Ok(Box::new(OwnedRwLockReadGuard::map(alerts, |it| &*it.0)) as IndexGuard<Findings>)
         })
     }
 
     fn alert_documents(&self, requested: Vec<Arc<Finding>>) -> PortFuture<'_, Vec<Value>> {
-        Box::pin(self.read(move |exchange, agreed| {
-            requested.iter().map(|it| findings::document(exchange, agreed, it)).collect()
+        Box::pin(self.read(move |exchange, agreements| {
+            requested.iter().map(|it| findings::document(exchange, agreements, it)).collect()
         }))
     }
 
@@ -202,14 +206,14 @@ impl SearchPort for Indexes {
     }
 
     fn without_alerts(&self) -> PortFuture<'_, Vec<MemberId>> {
-        Box::pin(self.read(|exchange, agreed| Ok(exchange.without_alerts(agreed))))
+        Box::pin(self.read(|exchange, agreements| Ok(exchange.without_alerts(agreements))))
     }
 
     fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let (index, is_current) = self.names.latest().await?;
-            let find = move |exchange: &Exchange, agreed: &AgreementView| {
+            let find = move |exchange: &Exchange, agreements: &AgreementView| {
                 let query = NameQuery::new(&text);
                 let mut matches = NameMatches { indexing: !is_current, ..NameMatches::default() };
                 for (examined, (details, grade)) in index.find(&query).enumerate() {
@@ -223,7 +227,8 @@ impl SearchPort for Indexes {
                     // Check the record itself, because the index may not yet reflect a withdrawal
                     // or a changed agreement.
                     let key = RecordKey { owner: details.member.clone(), id: details.id };
-                    let Some((number, document)) = usable_document(exchange, agreed, &key)? else {
+                    let Some((number, document)) = usable_document(exchange, agreements, &key)?
+                    else {
                         continue;
                     };
                     match query.grade_document(&document) {
@@ -260,12 +265,12 @@ impl SearchPort for Indexes {
         &self,
         entries_by_record: BTreeMap<(MemberId, RecordId), Vec<String>>,
     ) -> PortFuture<'_, BTreeMap<(MemberId, RecordId), Disclosure>> {
-        Box::pin(self.read(move |exchange, agreed| {
+        Box::pin(self.read(move |exchange, agreements| {
             let mut disclosures = BTreeMap::new();
             for ((owner, id), entries) in entries_by_record {
                 let record = RecordKey { owner: owner.clone(), id }.with(RecordType::Aeo);
                 disclosures.extend(
-                    disclosing::holder(exchange, agreed, &record, &entries)?
+                    disclosing::holder(exchange, agreements, &record, &entries)?
                         .map(|it| ((owner, id), it)),
                 );
             }
@@ -277,11 +282,11 @@ impl SearchPort for Indexes {
         &self,
         authorizations: Vec<(MemberId, String)>,
     ) -> PortFuture<'_, Vec<OperatorDetails>> {
-        Box::pin(self.read(move |exchange, agreed| {
-            let found = authorizations
+        Box::pin(self.read(move |exchange, agreements| {
+            let lookups = authorizations
                 .iter()
-                .map(|(member, number)| details(exchange, agreed, member, number));
-            found.filter_map(Result::transpose).collect()
+                .map(|(member, number)| details(exchange, agreements, member, number));
+            lookups.filter_map(Result::transpose).collect()
         }))
     }
 }
@@ -290,12 +295,12 @@ impl SearchPort for Indexes {
 /// the fields that the member may use now.
 fn usable_document(
     exchange: &Exchange,
-    agreed: &AgreementView,
+    agreements: &AgreementView,
     key: &RecordKey,
 ) -> Result<Option<(String, Value)>, NodeError> {
-    let version = agreed.ledger.version(&key.clone().with(RecordType::Aeo))?;
+    let version = agreements.ledger.version(&key.clone().with(RecordType::Aeo))?;
     let Some(version) = version else { return Ok(None) };
-    let Some(basis) = NameIndex::basis(exchange, agreed, &version)? else { return Ok(None) };
+    let Some(basis) = NameIndex::basis(exchange, agreements, &version)? else { return Ok(None) };
     let (Some(mut entry), Facts::Details(facts)) = (exchange.copy_of(&version)?, version.facts)
     else {
         return Ok(None);
@@ -309,7 +314,7 @@ fn usable_document(
 /// depend on the name index.
 fn details(
     exchange: &Exchange,
-    agreed: &AgreementView,
+    agreements: &AgreementView,
     member: &str,
     number: &str,
 ) -> Result<Option<OperatorDetails>, NodeError> {
@@ -326,15 +331,15 @@ fn details(
         limit: MAX_CANDIDATES,
         oldest_first: false,
     };
-    let mut previous = None;
+    let mut previous_record_id = None;
     for commitment in exchange.vault.find(&search).map_err(vault_error)?.commitments {
         let Some(entry) = exchange.readable(&commitment)? else { continue };
-        if previous.replace(entry.id) == Some(entry.id) {
+        if previous_record_id.replace(entry.id) == Some(entry.id) {
             continue;
         }
         let key = RecordKey { owner: member.into(), id: entry.id };
-        if let Some((number, document)) =
-            usable_document(exchange, agreed, &key)?.filter(|it| it.0 == number)
+        if let Some((number, document)) = usable_document(exchange, agreements, &key)?
+            .filter(|(stored_number, _)| stored_number == number)
             && let Some(details) = OperatorDetails::read(member, &number, key.id, &document)
         {
             return Ok(Some(details));

@@ -1,4 +1,4 @@
-//! The index of operators' names, as a projection of the usable `aeo` records.
+//! The index of operators' names, as a projection of the `aeo` records that the member may use.
 
 use precinto_protocol::records::Version;
 use precinto_records::{Facts, RecordType};
@@ -12,6 +12,7 @@ impl Projection for NameIndex {
     const TYPE: RecordType = RecordType::Aeo;
 
     type Read = Value;
+    /// The slots that the record occupies in the index.
     type Item = Vec<u32>;
 
     fn read(_: &Version<Facts>, document: &Value, _: Basis<'_>) -> Value {

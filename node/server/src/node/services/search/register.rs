@@ -42,11 +42,19 @@ pub(super) struct Follower {
     register: Register,
     /// The next event to apply to the register; `None` before the first request.
     next_event: Option<Position>,
-    /// While the register is loading: the index into [`KEY_PREFIXES`], and the last key that was
-    /// read.
-    loading: Option<(usize, Option<Vec<u8>>)>,
+    /// The point at which loading continues; `None` unless the register is loading.
+    loading: Option<LoadCursor>,
     /// Number of state keys loaded so far.
-    loaded: u64,
+    loaded_key_count: u64,
+}
+
+/// A position in the scan of the ledger's state.
+#[derive(Clone, Default)]
+struct LoadCursor {
+    /// Index into [`KEY_PREFIXES`].
+    prefix_index: usize,
+    /// The last state key that was read under that prefix.
+    last_key: Option<Vec<u8>>,
 }
 
 impl LiveRegister {
@@ -103,14 +111,16 @@ impl Follower {
             let count = |prefix| {
                 StateKey::new(contract).component(prefix).map(|it| exchange.count_keys(&it))
             };
-            progress =
-                Some((self.loaded, KEY_PREFIXES.into_iter().map(count).sum::<Result<_, _>>()?));
+            progress = Some((
+                self.loaded_key_count,
+                KEY_PREFIXES.into_iter().map(count).sum::<Result<_, _>>()?,
+            ));
         }
         exchange.loading.set(REGISTER, progress);
         Ok(())
     }
 
-    /// Does a bounded part of the outstanding work.
+    /// Loads one page of the state. After loading has finished, applies one batch of events.
     fn step(&mut self, state: &LedgerState) -> anyhow::Result<()> {
         let view = state.view();
         let (height, time_ms) =
@@ -123,7 +133,7 @@ impl Follower {
             _ => {
                 *self = Follower {
                     next_event: Some(end),
-                    loading: Some((0, None)),
+                    loading: Some(LoadCursor::default()),
                     ..Follower::default()
                 };
                 end
@@ -136,7 +146,7 @@ impl Follower {
             return Ok(());
         };
         if let Some(position) = self.loading.clone() {
-            return self.load(view, contract, position);
+            return self.load_page(view, contract, position);
         }
         let events = view.events(next, STEP_SIZE)?;
         for stored in &events {
@@ -149,7 +159,7 @@ impl Follower {
             } else if event.topic.starts_with("aeo.mra-") {
                 self.register.set_mra(cbor::decode(&event.payload)?);
             } else if let Ok(Transition { authorization, .. }) = cbor::decode(&event.payload) {
-                self.read_history(view, contract, &authorization)?;
+                self.load_history(view, contract, &authorization)?;
             }
         }
         self.next_event = Some(match events.get(STEP_SIZE - 1) {
@@ -164,30 +174,31 @@ impl Follower {
 
     /// Reads a page of the state. Entries that change during loading are read again from the
     /// events.
-    fn load(
+    fn load_page(
         &mut self,
         view: &LedgerView,
         contract: u32,
-        (prefix_index, after): (usize, Option<Vec<u8>>),
+        LoadCursor { prefix_index, last_key }: LoadCursor,
     ) -> anyhow::Result<()> {
         let prefix = StateKey::new(contract).component(KEY_PREFIXES[prefix_index])?;
-        let page = view.state_scan(prefix.as_bytes(), after.as_deref(), STEP_SIZE)?;
+        let page = view.state_scan(prefix.as_bytes(), last_key.as_deref(), STEP_SIZE)?;
         for (_, value) in &page {
             match KEY_PREFIXES[prefix_index] {
                 ALIAS => self.register.set_alias(cbor::decode(value)?),
                 MRA => self.register.set_mra(cbor::decode(value)?),
-                _ => self.read_history(view, contract, &cbor::decode(value)?)?,
+                _ => self.load_history(view, contract, &cbor::decode(value)?)?,
             }
         }
-        self.loaded += page.len() as u64;
+        self.loaded_key_count += page.len() as u64;
         self.loading = match page.into_iter().nth(STEP_SIZE - 1) {
-            Some((last, _)) => Some((prefix_index, Some(last))),
-            None => (prefix_index + 1 < KEY_PREFIXES.len()).then_some((prefix_index + 1, None)),
+            Some((last, _)) => Some(LoadCursor { prefix_index, last_key: Some(last) }),
+            None => (prefix_index + 1 < KEY_PREFIXES.len())
+                .then_some(LoadCursor { prefix_index: prefix_index + 1, last_key: None }),
         };
         Ok(())
     }
 
-    fn read_history(
+    fn load_history(
         &mut self,
         view: &LedgerView,
         contract: u32,

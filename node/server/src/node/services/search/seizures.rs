@@ -60,11 +60,11 @@ impl Projection for Seizures {
 
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a AgreementView,
+        agreements: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
         if has_finding(version) {
-            exchange.basis(agreed, (Self::TYPE, version), None)
+            exchange.basis(agreements, (Self::TYPE, version), None)
         } else {
             Ok(None)
         }
@@ -78,29 +78,30 @@ impl Projection for Seizures {
         let code = |text: Option<&str>| text.filter(|it| it.len() <= MAX_CODE_BYTES).map(Box::from);
         let country = |field: &str| code(document["route"][field].as_str());
         let mut amounts = BTreeMap::<Key, u128>::new();
-        for it in seizures {
-            let goods = [Some(it.irregularity), it.drug, Some(it.unit)].map(code);
+        for seizure in seizures {
+            let goods = [Some(seizure.irregularity), seizure.drug, Some(seizure.unit)].map(code);
             let route = Key::Route(goods.clone(), country("departure"), country("destination"));
-            for key in [route, Key::Concealment(goods, code(it.concealment))] {
-                *amounts.entry(key).or_default() += it.amount.0;
+            for key in [route, Key::Concealment(goods, code(seizure.concealment))] {
+                *amounts.entry(key).or_default() += seizure.amount.0;
             }
         }
         (facts.month, amounts.into_iter().collect())
     }
 
-    fn include(&mut self, version: &Version<Facts>, item: Self::Item) -> Self::Item {
-        let totals = self.0.entry((version.member.clone(), item.0)).or_default();
-        for (key, amount) in &item.1 {
+    fn include(&mut self, version: &Version<Facts>, (month, amounts): Self::Item) -> Self::Item {
+        let totals = self.0.entry((version.member.clone(), month)).or_default();
+        for (key, amount) in &amounts {
             let tally = totals.entry(key.clone()).or_default();
             tally.amount = tally.amount.wrapping_add(*amount);
             tally.count += 1;
         }
-        item
+        (month, amounts)
     }
 
     fn exclude(&mut self, owner: &str, (month, amounts): Self::Item) {
         let totals = self.0.entry((owner.into(), month)).or_default();
         for (key, amount) in amounts {
+            // Put the total back only if other results still contribute to it.
             if let Some(Tally { amount: total, count: count @ 2.. }) = totals.remove(&key) {
                 totals.insert(key, Tally { amount: total.wrapping_sub(amount), count: count - 1 });
             }
@@ -113,7 +114,7 @@ impl Seizures {
     pub(super) fn add_to(&self, summary: &mut ControlSummary, scope: &SummaryScope) {
         let mut totals = BTreeMap::<&Key, Tally>::new();
         let months = self.0.iter().filter(|((member, month), _)| scope.has(member, *month));
-        for (key, Tally { amount, count }) in months.flat_map(|it| it.1) {
+        for (key, Tally { amount, count }) in months.flat_map(|(_, month_totals)| month_totals) {
             let total = totals.entry(key).or_default();
             total.amount = total.amount.saturating_add(*amount);
             total.count += count;

@@ -1,4 +1,4 @@
-//! Counters of the usable control results.
+//! Counters of the control results that the member may use.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +21,7 @@ use crate::node::services::{
 
 /// Histogram buckets for the delay between a control and the entry of its result. Each value is an
 /// upper bound in whole days. The last bucket has no bound.
-const DELAYS: [Option<u8>; 5] = [Some(0), Some(1), Some(7), Some(30), None];
+const DELAY_BOUNDS_DAYS: [Option<u8>; 5] = [Some(0), Some(1), Some(7), Some(30), None];
 
 /// The possible outcomes of a control, in the order in which a summary lists them.
 const FINDINGS: [Finding; 4] =
@@ -39,7 +39,7 @@ pub(in crate::node) enum Key {
     Category(Category),
     Chapter(u8),
     Origin([u8; 2]),
-    /// Index into [`DELAYS`].
+    /// Index into [`DELAY_BOUNDS_DAYS`].
     Delay(u8),
 }
 
@@ -66,10 +66,10 @@ impl Projection for Counters {
 
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a AgreementView,
+        agreements: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        exchange.rate_basis(agreed, version, None)
+        exchange.rate_basis(agreements, version, None)
     }
 
     fn read(version: &Version<Facts>, document: &Value, basis: Basis<'_>) -> Self::Item {
@@ -96,6 +96,7 @@ impl Projection for Counters {
         let is_irregular = is_irregular(&keys);
         let counters = self.0.entry(owner.into()).or_default();
         for key in with_month(&keys) {
+            // Put the counter back only if it still counts other results.
             if let Some(Tally { count: count @ 2.., findings }) = counters.remove(&key) {
                 let findings = findings - u64::from(is_irregular);
                 counters.insert(key, Tally { count: count - 1, findings });
@@ -104,6 +105,7 @@ impl Projection for Counters {
     }
 }
 
+/// Pairs each key of a control result with the result's month, which the first key holds.
 fn with_month(keys: &[Key]) -> impl Iterator<Item = (Month, Key)> {
     let month = match keys.first() {
         Some(Key::Row(month, ..) | Key::LeftOut(month)) => *month,
@@ -138,7 +140,8 @@ fn keys(facts: &ControlFacts, document: &Value) -> BTreeSet<Key> {
     let time = |name: &str| parse_time(document[name].as_str()?);
     if let Some((controlled_ms, entered_ms)) = time("controlled").zip(time("entered")) {
         let days = entered_ms.saturating_sub(controlled_ms) / DAY_MS;
-        let exceeded_bounds = DELAYS.iter().flatten().filter(|bound| days > u64::from(**bound));
+        let exceeded_bounds =
+            DELAY_BOUNDS_DAYS.iter().flatten().filter(|bound| days > u64::from(**bound));
         keys.insert(Key::Delay(exceeded_bounds.count() as u8));
     }
     keys
@@ -147,7 +150,7 @@ fn keys(facts: &ControlFacts, document: &Value) -> BTreeSet<Key> {
 impl Counters {
     /// Returns the counts for the members and months in `scope`.
     pub(super) fn summary(&self, scope: &SummaryScope) -> ControlSummary {
-        let delays = DELAYS.map(|days| DelayCount { days, count: 0 }).into();
+        let delays = DELAY_BOUNDS_DAYS.map(|days| DelayCount { days, count: 0 }).into();
         let mut summary = ControlSummary { delays, ..ControlSummary::default() };
         let mut totals: BTreeMap<Key, Tally> = BTreeMap::new();
         for (member, counters) in &self.0 {
@@ -186,7 +189,7 @@ impl Counters {
                     let country = String::from_utf8_lossy(&code).into_owned();
                     summary.origins.push(OriginCount { country, count, findings });
                 }
-                Key::Delay(range) => summary.delays[usize::from(range)].count = count,
+                Key::Delay(bucket) => summary.delays[usize::from(bucket)].count = count,
             }
         }
         summary

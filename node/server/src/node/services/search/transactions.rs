@@ -83,6 +83,7 @@ fn events_of(
         let stored = view.events(Position { height: block.height, index }, 1)?.pop();
         Ok(cbor::decode(&stored.context("an event of a block is missing")?.bytes)?)
     };
+    // Find the item's first event by binary search.
     let mut low = 0;
     let mut high = block.events;
     while low < high {
