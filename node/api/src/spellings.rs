@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{codes, error::ApiError, json_file};
 
-/// A decision as the file holds it.
+/// An officer's decision on a spelling, as the file stores it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Stored {
     #[serde(flatten)]
@@ -48,11 +48,11 @@ impl Spellings {
         Spellings { directory, change_lock: Mutex::default() }
     }
 
-    /// Returns the decisions that still hold.
+    /// Returns the decisions that are not outdated.
     pub(crate) fn read(&self, checker: &Checker<'_>) -> Result<Decisions, ApiError> {
         let mut current = None;
-        let write_result = self.change(checker, |it| {
-            current = Some(it.clone());
+        let write_result = self.change(checker, |decisions| {
+            current = Some(decisions.clone());
             Ok(())
         });
         // A failed write, as on a full disk, is ignored. It only delays the deletion of outdated
@@ -60,8 +60,8 @@ impl Spellings {
         current.map_or_else(|| write_result.map(|()| Decisions::new()), Ok)
     }
 
-    /// Applies `change` to the decisions that still hold, and returns its result once they are on
-    /// disk.
+    /// Applies `change` to the decisions that are not outdated, writes them to disk, and returns
+    /// the result of `change`.
     pub(crate) fn change<T>(
         &self,
         checker: &Checker<'_>,

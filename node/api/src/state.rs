@@ -93,11 +93,14 @@ pub(crate) struct Shared {
     pub(crate) sso: Option<Sso>,
     pub(crate) webhooks: Webhooks,
     pub(crate) feed: Arc<StateFeed>,
+    /// The private reasons for this member's decisions to withhold benefits.
     pub(crate) grounds: Arc<Grounds>,
+    /// Extends each withholding of benefits to the other operators of the same firm.
     pub(crate) extender: Arc<Extender>,
     pub(crate) watching: WatchLists,
     pub(crate) spellings: Spellings,
     pub(crate) mappings: Mappings,
+    /// The idempotency keys of recent requests.
     pub(crate) keys: Arc<Keys>,
     pub(crate) trail: Trail,
     pub(crate) files_read: FilesRead,
@@ -109,10 +112,13 @@ pub(crate) struct Shared {
     pub(crate) metrics: HttpMetrics,
     pub(crate) metrics_open_on_loopback: bool,
     pub(crate) requests: Semaphore,
+    /// Refuses requests while the node is overloaded.
     pub(crate) shedder: Shedder,
     pub(crate) anonymous_requests: Arc<Semaphore>,
     pub(crate) event_streams: Arc<Semaphore>,
+    /// Limits the number of concurrent import previews.
     pub(crate) previews: Arc<Semaphore>,
+    /// Limits the number of concurrent checks of operator lists and declarations.
     pub(crate) checks: Semaphore,
 }
 

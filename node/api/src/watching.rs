@@ -41,13 +41,13 @@ pub(crate) struct Watch {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) findings: BTreeMap<String, u64>,
     /// The recording times of the findings that the account was shown, keyed by `member/id`. The
-    /// account is notified when such a finding is cleared or withdrawn, even if the node can no
-    /// longer read the finding.
+    /// account is notified when one of these findings is cleared or withdrawn, even if the node can
+    /// no longer read the finding.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) told: BTreeMap<String, u64>,
     /// The recording times of partners' withholding decisions that the account has dismissed, keyed
-    /// by `party/operator`. `seen_ms` does not apply here, or a client that does not display
-    /// withholdings could dismiss them unseen.
+    /// by `party/operator`. `seen_ms` does not apply here. Otherwise a client that does not display
+    /// withholdings could dismiss them before the user has seen them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) withholdings: BTreeMap<String, u64>,
 }
@@ -67,7 +67,9 @@ impl WatchLists {
     /// Returns an account's watch list.
     pub(crate) fn read(&self, account: &str) -> Result<Watch, ApiError> {
         let path = self.path(account);
-        Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
+        Ok(json_file::read(&path)
+            .map_err(|error| json_file::failure(&path, &error))?
+            .unwrap_or_default())
     }
 
     /// Applies `change` to an account's watch list, and returns the list once it is on disk.
@@ -85,7 +87,7 @@ impl WatchLists {
             let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
             created
                 .and_then(|()| json_file::write(&path, &watch))
-                .map_err(|it| json_file::failure(&path, &it))?;
+                .map_err(|error| json_file::failure(&path, &error))?;
         }
         Ok(watch)
     }

@@ -12,7 +12,7 @@ pub const MAX_QUEUED: usize = 100_000;
 /// control results.
 #[derive(Default, Debug)]
 pub struct FetchQueue {
-    wanted: BTreeSet<VersionRef>,
+    queued: BTreeSet<VersionRef>,
     /// Records to request again later, at most [`MAX_QUEUED`]. No node of the owner had them, but
     /// the owner may be recovering them.
     postponed: BTreeSet<VersionRef>,
@@ -28,9 +28,9 @@ impl FetchQueue {
     pub fn add(&mut self, missing: Vec<VersionRef>, height: u64) {
         self.height = height.max(self.height);
         for record in missing {
-            self.wanted.insert(record);
-            if self.wanted.len() > MAX_QUEUED {
-                let dropped = self.wanted.pop_last();
+            self.queued.insert(record);
+            if self.queued.len() > MAX_QUEUED {
+                let dropped = self.queued.pop_last();
                 self.first_dropped = self.first_dropped.into_iter().chain(dropped).min();
             }
         }
@@ -40,7 +40,7 @@ impl FetchQueue {
     /// contains them all. Without the height, an owner that is behind would reply that the records
     /// do not exist, and they would not be requested again.
     pub fn next_request(&self, acks: Vec<DeliveryAck>) -> FetchRequest {
-        let records = self.wanted.iter().take(MAX_REQUESTED).copied().collect();
+        let records = self.queued.iter().take(MAX_REQUESTED).copied().collect();
         FetchRequest { records, receipts: acks, height: self.height }
     }
 
@@ -62,16 +62,16 @@ impl FetchQueue {
     /// with the dropped records.
     pub fn done(&mut self, records: &[VersionRef]) -> bool {
         for record in records {
-            self.wanted.remove(record);
+            self.queued.remove(record);
             self.postponed.remove(record);
         }
-        self.wanted.is_empty() && self.first_dropped.is_some()
+        self.queued.is_empty() && self.first_dropped.is_some()
     }
 
     /// Once the queue is empty, returns the first record that was dropped. The caller refills the
     /// queue from the ledger, starting at that record.
     pub fn take_refill_start(&mut self) -> Option<VersionRef> {
-        self.first_dropped.take_if(|_| self.wanted.is_empty())
+        self.first_dropped.take_if(|_| self.queued.is_empty())
     }
 }
 
@@ -81,7 +81,7 @@ mod tests {
 
     use super::*;
 
-    fn wanted(number: usize) -> VersionRef {
+    fn record(number: usize) -> VersionRef {
         let id = RecordId((number as u128).to_be_bytes());
         VersionRef { record_type: RecordType::ControlResult, id, commitment: Hash::ZERO }
     }
@@ -89,39 +89,39 @@ mod tests {
     #[test]
     fn a_queue_that_overflowed_is_refilled_once_empty() {
         let mut queue = FetchQueue::default();
-        queue.add((0..MAX_QUEUED + 2).map(wanted).collect(), 1);
-        queue.add(vec![wanted(MAX_QUEUED + 9)], 1);
+        queue.add((0..MAX_QUEUED + 2).map(record).collect(), 1);
+        queue.add(vec![record(MAX_QUEUED + 9)], 1);
         let first = queue.next_request(Vec::new()).records;
-        assert_eq!((first.len(), first[0]), (MAX_REQUESTED, wanted(0)));
+        assert_eq!((first.len(), first[0]), (MAX_REQUESTED, record(0)));
         assert!(!queue.done(&first));
         assert_eq!(queue.take_refill_start(), None);
-        assert_eq!(queue.next_request(Vec::new()).records[0], wanted(MAX_REQUESTED));
-        let rest: Vec<VersionRef> = (0..MAX_QUEUED).map(wanted).collect();
+        assert_eq!(queue.next_request(Vec::new()).records[0], record(MAX_REQUESTED));
+        let rest: Vec<VersionRef> = (0..MAX_QUEUED).map(record).collect();
         assert!(queue.done(&rest));
         assert_eq!(
             [queue.take_refill_start(), queue.take_refill_start()],
-            [Some(wanted(MAX_QUEUED)), None]
+            [Some(record(MAX_QUEUED)), None]
         );
     }
 
     #[test]
     fn operator_details_go_first_even_when_the_queue_is_full() {
         let mut queue = FetchQueue::default();
-        queue.add((0..MAX_QUEUED).map(wanted).collect(), 1);
-        let details = VersionRef { record_type: RecordType::Aeo, ..wanted(MAX_QUEUED) };
+        queue.add((0..MAX_QUEUED).map(record).collect(), 1);
+        let details = VersionRef { record_type: RecordType::Aeo, ..record(MAX_QUEUED) };
         queue.add(vec![details], 2);
-        assert_eq!(queue.next_request(Vec::new()).records[..2], [details, wanted(0)]);
+        assert_eq!(queue.next_request(Vec::new()).records[..2], [details, record(0)]);
         assert_eq!(
-            (queue.first_dropped, queue.wanted.len()),
-            (Some(wanted(MAX_QUEUED - 1)), MAX_QUEUED)
+            (queue.first_dropped, queue.queued.len()),
+            (Some(record(MAX_QUEUED - 1)), MAX_QUEUED)
         );
     }
 
     #[test]
-    fn an_owner_must_know_every_record_that_it_is_asked_for() {
+    fn a_request_carries_the_greatest_height_that_was_scanned() {
         let mut queue = FetchQueue::default();
-        queue.add(vec![wanted(1)], 7);
-        queue.add(vec![wanted(2)], 9);
+        queue.add(vec![record(1)], 7);
+        queue.add(vec![record(2)], 9);
         queue.add(Vec::new(), 8);
         assert_eq!(queue.next_request(Vec::new()).height, 9);
     }

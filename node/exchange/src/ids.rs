@@ -16,7 +16,8 @@ use crate::vault::{Cipher, hmac_with_key};
 /// from them are found through the vault's index.
 const MAX_KEYS: usize = 64;
 
-/// A note is padded with spaces to a multiple of this size, which hides its length.
+/// A note is a private text about a record. Before encryption, it is padded with spaces to a
+/// multiple of this size, which hides its length.
 const NOTE_BLOCK_BYTES: usize = 512;
 
 /// A key, ordered by the node that introduced it and then by time.
@@ -34,7 +35,7 @@ impl IdKey {
     fn digest<const N: usize>(&self, domain: &str, reference: &str) -> [u8; N] {
         let mac = hmac_with_key(&self.secret).chain_update(domain).chain_update([0]);
         let digest: [u8; 32] = mac.chain_update(reference).finalize().into_bytes().into();
-        *digest.first_chunk().expect("a digest is longer than an id")
+        *digest.first_chunk().expect("N is at most 32, the length of the digest")
     }
 
     fn note_cipher(&self) -> Cipher {
@@ -120,7 +121,7 @@ mod tests {
     #[test]
     fn nodes_agree_in_any_order_and_keep_every_earlier_id() {
         let [first, second, restored] = [(1, 9, 1), (6, 5, 2), (7, 20, 1)]
-            .map(|(node, ms, it)| IdKeys::new(node, ms, [it; 32]));
+            .map(|(node, since_ms, secret_byte)| IdKeys::new(node, since_ms, [secret_byte; 32]));
         let all = restored.merged(&second).merged(&first);
         assert_eq!(all, first.merged(&second).merged(&restored));
         assert_eq!(
@@ -143,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn ids_and_draws_are_those_of_earlier_releases() {
+    fn record_ids_and_random_control_values_match_earlier_releases() {
         let keys = IdKeys::new(1, 0, [1; 32]);
         assert_eq!(keys.ids(TYPE, "UY/1")[0].to_string(), "b0c3c40b7e7f4e8e79ef9188a83b24cc");
         assert_eq!(keys.draw("UY/1"), Some(2733273565.0 / 2_f64.powi(32)));

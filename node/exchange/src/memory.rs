@@ -19,8 +19,8 @@ type AckKey = (MemberId, RecordType, RecordId);
 #[derive(Default)]
 struct Contents {
     entries: BTreeMap<Hash, Entry>,
-    releases: BTreeMap<DeliveryKey, DeliveryEntry>,
-    receipts: BTreeMap<AckKey, DeliveryAck>,
+    deliveries: BTreeMap<DeliveryKey, DeliveryEntry>,
+    pending_acks: BTreeMap<AckKey, DeliveryAck>,
 }
 
 /// The previous value that an unsynced write replaced or deleted.
@@ -44,13 +44,13 @@ pub struct MemoryStore(Arc<Mutex<Disk>>);
 impl MemoryStore {
     /// See [`crate::Vault::put`].
     pub fn put(&self, entry: Entry) {
-        self.synced().contents.entries.insert(entry.commitment, entry);
+        self.lock_and_sync().contents.entries.insert(entry.commitment, entry);
     }
 
     /// See [`crate::Vault::holders`].
     pub fn holders(&self, record_type: RecordType, id: &RecordId) -> Vec<DeliveryEntry> {
         let disk = self.0.lock();
-        let deliveries = disk.contents.releases.values();
+        let deliveries = disk.contents.deliveries.values();
         let is_same_record =
             |it: &&DeliveryEntry| (it.record.record_type, it.record.id) == (record_type, *id);
         deliveries.filter(is_same_record).cloned().collect()
@@ -61,14 +61,16 @@ impl MemoryStore {
         let mut disk = self.0.lock();
         for undo in mem::take(&mut disk.unsynced).into_iter().rev() {
             match undo {
-                Undo::Delivery(key, delivery) => drop(disk.contents.releases.insert(key, delivery)),
-                Undo::Ack(key, ack) => drop(disk.contents.receipts.insert(key, ack)),
+                Undo::Delivery(key, delivery) => {
+                    drop(disk.contents.deliveries.insert(key, delivery))
+                }
+                Undo::Ack(key, ack) => drop(disk.contents.pending_acks.insert(key, ack)),
             }
         }
     }
 
     /// Locks the disk for a synced write, which also makes all earlier writes durable.
-    fn synced(&self) -> MutexGuard<'_, Disk> {
+    fn lock_and_sync(&self) -> MutexGuard<'_, Disk> {
         let mut disk = self.0.lock();
         disk.unsynced.clear();
         disk
@@ -85,14 +87,14 @@ impl Store for MemoryStore {
     }
 
     fn record_deliveries(&self, deliveries: &[DeliveryEntry]) -> Result<(), VaultError> {
-        let stored = &mut self.synced().contents.releases;
+        let stored = &mut self.lock_and_sync().contents.deliveries;
         for delivery in deliveries {
             let DeliveryEntry { record, member, node, .. } = delivery;
             let key = (record.record_type, record.id, member.clone(), *node);
             let previous = stored.get(&key).filter(|it| it.record == *record);
-            let answer = previous.and_then(|it| it.answer.clone());
-            let answer = answer.or_else(|| delivery.answer.clone());
-            stored.insert(key, DeliveryEntry { answer, ..delivery.clone() });
+            let ack = previous.and_then(|it| it.answer.clone());
+            let ack = ack.or_else(|| delivery.answer.clone());
+            stored.insert(key, DeliveryEntry { answer: ack, ..delivery.clone() });
         }
         Ok(())
     }
@@ -107,7 +109,7 @@ impl Store for MemoryStore {
         let mut unmatched_acks = Vec::new();
         for DeliveryAck { record, fault } in acks {
             let key = (record.record_type, record.id, member.clone(), node);
-            let stored = contents.releases.get_mut(&key).filter(|it| it.record == record);
+            let stored = contents.deliveries.get_mut(&key).filter(|it| it.record == record);
             let Some(delivery) = stored else {
                 unmatched_acks.push(DeliveryAck { record, fault });
                 continue;
@@ -125,23 +127,24 @@ impl Store for MemoryStore {
         acks: &[DeliveryAck],
         _now_ms: u64,
     ) -> Result<(), VaultError> {
-        let contents = &mut self.synced().contents;
+        let contents = &mut self.lock_and_sync().contents;
         contents.entries.extend(entries.iter().map(|it| (it.commitment, it.clone())));
         let keyed_ack = |it: &DeliveryAck| (ack_key(owner, it), it.clone());
-        contents.receipts.extend(acks.iter().map(keyed_ack));
+        contents.pending_acks.extend(acks.iter().map(keyed_ack));
         Ok(())
     }
 
     fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {
         let disk = self.0.lock();
-        let acks = disk.contents.receipts.iter().filter(|((to, ..), _)| to == owner);
+        let acks =
+            disk.contents.pending_acks.iter().filter(|((recipient, ..), _)| recipient == owner);
         Ok(acks.map(|(_, ack)| ack.clone()).take(limit).collect())
     }
 
     fn remove_acks(&self, owner: &MemberId, confirmed: &[DeliveryAck]) -> Result<(), VaultError> {
         let Disk { contents, unsynced } = &mut *self.0.lock();
         for key in confirmed.iter().map(|it| ack_key(owner, it)) {
-            if let Some(ack) = contents.receipts.remove(&key) {
+            if let Some(ack) = contents.pending_acks.remove(&key) {
                 unsynced.push(Undo::Ack(key, ack));
             }
         }

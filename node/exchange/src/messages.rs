@@ -56,8 +56,8 @@ pub struct FetchRequest {
     /// Acknowledgements of earlier deliveries, at most [`MAX_REQUESTED`].
     #[n(1)]
     pub receipts: Vec<DeliveryAck>,
-    /// The height that the requesting node has executed. The sender must not reply from an older
-    /// state, which would not contain the newest records.
+    /// The height that the requesting node has executed. The target node must not reply from an
+    /// older state, which would not contain the newest records.
     #[n(2)]
     pub height: u64,
 }
@@ -180,7 +180,7 @@ pub struct DeliveryEntry {
 impl DeliveryEntry {
     /// Whether the receiver has acknowledged that the delivery matches the notarized record.
     pub fn is_verified(&self) -> bool {
-        self.answer.as_ref().is_some_and(|answer| answer.fault.is_none())
+        self.answer.as_ref().is_some_and(|ack| ack.fault.is_none())
     }
 }
 

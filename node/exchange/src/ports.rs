@@ -72,13 +72,13 @@ pub trait Store {
     fn withheld_if_stored(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError>;
 
     /// See [`Vault::record_deliveries`].
-    fn record_deliveries(&self, releases: &[DeliveryEntry]) -> Result<(), VaultError>;
+    fn record_deliveries(&self, deliveries: &[DeliveryEntry]) -> Result<(), VaultError>;
 
     /// See [`Vault::record_acks`].
     fn record_acks(
         &self,
         node: (&MemberId, NodeId),
-        receipts: Vec<DeliveryAck>,
+        acks: Vec<DeliveryAck>,
         received_ms: u64,
     ) -> Result<Vec<DeliveryAck>, VaultError>;
 
@@ -87,7 +87,7 @@ pub trait Store {
         &self,
         owner: &MemberId,
         entries: &[Entry],
-        receipts: &[DeliveryAck],
+        acks: &[DeliveryAck],
         now_ms: u64,
     ) -> Result<(), VaultError>;
 
@@ -108,27 +108,27 @@ impl Store for Vault {
         is_stored.then(|| self.withheld(commitment)).transpose()
     }
 
-    fn record_deliveries(&self, releases: &[DeliveryEntry]) -> Result<(), VaultError> {
-        Vault::record_deliveries(self, releases)
+    fn record_deliveries(&self, deliveries: &[DeliveryEntry]) -> Result<(), VaultError> {
+        Vault::record_deliveries(self, deliveries)
     }
 
     fn record_acks(
         &self,
         node: (&MemberId, NodeId),
-        receipts: Vec<DeliveryAck>,
+        acks: Vec<DeliveryAck>,
         received_ms: u64,
     ) -> Result<Vec<DeliveryAck>, VaultError> {
-        Vault::record_acks(self, node, receipts, received_ms)
+        Vault::record_acks(self, node, acks, received_ms)
     }
 
     fn store_received(
         &self,
         owner: &MemberId,
         entries: &[Entry],
-        receipts: &[DeliveryAck],
+        acks: &[DeliveryAck],
         now_ms: u64,
     ) -> Result<(), VaultError> {
-        Vault::store_received(self, owner, entries, receipts, now_ms)
+        Vault::store_received(self, owner, entries, acks, now_ms)
     }
 
     fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {

@@ -8,8 +8,8 @@ use crate::{FetchRequest, LOST, NOT_HELD, RecordReply};
 pub struct FetchRound {
     request: FetchRequest,
     replies: Vec<RecordReply>,
-    queried: usize,
-    replied: usize,
+    nodes_queried: usize,
+    nodes_replied: usize,
 }
 
 /// The combined replies of an owner's nodes.
@@ -27,22 +27,22 @@ impl FetchRound {
     /// Starts a round in which no node has been queried yet.
     pub fn new(request: FetchRequest) -> FetchRound {
         let replies = vec![RecordReply::Nothing(NOT_HELD.into()); request.records.len()];
-        FetchRound { request, replies, queried: 0, replied: 0 }
+        FetchRound { request, replies, nodes_queried: 0, nodes_replied: 0 }
     }
 
     /// Returns the request for the next node, with only the records that are still missing.
     pub fn next_request(&self) -> FetchRequest {
-        let records = self.missing().map(|index| self.request.records[index]).collect();
+        let records = self.missing_indices().map(|index| self.request.records[index]).collect();
         FetchRequest { records, ..self.request.clone() }
     }
 
     /// Records a node's reply to the last [`next_request`](FetchRound::next_request): one item per
     /// requested record, or `None` if the node did not reply.
     pub fn add_reply(&mut self, node_replies: Option<Vec<RecordReply>>) {
-        self.queried += 1;
+        self.nodes_queried += 1;
         let Some(node_replies) = node_replies else { return };
-        self.replied += 1;
-        let missing: Vec<usize> = self.missing().collect();
+        self.nodes_replied += 1;
+        let missing: Vec<usize> = self.missing_indices().collect();
         for (index, reply) in missing.into_iter().zip(node_replies) {
             if !reply.is(NOT_HELD) {
                 self.replies[index] = reply;
@@ -52,14 +52,18 @@ impl FetchRound {
 
     /// Ends the round and returns the combined replies; `None` if no node replied.
     pub fn end(self) -> Option<RoundResult> {
-        let FetchRound { request, replies, queried, replied } = self;
-        (replied > 0).then_some(RoundResult { request, replies, all_replied: replied == queried })
+        let FetchRound { request, replies, nodes_queried, nodes_replied } = self;
+        (nodes_replied > 0).then_some(RoundResult {
+            request,
+            replies,
+            all_replied: nodes_replied == nodes_queried,
+        })
     }
 
     /// Returns the indices of the records that no node has had so far.
-    fn missing(&self) -> impl Iterator<Item = usize> {
+    fn missing_indices(&self) -> impl Iterator<Item = usize> {
         let replies = self.replies.iter().enumerate();
-        let missing = replies.filter(|(_, it)| it.is(NOT_HELD) || it.is(LOST));
+        let missing = replies.filter(|(_, reply)| reply.is(NOT_HELD) || reply.is(LOST));
         missing.map(|(index, _)| index)
     }
 }

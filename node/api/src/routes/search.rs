@@ -178,10 +178,11 @@ pub(crate) async fn search(
     let members = filters::members(&*state.node).await?;
     let read_ms = AsOf::newest(&*state.node).await?.now_ms();
     let countries: Vec<_> = state.node.members().await?.into_iter().map(|it| it.country).collect();
-    let Readings { identifiers, number, flaw, root, .. } = Readings::of(text, &countries);
+    let Readings { identifiers, number, flaw, root: cnpj_root, .. } =
+        Readings::of(text, &countries);
     let mut search = Search {
         identifiers: identifiers.concat(),
-        root,
+        cnpj_root,
         number,
         similar: Vec::new(),
         state: &state,
@@ -206,7 +207,7 @@ pub(crate) async fn search(
     }
     let shown = [&operators[..], &similar].concat();
     let changes_ms = next_change(&*state.node, &shown, read_ms).await?;
-    let (transactions, documents) = search.digests().await?;
+    let (transactions, documents) = search.find_by_digest().await?;
     let mut blocks = Vec::new();
     if let Some(height) = height.filter(|it| it <= &*state.node.heights().borrow()) {
         blocks.extend(state.node.block(height).await?.map(|_| height));
@@ -215,18 +216,19 @@ pub(crate) async fn search(
     // Record the results in the audit trail instead of the search text, which may be a name or an
     // identifier.
     let audit_params = json!({
-        "authorizations": keys.iter().map(|(a, b)| format!("{a}/{b}")).collect::<Vec<_>>(),
-        "records": records.iter().map(|it| it.1.version.id.to_string()).collect::<Vec<_>>(),
+        "authorizations": keys.iter().map(|(member, number)| format!("{member}/{number}")).collect::<Vec<_>>(),
+        "records": records.iter().map(|(_, record)| record.version.id.to_string()).collect::<Vec<_>>(),
         "transactions": transactions, "documents": documents,
     });
     let names = Names::read(&state, &caller, true, keys).await;
-    let results = shown.len() + records.len() + transactions.len() + documents.len();
-    audit.record(names.audited(audit_params), None, results + blocks.len())?;
+    let result_count = shown.len() + records.len() + transactions.len() + documents.len();
+    audit.record(names.audited(audit_params), None, result_count + blocks.len())?;
     let names = names.reported(&state, &caller).await;
     for same_type_records in records.chunk_by(|a, b| a.0 == b.0) {
-        let read: Vec<_> = same_type_records.iter().map(|it| it.1.clone()).collect();
-        report_reads(&*state.records, ReadContext::of(&caller), same_type_records[0].0, &read)
-            .await?;
+        let (record_type, _) = same_type_records[0];
+        let read_records: Vec<_> =
+            same_type_records.iter().map(|(_, record)| record.clone()).collect();
+        report_reads(&*state.records, ReadContext::of(&caller), record_type, &read_records).await?;
     }
     // Extending withholdings to linked operators needs the indexes. A search does not wait for
     // them, and uses only the recorded withholdings while they load.
@@ -253,24 +255,28 @@ pub(crate) async fn search(
 
 impl OperatorHit {
     fn new(
-        found: StandingAuthorization,
+        hit: StandingAuthorization,
         names: &Names,
         removals: &Removals,
         member: &str,
     ) -> OperatorHit {
         // A search is about the present, so every recorded removal applies.
         let latest = aeo::AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
-        let (standing, _) = removals.authorization(&found, latest);
-        let withheld = withholdings::in_force(removals, &found, &[], [], member, latest);
-        let authorization = found.authorization;
+        let (standing, _) = removals.authorization(&hit, latest);
+        let withheld = withholdings::in_force(removals, &hit, &[], [], member, latest);
+        let authorization = hit.authorization;
         let details = names.get(&authorization.member, &authorization.number);
-        let private = || details?.identifiers.first().cloned();
+        let private_identifier = || details?.identifiers.first().cloned();
         OperatorHit {
             standing,
             withheld,
             issuer_left_ms: removals.removed_ms(&authorization.member, latest.recorded_ms),
             name: details.map(|it| it.name.clone()),
-            identifier: authorization.terms.identifier.or_else(private).map(identifier_answer),
+            identifier: authorization
+                .terms
+                .identifier
+                .or_else(private_identifier)
+                .map(identifier_answer),
             member: authorization.member,
             number: authorization.number,
         }
@@ -303,11 +309,12 @@ struct Search<'a> {
     identifiers: Vec<(Scheme, String)>,
     number: Option<String>,
     /// The head office's CNPJ (Brazilian tax number), if the text can be the root of a CNPJ.
-    root: Option<String>,
+    cnpj_root: Option<String>,
     /// The authorizations with a similar name.
     similar: Vec<(MemberId, String)>,
     limit: usize,
     members: Vec<MemberId>,
+    // The search sets these flags for the fields of `SearchAnswer` that have the same names.
     more: bool,
     indexing: bool,
     unknown_identifiers: bool,
@@ -316,14 +323,14 @@ struct Search<'a> {
 impl Search<'_> {
     /// Finds authorizations by number, identifier and name.
     async fn operators(&mut self) -> Result<Vec<StandingAuthorization>, ApiError> {
-        let mut found = Vec::new();
+        let mut authorizations = Vec::new();
         if let Some(number) = &self.number {
             for member in &self.members {
-                found.extend(self.authorization(member.clone(), number.clone()).await?);
+                authorizations.extend(self.authorization(member.clone(), number.clone()).await?);
             }
         }
-        let root = self.root.clone().map(|it| (Scheme::BrCnpj, it));
-        let identifiers = self.identifiers.iter().cloned().chain(root).collect();
+        let cnpj_root = self.cnpj_root.clone().map(|it| (Scheme::BrCnpj, it));
+        let identifiers = self.identifiers.iter().cloned().chain(cnpj_root).collect();
         let (mut keys, has_names) =
             firms::authorizations(self.state, self.caller, identifiers).await?;
         if may_read(self.state, self.caller, RecordType::Aeo).await {
@@ -337,9 +344,9 @@ impl Search<'_> {
         }
         // Read one match beyond the limit, to detect that more exist.
         for (member, number) in distinct(keys, Clone::clone).into_iter().take(self.limit + 1) {
-            found.extend(self.authorization(member, number).await?);
+            authorizations.extend(self.authorization(member, number).await?);
         }
-        Ok(distinct(found, |it| key(&it.authorization)))
+        Ok(distinct(authorizations, |it| key(&it.authorization)))
     }
 
     async fn authorization(
@@ -348,32 +355,36 @@ impl Search<'_> {
         number: String,
     ) -> Result<Option<StandingAuthorization>, ApiError> {
         let query = NumberQuery { member, number, as_of: None };
-        let answer = optional(query_aeo(&*self.state.node, "number", &query, Local).await)?;
-        let mut found: Option<StandingAuthorization> = answer.and_then(|(found, _)| found);
-        date_statuses(&*self.state.node, found.iter_mut().collect(), query.as_of).await?;
-        Ok(found)
+        let answer =
+            allow_missing_contract(query_aeo(&*self.state.node, "number", &query, Local).await)?;
+        let mut authorization: Option<StandingAuthorization> =
+            answer.and_then(|(authorization, _)| authorization);
+        date_statuses(&*self.state.node, authorization.iter_mut().collect(), query.as_of).await?;
+        Ok(authorization)
     }
 
     /// Finds records by id, and control results and scans by reference and by identifier.
     async fn records(&mut self) -> Result<Vec<(RecordType, StoredRecord)>, ApiError> {
-        let mut found = Vec::new();
+        let mut records = Vec::new();
         if let Ok(id) = self.text.to_ascii_lowercase().parse::<RecordId>() {
             for record_type in NOTARIZED {
                 if !may_read(self.state, self.caller, record_type).await {
                     continue;
                 }
                 for owner in self.members.clone() {
-                    let shown = self.state.records.show(RecordRef { owner, record_type, id }, None);
-                    let shown = optional(shown.await.map_err(ApiError::from))?.flatten();
-                    found.extend(shown.map(|it| (record_type, it)));
+                    let record =
+                        self.state.records.show(RecordRef { owner, record_type, id }, None);
+                    let record =
+                        allow_missing_contract(record.await.map_err(ApiError::from))?.flatten();
+                    records.extend(record.map(|it| (record_type, it)));
                 }
             }
         }
         for searched_type in [RecordType::ControlResult, RecordType::ReferenceData] {
             if may_read(self.state, self.caller, searched_type).await {
-                let operators = self.operators_of(searched_type).await?;
+                let operators = self.operator_identifiers_for(searched_type).await?;
                 for terms in record_terms(self.text, &operators) {
-                    found.extend(
+                    records.extend(
                         self.find(searched_type, terms)
                             .await?
                             .into_iter()
@@ -382,11 +393,11 @@ impl Search<'_> {
                 }
             }
         }
-        Ok(distinct(found, |(_, it)| (it.version.member.clone(), it.version.id)))
+        Ok(distinct(records, |(_, it)| (it.version.member.clone(), it.version.id)))
     }
 
     /// Returns the operator identifiers to search for in records of the given type.
-    async fn operators_of(
+    async fn operator_identifiers_for(
         &mut self,
         searched_type: RecordType,
     ) -> Result<Vec<(Scheme, String)>, ApiError> {
@@ -399,8 +410,8 @@ impl Search<'_> {
                 Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {
                     self.indexing = true
                 }
-                found => {
-                    let (identifiers, has_unknown) = found?;
+                expansion => {
+                    let (identifiers, has_unknown) = expansion?;
                     self.unknown_identifiers |= has_unknown;
                     return Ok(identifiers);
                 }
@@ -425,29 +436,33 @@ impl Search<'_> {
             oldest_first: false,
             withdrawn: true,
         };
-        let found = match self.state.records.find(searched_type, record_search).await {
+        let page = match self.state.records.find(searched_type, record_search).await {
             Err(error) if error.code == codes::INDEX_INCOMPLETE => {
                 self.indexing = true;
                 return Ok(Vec::new());
             }
-            found => found?,
+            page => page?,
         };
-        self.more |= found.next.is_some();
-        Ok(found.records)
+        self.more |= page.next.is_some();
+        Ok(page.records)
     }
 
     /// Returns the transactions and the documents that have the text as their hash.
-    async fn digests(&self) -> Result<(Vec<String>, Vec<String>), ApiError> {
+    async fn find_by_digest(&self) -> Result<(Vec<String>, Vec<String>), ApiError> {
         let Ok(digest) = self.text.to_ascii_lowercase().parse::<Hash>() else {
             return Ok(Default::default());
         };
         let node = &*self.state.node;
         let status = node.transaction(TransactionId(digest)).await?.status;
         let query = DocumentQuery { digest, as_of_ms: None };
-        let document: Option<(Option<DocumentAnswer>, _)> =
-            optional(query_contract(node, (documents::CONTRACT, "document"), &query, Local).await)?;
+        let document: Option<(Option<DocumentAnswer>, _)> = allow_missing_contract(
+            query_contract(node, (documents::CONTRACT, "document"), &query, Local).await,
+        )?;
         let hit = |is_found: bool| is_found.then(|| digest.to_hex()).into_iter().collect();
-        Ok((hit(status != Status::Unknown), hit(document.is_some_and(|it| it.0.is_some()))))
+        Ok((
+            hit(status != Status::Unknown),
+            hit(document.is_some_and(|(document, _)| document.is_some())),
+        ))
     }
 }
 
@@ -459,9 +474,10 @@ fn record_terms(text: &str, operators: &[(Scheme, String)]) -> Vec<Terms> {
         alternatives.push_mut(Terms::default()).reference(&reference);
     }
     for scheme in ConsignmentScheme::ALL {
-        let named =
-            text.split_once([' ', ':']).filter(|it| it.0.eq_ignore_ascii_case(scheme.name()));
-        for text in [text].into_iter().chain(named.map(|it| it.1)) {
+        let scheme_and_value = text
+            .split_once([' ', ':'])
+            .filter(|(prefix, _)| prefix.eq_ignore_ascii_case(scheme.name()));
+        for text in [text].into_iter().chain(scheme_and_value.map(|(_, value)| value)) {
             if let Ok(identifier) = scheme.normalize(&unpunctuated(text)) {
                 alternatives.push_mut(Terms::default()).identifier(*scheme, &identifier);
             }
@@ -487,7 +503,7 @@ fn distinct<T, K: Ord>(mut items: Vec<T>, key: impl Fn(&T) -> K) -> Vec<T> {
 
 /// Converts an unknown-contract error to `None`: a channel without that contract simply has no
 /// matches.
-fn optional<T>(result: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
+fn allow_missing_contract<T>(result: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
     match result {
         Err(error) if error.problem().code == UNKNOWN_CONTRACT => Ok(None),
         result => result.map(Some),

@@ -70,7 +70,7 @@ pub(crate) struct WhoAnswer {
 
 impl WhoAnswer {
     fn new(state: &AppState, login: &Login) -> WhoAnswer {
-        let (by, remaining) = match &login.by {
+        let (credential_kind, remaining) = match &login.by {
             Credential::Session { remaining, .. } => ("session", Some(remaining)),
             Credential::Token(_) => ("token", None),
         };
@@ -78,7 +78,7 @@ impl WhoAnswer {
             name: login.account.name().to_owned(),
             roles: role_list(&login.roles),
             pseudonym: hex::encode(login.account.pseudonym(&state.node.channel())),
-            by: by.into(),
+            by: credential_kind.into(),
             sso: login.account.uses_sso(),
             expires_ms: remaining.map(|remaining| now_ms() + remaining.as_millis() as u64),
             idle_ms: remaining.map(|_| state.accounts.idle_limit().as_millis() as u64),
@@ -98,7 +98,7 @@ pub(crate) async fn log_in(
     parts: Parts,
     ApiJson(form): ApiJson<LoginForm>,
 ) -> Result<Json<SessionAnswer>, ApiError> {
-    let NewSession { token, login } = begin(&state, &parts, form).await?;
+    let NewSession { token, login } = start_session(&state, &parts, form).await?;
     Ok(Json(SessionAnswer { token, who: WhoAnswer::new(&state, &login) }))
 }
 
@@ -117,7 +117,7 @@ pub(crate) async fn log_in_with_cookie(
     ApiJson(form): ApiJson<LoginForm>,
 ) -> Result<Response, ApiError> {
     cookie::check_origin(&parts.method, &parts.headers)?;
-    let session = begin(&state, &parts, form).await?;
+    let session = start_session(&state, &parts, form).await?;
     Ok(with_cookie(&state, &parts, session))
 }
 
@@ -131,11 +131,11 @@ pub(super) fn with_cookie(state: &AppState, parts: &Parts, session: NewSession) 
 pub(super) fn record_login(
     state: &AppState,
     session: NewSession,
-    act: Act,
+    audit_entry: Act,
 ) -> Result<NewSession, ApiError> {
     let account = session.login.account.name().to_owned();
     let roles = session.login.roles.clone();
-    if let Err(unavailable) = state.trail.record(Act { account, roles, ..act }) {
+    if let Err(unavailable) = state.trail.record(Act { account, roles, ..audit_entry }) {
         if let Credential::Session { digest, .. } = &session.login.by {
             state.accounts.log_out(digest);
         }
@@ -146,19 +146,24 @@ pub(super) fn record_login(
 }
 
 /// Checks the password, records the attempt in the audit trail, and begins a session.
-async fn begin(state: &AppState, parts: &Parts, form: LoginForm) -> Result<NewSession, ApiError> {
+async fn start_session(
+    state: &AppState,
+    parts: &Parts,
+    form: LoginForm,
+) -> Result<NewSession, ApiError> {
     let source = source(state, &parts.extensions, &parts.headers);
     let LoginForm { name, password } = form;
     let attempt = state.accounts.log_in(&name, Zeroizing::new(password), source).await;
-    let act = |audit_params| Act { asked: audit_params, ..anonymous_act(parts, Kind::Account) };
+    let audit_entry =
+        |audit_params| Act { asked: audit_params, ..anonymous_act(parts, Kind::Account) };
     match attempt {
-        Ok(session) => record_login(state, session, act(json!({ "source": source }))),
+        Ok(session) => record_login(state, session, audit_entry(json!({ "source": source }))),
         Err(AccountError::WrongPassword) => {
             // Do not record an unknown name: it may be a password that was typed into the wrong
             // field.
             let account = if state.accounts.exists(&name) { name } else { String::new() };
             let audit_params = json!({ "source": source, "refused": codes::WRONG_PASSWORD });
-            state.trail.record(Act { account, ..act(audit_params) })?;
+            state.trail.record(Act { account, ..audit_entry(audit_params) })?;
             Err(AccountError::WrongPassword.into())
         }
         Err(other) => Err(other.into()),
@@ -191,9 +196,10 @@ pub(crate) async fn log_out(
     // Logging out must succeed even if the audit trail is unavailable.
     let _ = state.trail.record(crate::access::read_audit::act(&parts, &caller, Kind::Account));
     state.accounts.log_out(digest);
-    let by_cookie = !parts.headers.contains_key(header::AUTHORIZATION);
-    let removal = by_cookie.then(|| [(header::SET_COOKIE, cookie::set(&parts.headers, None))]);
-    Ok((StatusCode::NO_CONTENT, removal, ()).into_response())
+    let uses_cookie = !parts.headers.contains_key(header::AUTHORIZATION);
+    let expired_cookie =
+        uses_cookie.then(|| [(header::SET_COOKIE, cookie::set(&parts.headers, None))]);
+    Ok((StatusCode::NO_CONTENT, expired_cookie, ()).into_response())
 }
 
 /// A request to change a password.

@@ -118,7 +118,7 @@ pub(crate) async fn start(
     State(state): State<AppState>,
     parts: Parts,
 ) -> Result<Response, ApiError> {
-    let sso = configured(&state, &parts)?;
+    let sso = require_sso(&state, &parts)?;
     let _permit = sso.permit().ok_or(AccountError::Busy)?;
     let (url, attempt) = sso.start().await?;
     let cookie = [(header::SET_COOKIE, cookie::set_attempt(&parts.headers, Some(&attempt)))];
@@ -138,12 +138,12 @@ pub(crate) async fn finish(
     parts: Parts,
     ApiJson(form): ApiJson<SsoFinishForm>,
 ) -> Result<Response, ApiError> {
-    let sso = configured(&state, &parts)?;
+    let sso = require_sso(&state, &parts)?;
     let _permit = sso.permit().ok_or(AccountError::Busy)?;
     let source = source(&state, &parts.extensions, &parts.headers);
     let attempt_start = state.accounts.throttle_sso(source)?;
     let audit_params = json!({ "source": source });
-    let mut act = Act { asked: audit_params, ..anonymous_act(&parts, Kind::Account) };
+    let mut audit_entry = Act { asked: audit_params, ..anonymous_act(&parts, Kind::Account) };
     let attempt = cookie::attempt(&parts.headers);
     let person = match &form.error {
         Some(error) => Err(sso.refusal(attempt, &form.state, error)),
@@ -152,7 +152,7 @@ pub(crate) async fn finish(
     let session = match person {
         Ok(person) => {
             state.accounts.forgive_sso(source, attempt_start);
-            admit(&state, sso, &person, &mut act).await
+            log_in_person(&state, sso, &person, &mut audit_entry).await
         }
         Err(failure) => {
             let (Failure::Refused(cause) | Failure::Unavailable(cause)) = &failure;
@@ -162,38 +162,41 @@ pub(crate) async fn finish(
     };
     match session {
         Ok(session) => {
-            let mut response = with_cookie(&state, &parts, record_login(&state, session, act)?);
-            let removal = cookie::set_attempt(&parts.headers, None);
-            response.headers_mut().append(header::SET_COOKIE, removal);
+            let mut response =
+                with_cookie(&state, &parts, record_login(&state, session, audit_entry)?);
+            let expired_cookie = cookie::set_attempt(&parts.headers, None);
+            response.headers_mut().append(header::SET_COOKIE, expired_cookie);
             Ok(response)
         }
         Err(error) => {
-            act.asked["refused"] = error.problem().code.into();
-            state.trail.record(act)?;
+            audit_entry.asked["refused"] = error.problem().code.into();
+            state.trail.record(audit_entry)?;
             Err(error)
         }
     }
 }
 
-fn configured<'a>(state: &'a AppState, parts: &Parts) -> Result<&'a Sso, ApiError> {
+/// Returns the node's single sign-on. Fails if none is configured, or if the request comes from
+/// another origin.
+fn require_sso<'a>(state: &'a AppState, parts: &Parts) -> Result<&'a Sso, ApiError> {
     cookie::check_origin(&parts.method, &parts.headers)?;
     let disabled = || ApiError::new(codes::SSO_DISABLED, "this node has no identity provider");
     state.sso.as_ref().ok_or_else(disabled)
 }
 
 /// Creates or updates the person's account and begins a session. Adds the account name and the
-/// provider's subject identifier to the audit entry `act`.
-async fn admit(
+/// provider's subject identifier to `audit_entry`.
+async fn log_in_person(
     state: &AppState,
     sso: &Sso,
     person: &Person,
-    act: &mut Act,
+    audit_entry: &mut Act,
 ) -> Result<NewSession, ApiError> {
     let disabled = || ApiError::new(codes::SSO_ACCOUNT_DISABLED, "your account is disabled");
-    act.asked["subject"] = person.identity.subject.as_str().into();
+    audit_entry.asked["subject"] = person.identity.subject.as_str().into();
     let change = match state.accounts.of_identity(&person.identity) {
         Some(account) => {
-            act.account = account.name().to_owned();
+            audit_entry.account = account.name().to_owned();
             if account.is_disabled() {
                 return Err(disabled());
             }
@@ -201,17 +204,21 @@ async fn admit(
         }
         None if person.roles.is_empty() => None,
         None => {
-            act.account = state.accounts.name_for(person);
+            audit_entry.account = state.accounts.name_for(person);
             Some("created")
         }
     };
     if let Some(change) = change {
-        let mut audit_entry = act.clone();
-        audit_entry.asked["change"] = change.into();
-        audit_entry.asked["user"] = act.account.as_str().into();
-        audit_entry.asked["roles"] = role_list(&person.roles).into();
-        state.trail.record(audit_entry)?;
-        state.accounts.store_sso(&act.account, person).await.map_err(account_creation_error)?;
+        let mut change_entry = audit_entry.clone();
+        change_entry.asked["change"] = change.into();
+        change_entry.asked["user"] = audit_entry.account.as_str().into();
+        change_entry.asked["roles"] = role_list(&person.roles).into();
+        state.trail.record(change_entry)?;
+        state
+            .accounts
+            .store_sso(&audit_entry.account, person)
+            .await
+            .map_err(account_creation_error)?;
     }
     if person.roles.is_empty() {
         return Err(no_role_error(sso, person));

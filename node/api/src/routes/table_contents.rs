@@ -62,7 +62,7 @@ impl VersionPath {
         Ok(TableVersion { published_ms, ..version })
     }
 
-    fn record(&self, audit: ReadAudit, results: usize) -> Result<(), ApiError> {
+    fn record_read(&self, audit: ReadAudit, results: usize) -> Result<(), ApiError> {
         let audit_params =
             json!({ "owner": self.owner, "table": self.name, "version": self.number });
         audit.record(audit_params, None, results)
@@ -118,40 +118,40 @@ pub(crate) async fn rows(
 ) -> Result<Json<TableRowsAnswer>, ApiError> {
     let bad_cursor =
         || ApiError::parameter("cursor", "must be the `next` value of the previous page");
-    let first: usize = page.cursor.map_or(Ok(0), |it| it.parse()).map_err(|_| bad_cursor())?;
+    let first_row: usize = page.cursor.map_or(Ok(0), |it| it.parse()).map_err(|_| bad_cursor())?;
     let limit = page.limit.unwrap_or(MAX_ITEMS);
     if !(1..=MAX_ITEMS).contains(&limit) {
         return Err(ApiError::parameter("limit", format!("must be from 1 to {MAX_ITEMS}")));
     }
     let contents =
         records_port.table_contents(ReadContext::of(&caller), path.find(&*node).await?).await?;
-    if first > contents.row_count() {
+    if first_row > contents.row_count() {
         return Err(bad_cursor());
     }
     let mut rows = Vec::new();
-    let mut bytes = 0;
-    for row in contents.rows(first).take(limit) {
-        bytes += row.iter().map(|it| size(it)).sum::<usize>();
+    let mut response_bytes = 0;
+    for row in contents.rows(first_row).take(limit) {
+        response_bytes += row.iter().map(|it| json_size_bytes(it)).sum::<usize>();
         rows.push(row.into_iter().map(str::to_owned).collect());
-        if bytes >= MAX_BYTES {
+        if response_bytes >= MAX_BYTES {
             break;
         }
     }
-    path.record(audit, rows.len())?;
-    let end = first + rows.len();
-    let remarks = contents.remarks.iter().filter(|index| (first..end).contains(index));
+    path.record_read(audit, rows.len())?;
+    let end_row = first_row + rows.len();
+    let remarks = contents.remarks.iter().filter(|index| (first_row..end_row).contains(index));
     Ok(Json(TableRowsAnswer {
         columns: contents.headings.clone(),
         code_columns: contents.code_columns.clone(),
         rows,
-        remarks: remarks.map(|index| index - first).collect(),
+        remarks: remarks.map(|index| index - first_row).collect(),
         total_rows: contents.row_count(),
-        next: (end < contents.row_count()).then(|| end.to_string()),
+        next: (end_row < contents.row_count()).then(|| end_row.to_string()),
     }))
 }
 
 /// Returns the size of a text in a JSON array, with its quotes and comma.
-fn size(text: &str) -> usize {
+fn json_size_bytes(text: &str) -> usize {
     text.len() + 3
 }
 
@@ -218,20 +218,22 @@ pub(crate) async fn correlate(
         records_port.correlation(ReadContext::of(&caller), version, [form.from, form.to]).await?;
     // Write the audit entry before converting, because even an error about a code discloses a part
     // of the table.
-    path.record(audit, form.codes.len())?;
-    let mut found = Vec::new();
-    let mut bytes = 0;
+    path.record_read(audit, form.codes.len())?;
+    let mut converted_codes = Vec::new();
+    let mut response_bytes = 0;
     for text in &form.codes {
-        let (code, became) =
-            table.of(text).map_err(|it| ApiError::new(it.code, it.message).with_hint(it.hint))?;
-        bytes += became.into_iter().flatten().map(|it| size(it)).sum::<usize>();
-        if bytes > MAX_BYTES {
+        let (code, became) = table
+            .of(text)
+            .map_err(|error| ApiError::new(error.code, error.message).with_hint(error.hint))?;
+        response_bytes += became.into_iter().flatten().map(|it| json_size_bytes(it)).sum::<usize>();
+        if response_bytes > MAX_BYTES {
             return Err(ApiError::new(
                 codes::TOO_MANY_ITEMS,
                 format!("the results exceed {} MiB", MAX_BYTES >> 20),
             ));
         }
-        found.push(CorrelatedCode { code, became: became.map(|it| it.iter().cloned().collect()) });
+        converted_codes
+            .push(CorrelatedCode { code, became: became.map(|it| it.iter().cloned().collect()) });
     }
-    Ok(Json(CorrelationAnswer { codes: found, unread_lines: table.unread.clone() }))
+    Ok(Json(CorrelationAnswer { codes: converted_codes, unread_lines: table.unread.clone() }))
 }

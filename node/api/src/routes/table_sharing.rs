@@ -33,39 +33,42 @@ pub(super) async fn publish(
     (node, records_port): (&dyn NodePort, &dyn RecordsPort),
     officer: OnBehalf,
     wait: &WaitParams,
-    (version, common): (Publish, bool),
+    (version, is_common): (Publish, bool),
     call: OfficerCall,
 ) -> CommandResult {
-    match records_port.table_receivers(version.edition.digest, common).await? {
+    match records_port.table_receivers(version.edition.digest, is_common).await? {
         Err(TableObstacle::NoRecord) => {}
-        Err(TableObstacle::PrivateFile) if common => {
+        Err(TableObstacle::PrivateFile) if is_common => {
             let rule = "is that of a private record's file or of a partner's table, which cannot become a common table";
             return Err(ApiError::field("digest", rule));
         }
         _ => return run(node, officer, wait, call).await,
     }
-    // A rejected publication must share nothing, so the node waits even if the client does not ask
-    // for it.
-    let limit = wait.limit()?.or(Some(Wait { attested: false, within: DEFAULT_WAIT }));
-    let settle = async |id| {
-        let view =
-            settle_each(node, vec![Ok(id)], limit).await.pop().ok_or_else(missing_result)??;
+    // The describing record shares the file, so it must not be created for a rejected publication.
+    // The node therefore waits for the outcome, even if the client did not ask to wait.
+    let wait_limit = wait.limit()?.or(Some(Wait { attested: false, within: DEFAULT_WAIT }));
+    let await_outcome = async |id| {
+        let view = settle_each(node, vec![Ok(id)], wait_limit)
+            .await
+            .pop()
+            .ok_or_else(missing_result)??;
         ApiError::of_transaction(&view).map_or_else(|| Ok(TransactionAnswer::from(view)), Err)
     };
     let id = submit_one(node, officer, call, Reply::Custom).await?;
-    let published = settle(id).await;
-    let is_published = match &published {
+    let publication = await_outcome(id).await;
+    let is_published = match &publication {
         Ok(answer) => answer.is_final(),
         Err(error) => error.problem().code == "already-published",
     };
     if is_published {
         let hint = "The version is published, but partners cannot fetch it without its describing record. Publish it again.";
-        let filed = records_port.describe_table(officer, version).await;
-        if let Some(id) = filed.map_err(|it| ApiError::from(it).with_hint(hint))?.transaction {
-            settle(id).await.map_err(|it| it.with_hint(hint))?;
+        let description = records_port.describe_table(officer, version).await;
+        if let Some(id) = description.map_err(|it| ApiError::from(it).with_hint(hint))?.transaction
+        {
+            await_outcome(id).await.map_err(|it| it.with_hint(hint))?;
         }
     }
-    published
+    publication
 }
 
 /// Selects whether the file is published as a common table.
@@ -103,7 +106,7 @@ pub(crate) async fn receivers(
     ApiQuery(params): ApiQuery<ReceiversParams>,
 ) -> Result<Json<TableReceiversAnswer>, ApiError> {
     super::files::check_author(&caller)?;
-    let found = records_port.table_receivers(digest(&sha256)?, params.common).await?;
-    let obstacle = found.as_ref().err().copied();
-    Ok(Json(TableReceiversAnswer { members: found.unwrap_or_default(), obstacle }))
+    let receivers = records_port.table_receivers(digest(&sha256)?, params.common).await?;
+    let obstacle = receivers.as_ref().err().copied();
+    Ok(Json(TableReceiversAnswer { members: receivers.unwrap_or_default(), obstacle }))
 }

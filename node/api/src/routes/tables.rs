@@ -96,7 +96,7 @@ pub(crate) async fn publish(
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<PublishForm>,
 ) -> CommandResult {
-    let officer = caller.acting_as(role(form.common), &node.channel())?;
+    let officer = caller.acting_as(required_role(form.common), &node.channel())?;
     Layout::split(&form.source).map_err(|it| ApiError::field("source", it.message))?;
     let publish = Publish {
         name: bounded("name", &form.name)?.into(),
@@ -109,7 +109,7 @@ pub(crate) async fn publish(
             source: form.source,
         },
     };
-    let call = call("publish", form.common, &publish);
+    let call = build_call("publish", form.common, &publish);
     super::table_sharing::publish(
         (&*node, &*records_port),
         officer,
@@ -148,17 +148,17 @@ pub(crate) async fn withdraw(
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<WithdrawTableForm>,
 ) -> CommandResult {
-    let officer = caller.acting_as(role(form.common), &node.channel())?;
+    let officer = caller.acting_as(required_role(form.common), &node.channel())?;
     let WithdrawTableForm { name, number, reason, common } = form;
     let withdraw = Withdraw { name: bounded("name", &name)?.into(), number, reason };
-    run(&*node, officer, &wait, call("withdraw", common, &withdraw)).await
+    run(&*node, officer, &wait, build_call("withdraw", common, &withdraw)).await
 }
 
-fn role(common: bool) -> Role {
+fn required_role(common: bool) -> Role {
     if common { Role::Supervisor } else { Role::Officer }
 }
 
-fn call(method: &str, common: bool, args: &impl minicbor::Encode<()>) -> OfficerCall {
+fn build_call(method: &str, common: bool, args: &impl minicbor::Encode<()>) -> OfficerCall {
     let method = if common { format!("{method}-common") } else { method.into() };
     OfficerCall { contract: CONTRACT.into(), method, args: cbor::encode(args) }
 }
@@ -247,8 +247,8 @@ pub(crate) async fn in_force(
         known_ms: known.map_err(|rule| ApiError::parameter("known", rule))?,
     };
     if let Some(format) = params.proof {
-        let InForceQuery { owner: key, day, known_ms, .. } = query;
-        let components = vec![HISTORY.to_vec(), key.into(), name.clone().into()];
+        let InForceQuery { owner: owner_id, day, known_ms, .. } = query;
+        let components = vec![HISTORY.to_vec(), owner_id.into(), name.clone().into()];
         let claims = vec![ProofOf::Records { contract: CONTRACT.into(), components }];
         let today_ms = AsOf::newest(&*node).await?.now_ms();
         let effective_ms = day.map(|it| it.end_ms() - 1).or(known_ms.map(|_| today_ms));
@@ -256,25 +256,25 @@ pub(crate) async fn in_force(
             effective_ms,
             recorded_ms: known_ms.unwrap_or(u64::MAX),
         });
-        let file = format!("table-{owner}-{name}");
+        let file_name = format!("table-{owner}-{name}");
         let subject = precinto_protocol::proof::question::Subject::Table { owner, name };
         return proof::answer(
             &*node,
             (format, recipient),
-            &file,
+            &file_name,
             proof::ProofRequest { subject, as_of, claims, details: Vec::new() },
         )
         .await;
     }
-    let local = ConsistencyParam::default();
-    let (found, _): (Option<TableVersion>, AsOf) =
-        query_contract(&*node, (CONTRACT, "in-force"), &query, local).await?;
-    let unknown = || {
+    let consistency = ConsistencyParam::default();
+    let (version_in_force, _): (Option<TableVersion>, AsOf) =
+        query_contract(&*node, (CONTRACT, "in-force"), &query, consistency).await?;
+    let unknown_table = || {
         let detail = format!("{owner} has no table {name:?} that is in force on that day");
         ApiError::new(codes::UNKNOWN_TABLE, detail)
     };
     let view = |version: TableVersion| Json(TableVersionView::from(version)).into_response();
-    found.map(view).ok_or_else(unknown)
+    version_in_force.map(view).ok_or_else(unknown_table)
 }
 
 /// Downloads one chunk of the file of a published table version.
@@ -322,15 +322,15 @@ pub(super) async fn first_published(
     /// Maximum number of publications to examine. This is the contract's largest page size.
     const MAX_PUBLICATIONS: u32 = 100;
     let query = DigestQuery { digest, after: Vec::new(), limit: MAX_PUBLICATIONS };
-    let local = ConsistencyParam::default();
-    let (found, _): (VersionPage, AsOf) =
-        query_contract(node, (CONTRACT, "digest"), &query, local).await?;
+    let consistency = ConsistencyParam::default();
+    let (publications, _): (VersionPage, AsOf) =
+        query_contract(node, (CONTRACT, "digest"), &query, consistency).await?;
     let owner_id = read_owner(owner);
-    if !found.items.iter().any(|it| it.owner == owner_id && it.name == name) {
+    if !publications.items.iter().any(|it| it.owner == owner_id && it.name == name) {
         let detail = format!("{digest} is not a version of {owner}/{name}");
         return Err(ApiError::new(codes::UNKNOWN_TABLE, detail));
     }
-    Ok(found.items.iter().map(|it| it.published_ms).min().unwrap_or(u64::MAX))
+    Ok(publications.items.iter().map(|it| it.published_ms).min().unwrap_or(u64::MAX))
 }
 
 pub(super) fn read_owner(text: &str) -> String {
@@ -349,7 +349,7 @@ pub(crate) struct PageParams {
 }
 
 impl PageParams {
-    fn read(self) -> Result<(Vec<u8>, u32), ApiError> {
+    fn cursor_and_limit(self) -> Result<(Vec<u8>, u32), ApiError> {
         let after = hex::decode(self.cursor.unwrap_or_default());
         let after = after.map_err(|_| {
             ApiError::parameter("cursor", "must be the `next` value of the previous page")
@@ -383,18 +383,18 @@ pub(crate) async fn versions(
     ApiPath((owner, name)): ApiPath<(String, String)>,
     ApiQuery(page): ApiQuery<PageParams>,
 ) -> Result<Json<TableVersionsAnswer>, ApiError> {
-    let (after, limit) = page.read()?;
+    let (after, limit) = page.cursor_and_limit()?;
     let query = VersionsQuery { owner: read_owner(&owner), name, after, limit };
-    let local = ConsistencyParam::default();
+    let consistency = ConsistencyParam::default();
     let (page, _): (VersionPage, AsOf) =
-        query_contract(&*node, (CONTRACT, "versions"), &query, local).await?;
+        query_contract(&*node, (CONTRACT, "versions"), &query, consistency).await?;
     let member = (query.owner != COMMON).then_some(owner.as_str());
     super::filters::check_member(&*node, "owner", member).await?;
     let versions = page.items.into_iter().map(TableVersionView::from).collect();
-    Ok(Json(TableVersionsAnswer { versions, next: next(&page.next) }))
+    Ok(Json(TableVersionsAnswer { versions, next: encode_cursor(&page.next) }))
 }
 
-fn next(cursor: &[u8]) -> Option<String> {
+fn encode_cursor(cursor: &[u8]) -> Option<String> {
     (!cursor.is_empty()).then(|| hex::encode(cursor))
 }
 
@@ -431,11 +431,11 @@ pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
     ApiQuery(page): ApiQuery<PageParams>,
 ) -> Result<Json<TablesAnswer>, ApiError> {
-    let (after, limit) = page.read()?;
+    let (after, limit) = page.cursor_and_limit()?;
     let query = ListQuery { owner: None, after, limit };
-    let local = ConsistencyParam::default();
+    let consistency = ConsistencyParam::default();
     let (page, _): (TablePage, AsOf) =
-        query_contract(&*node, (CONTRACT, "list"), &query, local).await?;
+        query_contract(&*node, (CONTRACT, "list"), &query, consistency).await?;
     let view = |table: precinto_protocol::tables::Table| TableView {
         owner: if table.owner == COMMON { COMMON_NAME.into() } else { table.owner },
         name: table.name,
@@ -444,6 +444,6 @@ pub(crate) async fn list(
     };
     Ok(Json(TablesAnswer {
         tables: page.items.into_iter().map(view).collect(),
-        next: next(&page.next),
+        next: encode_cursor(&page.next),
     }))
 }

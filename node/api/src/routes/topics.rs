@@ -30,66 +30,68 @@ const BUILT_IN: [(&str, &str); 11] = [
 
 /// The topics of one event source.
 pub(super) struct Topics {
-    known: Vec<String>,
+    known_topics: Vec<String>,
     /// Whether the source has events of a contract that is not built in, whose topics the node
     /// cannot know.
-    has_custom: bool,
+    has_custom_contract: bool,
+    /// A description of the valid topics, for error messages.
     expected: String,
 }
 
 impl Topics {
-    /// Returns the topics of the ledger's events or, if `received` is set, of received records.
-    /// `only` limits them to one contract.
+    /// Returns the topics of the ledger's events or, if `for_received_records` is set, of received
+    /// records. `contract_filter` limits them to one contract.
     pub(super) async fn of(
         node: &dyn NodePort,
-        received: bool,
-        only: Option<&str>,
+        for_received_records: bool,
+        contract_filter: Option<&str>,
     ) -> Result<Topics, ApiError> {
-        let is_wanted = |name: &str| only.is_none_or(|it| it == name);
-        if received {
+        let is_wanted = |name: &str| contract_filter.is_none_or(|it| it == name);
+        if for_received_records {
             let mut names: Vec<_> = FILED.into_iter().filter_map(contract).collect();
-            if let Some(only) = only {
-                check_known("contract", only, "a contract of shared records", &names)?;
+            if let Some(contract_filter) = contract_filter {
+                check_known("contract", contract_filter, "a contract of shared records", &names)?;
             }
             names.retain(|it| is_wanted(it));
-            let known = names.iter().map(|it| format!("{it}.received")).collect();
+            let known_topics = names.iter().map(|it| format!("{it}.received")).collect();
             let expected = "a topic of received records".into();
-            return Ok(Topics { known, has_custom: false, expected });
+            return Ok(Topics { known_topics, has_custom_contract: false, expected });
         }
-        check_contract(node, only).await?;
-        let expected = format!("a topic of {}", only.unwrap_or("this channel's ledger"));
-        let mut known = Vec::new();
-        let mut has_custom = false;
+        check_contract(node, contract_filter).await?;
+        let expected = format!("a topic of {}", contract_filter.unwrap_or("this channel's ledger"));
+        let mut known_topics = Vec::new();
+        let mut has_custom_contract = false;
         for installed in node.contracts().await?.iter().filter(|it| is_wanted(&it.name)) {
-            match BUILT_IN.iter().find(|it| it.0 == installed.name) {
+            match BUILT_IN.iter().find(|(name, _)| *name == installed.name) {
                 Some((name, events)) => {
-                    known.extend(events.split(' ').map(|event| format!("{name}.{event}")));
+                    known_topics.extend(events.split(' ').map(|event| format!("{name}.{event}")));
                 }
-                None => has_custom = true,
+                None => has_custom_contract = true,
             }
         }
-        Ok(Topics { known, has_custom, expected })
+        Ok(Topics { known_topics, has_custom_contract, expected })
     }
 
     /// Checks that `topic` can match an event. It may be a full topic, or a prefix that ends with a
     /// dot. The error explains why it cannot match.
     pub(super) fn check(&self, topic: &str) -> Result<(), String> {
-        let is_known_prefix = |prefix: &str| self.known.iter().any(|it| it.starts_with(prefix));
+        let is_known_prefix =
+            |prefix: &str| self.known_topics.iter().any(|it| it.starts_with(prefix));
         let prefix = format!("{}.", topic.split('.').next().unwrap_or_default());
         let is_possible = match is_known_prefix(&prefix) {
-            true => topic == prefix || self.known.iter().any(|it| it == topic),
-            false => self.has_custom && is_topic(topic.as_bytes()),
+            true => topic == prefix || self.known_topics.iter().any(|it| it == topic),
+            false => self.has_custom_contract && is_topic(topic.as_bytes()),
         };
         if is_possible {
             Ok(())
         } else if is_known_prefix(&format!("{topic}.")) {
             Err(format!("{topic:?} is not a topic; a prefix ends with a dot: {prefix:?}"))
         } else if topic.ends_with(".received")
-            && !self.known.iter().any(|it| it.ends_with(".received"))
+            && !self.known_topics.iter().any(|it| it.ends_with(".received"))
         {
             Err(format!("{topic:?} requires the option `received`"))
         } else {
-            Err(unknown(topic, &self.expected, &self.known))
+            Err(unknown(topic, &self.expected, &self.known_topics))
         }
     }
 }
@@ -101,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_topic_that_a_contract_spells_out_is_listed() {
+    fn every_topic_literal_in_a_built_in_contract_is_listed() {
         for (name, events) in BUILT_IN {
             let directory = format!("{}/../../contracts/{name}/src", env!("CARGO_MANIFEST_DIR"));
             let files = fs::read_dir(directory).unwrap();
@@ -117,8 +119,8 @@ mod tests {
 
     #[test]
     fn a_custom_contract_may_have_any_topic_outside_the_built_in_prefixes() {
-        let known = vec!["aeo.suspended".into()];
-        let topics = Topics { known, has_custom: true, expected: String::new() };
+        let known_topics = vec!["aeo.suspended".into()];
+        let topics = Topics { known_topics, has_custom_contract: true, expected: String::new() };
         let accepted = ["quota.drawn", "aeo.suspend", "Quota"].map(|it| topics.check(it).is_ok());
         assert_eq!(accepted, [true, false, false]);
     }

@@ -126,17 +126,17 @@ struct TransactionSubject {
 impl TransactionSubject {
     /// Returns the subject of an event; `None` if this release cannot decode the event. Unlike a
     /// call's arguments, events have passed the contract's validation.
-    fn of(event: &Event) -> Option<Self> {
-        let plain = |kind: &'static str, id: String| Self { kind, id, ..Self::default() };
+    fn from_event(event: &Event) -> Option<Self> {
+        let basic_subject = |kind: &'static str, id: String| Self { kind, id, ..Self::default() };
         let authorization = |member: MemberId, number: String| Self {
             member: Some(member),
             number: Some(number.clone()),
-            ..plain("authorization", number)
+            ..basic_subject("authorization", number)
         };
         let record = |record_type: RecordType, owner: MemberId, id: String| Self {
             member: Some(owner),
             record_type: Some(record_type.name()),
-            ..plain("record", id)
+            ..basic_subject("record", id)
         };
         let bytes = &event.payload[..];
         let subject = match (event.contract.as_str(), event.topic.split_once('.')?.1) {
@@ -145,7 +145,7 @@ impl TransactionSubject {
                 authorization(pending.member, pending.number)
             }
             ("aeo", "mra-proposed" | "mra-accepted" | "mra-left") => {
-                plain("arrangement", decode::<Mra>(bytes).ok()?.id)
+                basic_subject("arrangement", decode::<Mra>(bytes).ok()?.id)
             }
             ("aeo", _) => {
                 let changed = decode::<Transition>(bytes).ok()?.authorization;
@@ -158,19 +158,23 @@ impl TransactionSubject {
                 let erased = erased_record(&event.topic, bytes).ok()??.0;
                 record(erased.record_type, erased.owner, erased.id.to_string())
             }
-            ("agreements", _) => plain("agreement", decode::<Agreement>(bytes).ok()?.id),
+            ("agreements", _) => basic_subject("agreement", decode::<Agreement>(bytes).ok()?.id),
             ("documents", "moved" | "movement-cancelled") => {
-                plain("document", decode::<Moved>(bytes).ok()?.movement.carnet.to_hex())
+                basic_subject("document", decode::<Moved>(bytes).ok()?.movement.carnet.to_hex())
             }
-            ("documents", _) => {
-                plain("document", decode::<DocumentChange>(bytes).ok()?.document.digest.to_hex())
-            }
+            ("documents", _) => basic_subject(
+                "document",
+                decode::<DocumentChange>(bytes).ok()?.document.digest.to_hex(),
+            ),
             ("governance", "proposal") => {
-                plain("proposal", decode::<ProposalEvent>(bytes).ok()?.proposal.to_string())
+                basic_subject("proposal", decode::<ProposalEvent>(bytes).ok()?.proposal.to_string())
             }
             ("reference-tables", _) => {
                 let TableVersion { owner, name, .. } = decode(bytes).ok()?;
-                Self { member: Some(owner).filter(|it| it != COMMON), ..plain("table", name) }
+                Self {
+                    member: Some(owner).filter(|it| it != COMMON),
+                    ..basic_subject("table", name)
+                }
             }
             (other, _) => {
                 let record_type = NOTARIZED.into_iter().find(|it| contract(*it) == Some(other))?;
@@ -183,8 +187,8 @@ impl TransactionSubject {
             }
         };
         let texts = [Some(&subject.id), subject.member.as_ref(), subject.number.as_ref()];
-        let is_short = texts.into_iter().flatten().all(|it| it.len() <= MAX_SUBJECT_BYTES);
-        is_short.then_some(subject)
+        let fits_limit = texts.into_iter().flatten().all(|it| it.len() <= MAX_SUBJECT_BYTES);
+        fits_limit.then_some(subject)
     }
 
     /// Returns the member and number of the authorization, if the subject has one.
@@ -199,7 +203,7 @@ impl From<TransactionOutline> for ListedTransaction {
             outline;
         // Use the last event. Contracts emit side effects first, such as the retirement of the
         // previous model or the cancellation of another proposal.
-        let subject = events.iter().rev().find_map(TransactionSubject::of);
+        let subject = events.iter().rev().find_map(TransactionSubject::from_event);
         let (status, code) = match outcome {
             Outcome::Committed => ("committed", None),
             Outcome::Rejected { code } => ("rejected", Some(code)),
@@ -272,7 +276,8 @@ pub(crate) async fn list(
     audit.record(names.audited(audit_params), None, transactions.len())?;
     let names = names.reported(&state, &caller).await;
     for subject in transactions.iter_mut().filter_map(|it| it.subject.as_mut()) {
-        let details = subject.authorization().and_then(|(member, it)| names.get(&member, &it));
+        let details =
+            subject.authorization().and_then(|(member, number)| names.get(&member, &number));
         subject.name = details.map(|it| it.name.clone());
     }
     Ok(Json(TransactionListAnswer {

@@ -62,7 +62,7 @@ pub(crate) enum Endorse {
 }
 
 impl SubmitParams {
-    fn limit(&self) -> Result<Option<Wait>, ApiError> {
+    fn wait_limit(&self) -> Result<Option<Wait>, ApiError> {
         WaitParams { wait: self.wait, timeout_ms: self.timeout_ms }.limit()
     }
 }
@@ -173,16 +173,16 @@ pub(crate) async fn submit(
     headers: HeaderMap,
     ApiBytes(body): ApiBytes,
 ) -> Result<SubmitAnswer, ApiError> {
-    params.limit()?;
+    // Validate the wait parameters before parsing the body.
+    params.wait_limit()?;
     match read_submission(&headers, &body)? {
         Submission::One(transaction) => {
-            let mut results =
-                submit_and_settle(&*node, &caller, vec![transaction], &params).await?;
+            let mut results = submit_and_wait(&*node, &caller, vec![transaction], &params).await?;
             let answer = results.pop().unwrap_or_else(|| Err(missing_result()))?;
             Ok(SubmitAnswer::One(Box::new(answer)))
         }
         Submission::Many(transactions) => {
-            let results = submit_and_settle(&*node, &caller, transactions, &params).await?;
+            let results = submit_and_wait(&*node, &caller, transactions, &params).await?;
             let results = results.into_iter().map(ItemAnswer::from).collect();
             Ok(SubmitAnswer::Many(SubmitManyAnswer { results }))
         }
@@ -258,22 +258,22 @@ pub(crate) fn check_count(count: usize) -> Result<(), ApiError> {
 
 type Answers = Vec<Result<TransactionAnswer, ApiError>>;
 
-async fn submit_and_settle(
+async fn submit_and_wait(
     node: &dyn NodePort,
     caller: &Caller,
     transactions: Vec<Vec<u8>>,
     params: &SubmitParams,
 ) -> Result<Answers, ApiError> {
     transactions.iter().try_for_each(|it| scope::check_transaction(caller, it))?;
-    let limit = params.limit()?;
+    let wait_limit = params.wait_limit()?;
     let count = transactions.len();
     let accepted = match params.endorse {
         Some(Endorse::Collect) => node.endorse_and_submit(transactions).await,
         None => node.submit(transactions).await,
     };
     let accepted = accepted.into_iter().map(|item| item.map_err(ApiError::from));
-    let settled = settle_each(node, accepted.collect(), limit).await.into_iter();
-    let answers: Answers = settled.map(|view| view.map(TransactionAnswer::from)).collect();
+    let statuses = settle_each(node, accepted.collect(), wait_limit).await.into_iter();
+    let answers: Answers = statuses.map(|view| view.map(TransactionAnswer::from)).collect();
     if answers.len() == count { Ok(answers) } else { Err(missing_result()) }
 }
 
@@ -282,32 +282,34 @@ async fn submit_and_settle(
 pub(crate) async fn settle_each(
     node: &dyn NodePort,
     accepted: Vec<Result<TransactionId, ApiError>>,
-    limit: Option<Wait>,
+    wait_limit: Option<Wait>,
 ) -> Vec<Result<TransactionView, ApiError>> {
     let ids = accepted.iter().filter_map(|item| item.as_ref().ok().copied()).collect();
-    let mut views = settle(node, ids, limit).await.into_iter();
-    let settled = accepted.into_iter().map(|item| {
+    let mut views = wait_for_statuses(node, ids, wait_limit).await.into_iter();
+    let statuses = accepted.into_iter().map(|item| {
         item?;
         views.next().ok_or_else(missing_result)
     });
-    settled.collect()
+    statuses.collect()
 }
 
 /// Waits for accepted transactions as requested, and returns their statuses. If the wait fails,
 /// they are reported as `pending`, because the node has still accepted them.
-async fn settle(
+async fn wait_for_statuses(
     node: &dyn NodePort,
     ids: Vec<TransactionId>,
-    limit: Option<Wait>,
+    wait_limit: Option<Wait>,
 ) -> Vec<TransactionView> {
     let pending = |id| TransactionView::unfinished(id, Status::Pending);
     // A repeated request always reads the status, because its transactions may have finished long
     // ago.
-    let settled = match limit.or(is_repetition().then_some(NO_WAIT)) {
-        Some(limit) if !ids.is_empty() => node.wait(ids.clone(), remaining(limit)).await.ok(),
+    let statuses = match wait_limit.or(is_repetition().then_some(NO_WAIT)) {
+        Some(wait_limit) if !ids.is_empty() => {
+            node.wait(ids.clone(), remaining(wait_limit)).await.ok()
+        }
         _ => None,
     };
-    settled.unwrap_or_else(|| ids.into_iter().map(pending).collect())
+    statuses.unwrap_or_else(|| ids.into_iter().map(pending).collect())
 }
 
 /// Returns the internal error for a port that did not return one result for each item.
@@ -392,7 +394,9 @@ pub(crate) async fn show(
     let first_height = node.first_height().await?;
     let view = match wait.limit()? {
         None => node.transaction(id).await?,
-        Some(limit) => node.wait(vec![id], limit).await?.pop().ok_or_else(missing_result)?,
+        Some(wait_limit) => {
+            node.wait(vec![id], wait_limit).await?.pop().ok_or_else(missing_result)?
+        }
     };
     let height = view.outcome.as_ref().map(|record| record.height);
     audit.record(json!({ "transaction": id.to_string() }), height, None)?;

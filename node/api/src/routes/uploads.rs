@@ -18,7 +18,7 @@ use crate::{
     ports::records::RecordsPort,
 };
 
-const PAGE: usize = 1000;
+const PAGE_SIZE: usize = 1000;
 
 /// An unfiled upload: a file that is not referenced by any record, proposed record or published
 /// table.
@@ -77,8 +77,8 @@ pub(crate) async fn list(
     caller.require(Role::Admin)?;
     let after =
         params.cursor.map(|it| hash("cursor", &it).map_err(FieldError::parameter)).transpose()?;
-    let uploads = records.uploads(after, PAGE).await?;
-    let next = uploads.get(PAGE - 1).map(|it| it.sha256.to_hex());
+    let uploads = records.uploads(after, PAGE_SIZE).await?;
+    let next = uploads.get(PAGE_SIZE - 1).map(|it| it.sha256.to_hex());
     Ok(Json(UploadsAnswer { uploads, next }))
 }
 

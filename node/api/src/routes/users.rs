@@ -86,7 +86,7 @@ impl From<&ApiToken> for TokenAnswer {
 }
 
 impl UserAnswer {
-    fn of(account: &Account, state: &AppState) -> UserAnswer {
+    fn new(account: &Account, state: &AppState) -> UserAnswer {
         UserAnswer {
             name: account.name().to_owned(),
             roles: role_list(account.roles()),
@@ -117,14 +117,14 @@ pub(super) async fn audited<T>(
     audit_params: Value,
     work: impl Future<Output = Result<T, AccountError>>,
 ) -> Result<T, ApiError> {
-    let act = Act { asked: audit_params, ..act(parts, caller, Kind::Account) };
-    state.trail.record(act.clone())?;
+    let attempt = Act { asked: audit_params, ..act(parts, caller, Kind::Account) };
+    state.trail.record(attempt.clone())?;
     let result = work.await.map_err(ApiError::from);
     if let Err(error) = &result {
-        let mut audit_params = act.asked.clone();
+        let mut audit_params = attempt.asked.clone();
         audit_params["refused"] = error.problem().code.into();
         // An error is ignored here, because the attempt is already recorded.
-        let _ = state.trail.record(Act { asked: audit_params, ..act });
+        let _ = state.trail.record(Act { asked: audit_params, ..attempt });
     }
     result
 }
@@ -132,7 +132,7 @@ pub(super) async fn audited<T>(
 type Answer = Result<Json<UserAnswer>, ApiError>;
 
 pub(super) fn answer(state: &AppState, name: &str) -> Answer {
-    Ok(Json(UserAnswer::of(&*state.accounts.get(name)?, state)))
+    Ok(Json(UserAnswer::new(&*state.accounts.get(name)?, state)))
 }
 
 /// Lists the accounts of this node.
@@ -148,7 +148,7 @@ pub(crate) async fn list(
 ) -> Result<Json<UsersAnswer>, ApiError> {
     caller.require(Role::Admin)?;
     let users =
-        state.accounts.list().iter().map(|account| UserAnswer::of(account, &state)).collect();
+        state.accounts.list().iter().map(|account| UserAnswer::new(account, &state)).collect();
     Ok(Json(UsersAnswer { users }))
 }
 

@@ -141,9 +141,10 @@ pub(crate) async fn add(
     let from = form.from.as_deref().map(str::parse::<Cursor>).transpose();
     let from = from.map_err(|error| ApiError::field("from", error))?;
     let webhook =
-        blocking(move || state.webhooks.add(url, (form.topics, form.received, feed), from)).await?;
+        run_blocking(move || state.webhooks.add(url, (form.topics, form.received, feed), from))
+            .await?;
     let answer =
-        NewWebhookAnswer { cursor: position(&webhook), id: webhook.id, secret: webhook.secret };
+        NewWebhookAnswer { cursor: cursor_text(&webhook), id: webhook.id, secret: webhook.secret };
     Ok((StatusCode::CREATED, Json(answer)))
 }
 
@@ -177,7 +178,7 @@ pub(crate) async fn remove(
     ApiPath(id): ApiPath<String>,
 ) -> Result<StatusCode, ApiError> {
     caller.require(Role::Admin)?;
-    blocking(move || state.webhooks.remove(&id)).await?;
+    run_blocking(move || state.webhooks.remove(&id)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -224,13 +225,13 @@ pub(crate) async fn rotate(
     }
     let webhook = id.clone();
     let previous_until_ms = now_ms() + u64::from(hours) * 3_600_000;
-    let secret = blocking(move || state.webhooks.rotate(&id, previous_until_ms)).await?;
+    let secret = run_blocking(move || state.webhooks.rotate(&id, previous_until_ms)).await?;
     tracing::info!(account = caller.name(), webhook, hours, "rotated the secret of a webhook");
     Ok(Json(WebhookSecretAnswer { secret, previous_until_ms }))
 }
 
 /// Runs `work` on a blocking thread, so that its file writes do not delay other requests.
-async fn blocking<T: Send + 'static>(
+async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
 ) -> Result<T, ApiError> {
     tokio::task::spawn_blocking(work)
@@ -248,7 +249,7 @@ fn check_feed(form: &WebhookForm) -> Result<(), ApiError> {
     selection.map(drop).map_err(|rule| ApiError::field("topics", rule))
 }
 
-fn position(webhook: &Webhook) -> String {
+fn cursor_text(webhook: &Webhook) -> String {
     if webhook.feed.is_some() { "feed".into() } else { webhook.cursor.to_string() }
 }
 
@@ -290,7 +291,7 @@ fn check_topics(topics: &[String]) -> Result<(), ApiError> {
 impl From<WebhookView> for WebhookAnswer {
     fn from(WebhookView { webhook, state }: WebhookView) -> WebhookAnswer {
         WebhookAnswer {
-            cursor: position(&webhook),
+            cursor: cursor_text(&webhook),
             feed: webhook.feed.is_some(),
             id: webhook.id,
             url: webhook.url,

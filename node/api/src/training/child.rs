@@ -24,7 +24,7 @@ pub const JOB_VARIABLE: &str = "PRECINTO_NODE_JOB";
 /// Maximum size of each output stream, in bytes. An hour of progress lines has about 1 MiB.
 const MAX_OUTPUT_BYTES: u64 = 8 << 20;
 
-const USE_THE_CLI: &str =
+const FAILURE_HINT: &str =
     "Check `precinto model list`, and run `precinto model train` on another machine.";
 
 /// The result of a job.
@@ -43,7 +43,7 @@ impl Outcome {
     }
 
     fn with_code(code: &str, message: String) -> Outcome {
-        Outcome::Failed(TrainingError { code: code.into(), message, hint: USE_THE_CLI.into() })
+        Outcome::Failed(TrainingError { code: code.into(), message, hint: FAILURE_HINT.into() })
     }
 }
 
@@ -71,14 +71,14 @@ pub(super) fn command(options: &[String]) -> Command {
     command
 }
 
-/// Runs the command until it ends, `limit` has passed, or `cancelled` completes. Dropping the
+/// Runs the command until it ends, `time_limit` has passed, or `cancelled` completes. Dropping the
 /// future kills the process.
 pub(super) async fn run(
     mut command: Command,
     access_line: &str,
-    limit: Duration,
+    time_limit: Duration,
     cancelled: impl Future<Output = ()>,
-    report: impl FnMut(TrainingProgress),
+    on_progress: impl FnMut(TrainingProgress),
 ) -> Outcome {
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = match command.kill_on_drop(true).spawn() {
@@ -89,12 +89,12 @@ pub(super) async fn run(
     };
     let outcome = tokio::select! {
         biased;
-        outcome = await_outcome(&mut child, access_line, report) => outcome.unwrap_or_else(|error| {
+        outcome = await_outcome(&mut child, access_line, on_progress) => outcome.unwrap_or_else(|error| {
             Outcome::failed(format!("failed to read the output of the training process: {error}"))
         }),
         () = cancelled => Outcome::Cancelled,
-        () = sleep(limit) => {
-            let message = format!("training did not finish within {} minutes", limit.as_secs() / 60);
+        () = sleep(time_limit) => {
+            let message = format!("training did not finish within {} minutes", time_limit.as_secs() / 60);
             Outcome::with_code("training-timeout", message)
         }
     };
@@ -106,16 +106,17 @@ pub(super) async fn run(
 async fn await_outcome(
     child: &mut Child,
     access_line: &str,
-    report: impl FnMut(TrainingProgress),
+    on_progress: impl FnMut(TrainingProgress),
 ) -> io::Result<Outcome> {
     let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
     let (Some(mut input), Some(output), Some(reports)) = pipes else {
-        unreachable!("the child has three pipes")
+        unreachable!("`run` pipes all three standard streams of the child")
     };
     // The write fails if the child has already exited. Its output and exit status then give the
     // cause.
     let _ = input.write_all(access_line.as_bytes()).await;
-    let (output, error) = tokio::try_join!(read_output(output), read_reports(reports, report))?;
+    let (output, error) =
+        tokio::try_join!(read_output(output), read_reports(reports, on_progress))?;
     let status = child.wait().await?;
     let output: Value = serde_json::from_slice(&output).unwrap_or_default();
     Ok(match (output["card"]["reference"].as_str(), error) {
@@ -134,10 +135,10 @@ async fn read_output(stream: impl AsyncRead + Unpin) -> io::Result<Vec<u8>> {
     check_output_limit(stream.limit()).map(|()| output)
 }
 
-/// Passes the progress to `report`, and returns the command's error.
+/// Passes the progress to `on_progress`, and returns the command's error.
 async fn read_reports(
     stream: impl AsyncRead + Unpin,
-    mut report: impl FnMut(TrainingProgress),
+    mut on_progress: impl FnMut(TrainingProgress),
 ) -> io::Result<Option<TrainingError>> {
     let mut stream = BufReader::new(stream).take(MAX_OUTPUT_BYTES);
     let mut line = Vec::new();
@@ -145,8 +146,8 @@ async fn read_reports(
     while stream.read_until(b'\n', &mut line).await? > 0 {
         match serde_json::from_slice(&line) {
             Ok(Report::Progress { label, done, total }) => {
-                if let Some(step) = step(&label) {
-                    report(TrainingProgress { step, done, total });
+                if let Some(step) = step_for_label(&label) {
+                    on_progress(TrainingProgress { step, done, total });
                 }
             }
             Ok(Report::Error(reported)) => error = Some(reported),
@@ -163,7 +164,7 @@ fn check_output_limit(remaining_bytes: u64) -> io::Result<()> {
 }
 
 /// Maps the label of one of the command's progress bars to a training step.
-fn step(label: &str) -> Option<TrainingStep> {
+fn step_for_label(label: &str) -> Option<TrainingStep> {
     match label {
         "Receiving" => Some(TrainingStep::Waiting),
         "Reading" => Some(TrainingStep::Reading),
@@ -179,7 +180,7 @@ mod tests {
 
     use super::*;
 
-    const LONG: Duration = Duration::from_secs(600);
+    const LONG_TIME_LIMIT: Duration = Duration::from_secs(600);
 
     fn shell(script: &str) -> Command {
         let mut command = Command::new("sh");
@@ -187,8 +188,8 @@ mod tests {
         command
     }
 
-    async fn failure(script: &str, limit: Duration) -> (String, String) {
-        match run(shell(script), "access\n", limit, pending(), drop).await {
+    async fn failure(script: &str, time_limit: Duration) -> (String, String) {
+        match run(shell(script), "access\n", time_limit, pending(), drop).await {
             Outcome::Failed(error) => (error.code, error.message),
             other => panic!("{other:?}"),
         }
@@ -204,7 +205,7 @@ mod tests {
             echo "{\"card\":{\"reference\":\"$access\"}}""#;
         let mut seen = Vec::new();
         let report = |it: TrainingProgress| seen.push((it.step, it.done, it.total));
-        let outcome = run(shell(script), "risk/1\n", LONG, pending(), report).await;
+        let outcome = run(shell(script), "risk/1\n", LONG_TIME_LIMIT, pending(), report).await;
         assert_eq!(outcome, Outcome::Registered("risk/1".into()));
         assert_eq!(seen, [(TrainingStep::Reading, 3, None), (TrainingStep::Training, 1, Some(4))]);
     }
@@ -213,7 +214,10 @@ mod tests {
     async fn child_failures_timeouts_and_excess_output_are_reported_with_the_cause() {
         let failing_script =
             r#"echo '{"error":{"detail":"none","code":"no-results","exit":1}}' >&2; exit 1"#;
-        assert_eq!(failure(failing_script, LONG).await, ("no-results".into(), "none".into()));
+        assert_eq!(
+            failure(failing_script, LONG_TIME_LIMIT).await,
+            ("no-results".into(), "none".into())
+        );
         assert_eq!(failure("exec cat", Duration::ZERO).await.0, "training-timeout");
         for (script, cause) in [
             ("exit 0", "without a result"),
@@ -221,9 +225,12 @@ mod tests {
             ("exec cat /dev/zero", "more than 8 MiB"),
             ("exec cat /dev/zero >&2", "more than 8 MiB"),
         ] {
-            let (code, message) = failure(script, LONG).await;
+            let (code, message) = failure(script, LONG_TIME_LIMIT).await;
             assert!(code == "training-failed" && message.contains(cause), "{script}: {message}");
         }
-        assert_eq!(run(shell("exec cat"), "", LONG, async {}, drop).await, Outcome::Cancelled);
+        assert_eq!(
+            run(shell("exec cat"), "", LONG_TIME_LIMIT, async {}, drop).await,
+            Outcome::Cancelled
+        );
     }
 }

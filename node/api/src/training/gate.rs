@@ -44,6 +44,7 @@ struct Delegation {
     account: String,
     /// The roles of the request that started the job.
     roles: BTreeSet<Role>,
+    /// The digest of the job's token.
     digest: Hash,
 }
 
@@ -64,7 +65,7 @@ impl Gate {
         if !prefix.is_empty() {
             router = Router::new().nest_service(prefix, router);
         }
-        let router = router.layer(from_fn_with_state(Arc::new(delegation), admit));
+        let router = router.layer(from_fn_with_state(Arc::new(delegation), authenticate_job));
         Ok(Gate { listener, router, url, token })
     }
 
@@ -79,7 +80,7 @@ impl Gate {
     }
 }
 
-async fn admit(
+async fn authenticate_job(
     State(delegation): State<Arc<Delegation>>,
     mut request: Request,
     next: Next,

@@ -153,7 +153,7 @@ pub(crate) async fn start(
         tracing::error!(%error, "failed to open the port of a training job");
         ApiError::new(codes::INTERNAL, "failed to open the port of the training job")
     })?;
-    let started = TrainingJob {
+    let initial_job = TrainingJob {
         id: hex::encode(random_bytes::<8>()),
         status: TrainingStatus::Running,
         started_ms: now_ms(),
@@ -162,8 +162,8 @@ pub(crate) async fn start(
         model: None,
         error: None,
     };
-    tracing::info!(job = started.id, account = analyst.name(), "training started");
-    let job = watch::Sender::new(started.clone());
+    tracing::info!(job = initial_job.id, account = analyst.name(), "training started");
+    let job = watch::Sender::new(initial_job.clone());
     let cancel = Arc::new(Notify::new());
     *state.trainer.latest.lock() = Some(Handle { job: job.subscribe(), cancel: cancel.clone() });
     let mut heights = state.node.heights();
@@ -178,9 +178,11 @@ pub(crate) async fn start(
         };
         let report = |progress| job.send_modify(|it| it.progress = progress);
         let command = child::command(&options);
-        let access = gate.access();
+        let access_line = gate.access();
         let outcome = tokio::select! {
-            outcome = child::run(command, &access, TRAINING_TIMEOUT, cancelled, report) => outcome,
+            outcome = child::run(command, &access_line, TRAINING_TIMEOUT, cancelled, report) => outcome,
+            // The condition is never true, so this wait ends only when the sender of heights is
+            // dropped.
             _ = heights.wait_for(|_| false) => Outcome::failed("the node or its channel has stopped"),
             () = gate.serve() => unreachable!("a gate serves until it is dropped"),
         };
@@ -189,7 +191,7 @@ pub(crate) async fn start(
         drop(slot);
         job.send_modify(|it| it.end(outcome));
     });
-    Ok(started)
+    Ok(initial_job)
 }
 
 impl TrainingJob {

@@ -28,7 +28,7 @@ use crate::{
 
 /// Maximum events in one delivery. Batching keeps a bulk import from causing thousands of requests,
 /// and the limit keeps a delivery under 1 MiB.
-const DELIVERY_EVENTS: usize = 64;
+const MAX_DELIVERY_EVENTS: usize = 64;
 
 /// Pause before the first retry. It doubles with each further retry.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
@@ -135,12 +135,12 @@ impl Delivery {
     }
 
     /// Delivers events, or the pages of a feed, until the node stops or the receiver is gone.
-    pub(super) async fn run(mut self, state: Option<(Arc<StateFeed>, Trail)>) {
-        let ended = match state {
+    pub(super) async fn run(mut self, feed_and_trail: Option<(Arc<StateFeed>, Trail)>) {
+        let result = match feed_and_trail {
             Some((feed, trail)) => self.post_pages(&feed, &trail, self.source.heights()).await,
             None => self.deliver_events().await,
         };
-        if let Err(Gone) = ended {
+        if let Err(Gone) = result {
             tracing::warn!(
                 webhook = self.webhook.id,
                 "disabled a webhook: the receiver returned 410 Gone"
@@ -167,11 +167,11 @@ impl Delivery {
                 Err(error) if error.code == codes::HISTORY_NOT_HELD => {
                     match self.await_history().await {
                         Ok(None) => {}
-                        Ok(Some(first)) => self.report_missed(first).await?,
-                        Err(error) => self.pause_after(&error).await,
+                        Ok(Some(first_available)) => self.report_missed(first_available).await?,
+                        Err(error) => self.record_error_and_pause(&error).await,
                     }
                 }
-                Err(error) => self.pause_after(&error).await,
+                Err(error) => self.record_error_and_pause(&error).await,
             }
         }
     }
@@ -181,31 +181,31 @@ impl Delivery {
     async fn await_history(&self) -> Result<Option<Cursor>, NodeError> {
         let deadline = Instant::now() + HISTORY_TIMEOUT;
         loop {
-            let first = self.source.first().await?;
-            if first.height <= self.webhook.cursor.height.max(1) {
+            let first_available = self.source.first().await?;
+            if first_available.height <= self.webhook.cursor.height.max(1) {
                 return Ok(None);
             }
             if !self.source.expects_history() || Instant::now() >= deadline {
-                return Ok(Some(first));
+                return Ok(Some(first_available));
             }
             sleep(FIRST_PAUSE).await;
         }
     }
 
-    async fn pause_after(&self, error: &NodeError) {
+    async fn record_error_and_pause(&self, error: &NodeError) {
         self.progress.failed(error.to_string());
         sleep(LONGEST_PAUSE).await;
     }
 
-    /// Reports the events before `first`, which the node does not have, and skips them.
-    async fn report_missed(&mut self, first: Cursor) -> Result<(), Gone> {
+    /// Reports the events before `first_available`, which the node does not have, and skips them.
+    async fn report_missed(&mut self, first_available: Cursor) -> Result<(), Gone> {
         let from = self.webhook.cursor.to_string();
-        let to = first.to_string();
+        let to = first_available.to_string();
         // The delivery id must not be an event's id. Another node may deliver these events, and the
         // receiver would drop that delivery as a duplicate.
         self.deliver(&format!("missed-{from}-{to}"), vec![], Some(MissedRange { from, to }))
             .await?;
-        self.advance(first).await;
+        self.advance(first_available).await;
         Ok(())
     }
 
@@ -217,22 +217,27 @@ impl Delivery {
     async fn deliver_all(&mut self, page: Vec<EventView>) -> Result<(), Gone> {
         let Some(end) = page.last().map(|last| last.cursor.next()) else { return Ok(()) };
         let matching_events: Vec<EventView> =
-            page.into_iter().filter(|view| self.wants(view)).collect();
-        let mut rest = &matching_events[..];
-        while let Some(first) = rest.first() {
-            let fits =
+            page.into_iter().filter(|view| self.is_subscribed_to(view)).collect();
+        let mut unsent_events = &matching_events[..];
+        while let Some(first) = unsent_events.first() {
+            let is_in_batch =
                 |it: &&EventView| self.webhook.sending_until.is_none_or(|end| it.cursor <= end);
-            let count = rest.iter().take(DELIVERY_EVENTS).take_while(fits).count().max(1);
-            let views = &rest[..count];
-            let last = rest[count - 1].cursor;
+            let count = unsent_events
+                .iter()
+                .take(MAX_DELIVERY_EVENTS)
+                .take_while(is_in_batch)
+                .count()
+                .max(1);
+            let batch = &unsent_events[..count];
+            let last = unsent_events[count - 1].cursor;
             if count > 1 {
                 self.webhook.sending_until = Some(last);
                 self.save().await;
             }
-            let events = views.iter().cloned().map(BodyEvent::from).collect();
+            let events = batch.iter().cloned().map(BodyEvent::from).collect();
             self.deliver(&first.cursor.to_string(), events, None).await?;
             self.advance(last.next()).await;
-            rest = &rest[count..];
+            unsent_events = &unsent_events[count..];
         }
         // Skipped events advance the cursor only in memory. After a restart they are skipped again.
         self.webhook.cursor = end;
@@ -256,7 +261,7 @@ impl Delivery {
         }
     }
 
-    fn wants(&self, view: &EventView) -> bool {
+    fn is_subscribed_to(&self, view: &EventView) -> bool {
         let topics = &self.webhook.topics;
         topics.is_empty() || topics.iter().any(|topic| is_of_topic(view, topic))
     }
@@ -268,7 +273,8 @@ impl Delivery {
         missed: Option<MissedRange>,
     ) -> Result<(), Gone> {
         let body = Body { channel: self.channel.to_hex(), events, missed };
-        self.send(id, serde_json::to_vec(&body).expect("plain fields have JSON")).await
+        self.send(id, serde_json::to_vec(&body).expect("a delivery body always serializes to JSON"))
+            .await
     }
 
     /// Repeats a delivery until the receiver accepts it or is gone.
@@ -281,9 +287,9 @@ impl Delivery {
                     return Ok(());
                 }
                 Ok(response) if response.status() == StatusCode::GONE => return Err(Gone),
-                Ok(response) => (refused(response.status()), retry_after(&response)),
+                Ok(response) => (describe_refusal(response.status()), retry_after(&response)),
                 // Omit the URL, which may hold a secret of the receiver.
-                Err(error) => (reason(&error.without_url()), None),
+                Err(error) => (error_with_causes(&error.without_url()), None),
             };
             let webhook = &self.webhook.id;
             tracing::warn!(webhook, problem, "failed to deliver to a webhook; retrying");
@@ -315,8 +321,9 @@ impl Delivery {
 /// HTTP date.
 fn retry_after(response: &Response) -> Option<Duration> {
     let text = response.headers().get(header::RETRY_AFTER)?.to_str().ok()?;
-    let until = || httpdate::parse_http_date(text).ok()?.duration_since(SystemTime::now()).ok();
-    let pause = text.parse().map(Duration::from_secs).ok().or_else(until)?;
+    let time_until_date =
+        || httpdate::parse_http_date(text).ok()?.duration_since(SystemTime::now()).ok();
+    let pause = text.parse().map(Duration::from_secs).ok().or_else(time_until_date)?;
     Some(pause.min(LONGEST_REQUESTED_PAUSE))
 }
 
@@ -326,12 +333,12 @@ impl From<EventView> for BodyEvent {
     }
 }
 
-fn refused(status: StatusCode) -> String {
+fn describe_refusal(status: StatusCode) -> String {
     format!("the receiver returned {status}")
 }
 
 /// Formats an error with all its causes. The useful one, such as "connection refused", is the last.
-fn reason(error: &dyn std::error::Error) -> String {
+fn error_with_causes(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(error) = cause {

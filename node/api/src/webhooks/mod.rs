@@ -46,7 +46,7 @@ pub(crate) use store::{FeedOptions, Webhook};
 use store::{Store, StoreError};
 
 /// The problem that is reported for a webhook after its receiver has returned 410 Gone.
-const GONE: &str = "disabled, because the receiver returned 410 Gone; remove the webhook, \
+const GONE_PROBLEM: &str = "disabled, because the receiver returned 410 Gone; remove the webhook, \
                     or add it again from its next event";
 
 /// The node reports a failing receiver only after this time, which allows the receiver to restart.
@@ -71,7 +71,7 @@ pub struct Webhooks {
     store: Arc<Store>,
     running: Mutex<BTreeMap<String, DeliveryTask>>,
     /// The feed and the audit trail, once [`Webhooks::follow`] has supplied them.
-    state: OnceLock<(Arc<StateFeed>, Trail)>,
+    feed_and_trail: OnceLock<(Arc<StateFeed>, Trail)>,
 }
 
 struct DeliveryTask {
@@ -131,9 +131,12 @@ impl Webhooks {
     ) -> Result<Webhooks, WebhooksError> {
         let store = Arc::new(Store::open(file, key)?);
         let running = Mutex::default();
-        let webhooks = Webhooks { node, records, client, store, running, state: OnceLock::new() };
+        let webhooks =
+            Webhooks { node, records, client, store, running, feed_and_trail: OnceLock::new() };
         for mut webhook in webhooks.store.all().into_iter().filter(|it| it.feed.is_none()) {
-            // No end position is stored for a delivery of a single event, so default to the cursor.
+            // A delivery that the restart interrupted must be repeated with the same events. If no
+            // end position is stored, that delivery had only one event, so limit the first delivery
+            // to one event.
             webhook.sending_until.get_or_insert(webhook.cursor);
             webhooks.start(&webhook);
         }
@@ -142,7 +145,7 @@ impl Webhooks {
 
     /// Starts the webhooks that deliver the feed. The API calls this after it has created the feed.
     pub(crate) fn follow(&self, feed: Arc<StateFeed>, trail: Trail) {
-        self.state.get_or_init(|| (feed, trail));
+        self.feed_and_trail.get_or_init(|| (feed, trail));
         self.store.all().iter().filter(|it| it.feed.is_some()).for_each(|it| self.start(it));
     }
 
@@ -199,7 +202,7 @@ impl Webhooks {
             let mut state = running.map(|it| it.progress.state()).unwrap_or_default();
             if webhook.gone_ms.is_some() {
                 state.failures = state.failures.max(1);
-                state.problem = Some(GONE.into());
+                state.problem = Some(GONE_PROBLEM.into());
             }
             WebhookView { webhook, state }
         };
@@ -226,7 +229,7 @@ impl Webhooks {
             progress.clone(),
         );
         let task = tokio::spawn(
-            delivery.run(self.state.get().filter(|_| webhook.feed.is_some()).cloned()),
+            delivery.run(self.feed_and_trail.get().filter(|_| webhook.feed.is_some()).cloned()),
         )
         .abort_handle();
         self.running.lock().insert(webhook.id.clone(), DeliveryTask { progress, task });
@@ -262,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failing_receiver_is_a_problem_after_minutes_and_until_a_delivery() {
+    fn a_failing_receiver_is_reported_after_the_grace_period_until_a_delivery_succeeds() {
         let progress = Progress::default();
         let problem =
             |now| WebhookView { webhook: webhook(), state: progress.state() }.problem(now);

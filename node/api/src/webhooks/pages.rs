@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// Maximum items in one delivery, which keeps a delivery under 1 MiB.
-const DELIVERY_ITEMS: usize = 500;
+const MAX_DELIVERY_ITEMS: usize = 500;
 
 /// Pause after the node could not read a page.
 const RETRY_AFTER: Duration = Duration::from_secs(2);
@@ -34,13 +34,17 @@ impl Delivery {
         trail: &Trail,
         heights: watch::Receiver<u64>,
     ) -> Result<(), Gone> {
-        let mut after = None;
+        let mut cursor = None;
         while heights.has_changed().is_ok() {
-            let id = format!("feed-{}", hex::encode(signature::random::<16>()));
-            match self.read(feed, trail, after.as_deref(), &id).await {
+            let delivery_id = format!("feed-{}", hex::encode(signature::random::<16>()));
+            match self.read_page(feed, trail, cursor.as_deref(), &delivery_id).await {
                 Ok(page) => {
-                    self.send(&id, serde_json::to_vec(&page).expect("a page has JSON")).await?;
-                    after = Some(page.next);
+                    self.send(
+                        &delivery_id,
+                        serde_json::to_vec(&page).expect("a feed page always serializes to JSON"),
+                    )
+                    .await?;
+                    cursor = Some(page.next);
                 }
                 Err(error) => {
                     self.progress.failed(error.problem().detail);
@@ -53,12 +57,12 @@ impl Delivery {
 
     /// Reads a page. Unless the page is empty, records the read in the audit trail with the admin
     /// role, which is the role that adds webhooks.
-    async fn read(
+    async fn read_page(
         &self,
         feed: &StateFeed,
         trail: &Trail,
-        after: Option<&str>,
-        id: &str,
+        cursor: Option<&str>,
+        delivery_id: &str,
     ) -> Result<FeedPage, ApiError> {
         let types = &self.webhook.topics;
         let options = self.webhook.feed.as_ref();
@@ -67,11 +71,11 @@ impl Delivery {
         let parsed_purpose = parsed_purpose.map_err(|error| ApiError::field("purpose", error))?;
         let selection = Selection::new(types, parsed_purpose, vec![Role::Admin]);
         let selection = selection.map_err(|rule| ApiError::field("topics", rule))?;
-        let page = feed.page(&selection, after, DELIVERY_ITEMS, MAX_WAIT).await?;
+        let page = feed.page(&selection, cursor, MAX_DELIVERY_ITEMS, MAX_WAIT).await?;
         if !page.items.is_empty() {
             trail.record(Act {
                 time_ms: now_ms(),
-                request: id.into(),
+                request: delivery_id.into(),
                 kind: Kind::Read,
                 account: format!("webhook {}", self.webhook.id),
                 roles: [Role::Admin].into(),

@@ -12,7 +12,7 @@ const SECRET_PREFIX: &str = "whsec_";
 /// Random bytes from the system.
 pub(super) fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
-    getrandom::fill(&mut bytes).expect("a system without randomness cannot run a node");
+    getrandom::fill(&mut bytes).expect("the operating system must provide random bytes");
     bytes
 }
 
@@ -23,16 +23,16 @@ pub(super) fn new_secret() -> String {
 
 /// Whether a text is a well-formed secret of at least 24 bytes.
 pub(super) fn is_secret(text: &str) -> bool {
-    key(text).is_some_and(|key| key.len() >= 24)
+    decode_secret(text).is_some_and(|key| key.len() >= 24)
 }
 
-fn key(secret: &str) -> Option<Vec<u8>> {
+fn decode_secret(secret: &str) -> Option<Vec<u8>> {
     Base64::decode_vec(secret.strip_prefix(SECRET_PREFIX)?).ok()
 }
 
 /// Returns one signature for the header `webhook-signature`.
 pub(super) fn sign(secret: &str, id: &str, timestamp_s: u64, body: &[u8]) -> String {
-    let key = key(secret).expect("a stored secret was checked");
+    let key = decode_secret(secret).expect("secrets are validated when the webhooks file is read");
     let mut mac = Hmac::<Sha256>::new_from_slice(&key).expect("HMAC takes a key of any length");
     mac.update(format!("{id}.{timestamp_s}.").as_bytes());
     mac.update(body);

@@ -46,7 +46,8 @@ pub(crate) struct Webhook {
     /// The last event of the delivery in progress. Stored only if the delivery has several events.
     #[serde(default, with = "cursor_text::optional")]
     pub(crate) sending_until: Option<Cursor>,
-    /// When the receiver answered 410 Gone, which disables the webhook; Unix time in milliseconds.
+    /// Time at which the receiver returned 410 Gone, which disables the webhook; Unix time in
+    /// milliseconds.
     #[serde(default)]
     pub(crate) gone_ms: Option<u64>,
 }
@@ -63,7 +64,7 @@ pub(crate) struct FeedOptions {
 #[serde(deny_unknown_fields)]
 pub(super) struct PreviousSecret {
     secret: String,
-    /// When the secret expires, as Unix time in milliseconds.
+    /// Expiry time of the secret, as Unix time in milliseconds.
     until_ms: u64,
 }
 
@@ -122,7 +123,7 @@ impl Store {
         if webhooks.len() >= max {
             return Ok(false);
         }
-        self.replace(&mut webhooks, |all| {
+        self.persist_change(&mut webhooks, |all| {
             all.insert(webhook.id.clone(), webhook.clone());
         })?;
         Ok(true)
@@ -134,7 +135,7 @@ impl Store {
         if !webhooks.contains_key(id) {
             return Ok(false);
         }
-        self.replace(&mut webhooks, |all| {
+        self.persist_change(&mut webhooks, |all| {
             all.remove(id);
         })?;
         Ok(true)
@@ -152,7 +153,7 @@ impl Store {
         let Some(mut webhook) = webhooks.get(id).cloned() else { return Ok(false) };
         let secret = std::mem::replace(&mut webhook.secret, new_secret.to_owned());
         webhook.previous = Some(PreviousSecret { secret, until_ms });
-        self.replace(&mut webhooks, |all| {
+        self.persist_change(&mut webhooks, |all| {
             all.insert(id.to_owned(), webhook);
         })?;
         Ok(true)
@@ -171,7 +172,7 @@ impl Store {
 
     /// Stores the progress of a webhook, unless the webhook was removed.
     pub(super) fn update(&self, webhook: &Webhook) -> Result<(), StoreError> {
-        self.replace(&mut self.webhooks.lock(), |all| {
+        self.persist_change(&mut self.webhooks.lock(), |all| {
             if let Some(stored) = all.get_mut(&webhook.id) {
                 stored.cursor = webhook.cursor;
                 stored.sending_until = webhook.sending_until;
@@ -181,7 +182,7 @@ impl Store {
     }
 
     /// Applies a change to the file first, and then to `webhooks`.
-    fn replace(
+    fn persist_change(
         &self,
         webhooks: &mut BTreeMap<String, Webhook>,
         change: impl FnOnce(&mut BTreeMap<String, Webhook>),
@@ -192,7 +193,7 @@ impl Store {
             webhook.previous.take_if(|it| it.until_ms <= now_ms());
         }
         let text = serde_json::to_string_pretty(&Vec::from_iter(changed.values()))
-            .expect("plain fields have JSON");
+            .expect("webhooks always serialize to JSON");
         let text = self.key.as_ref().map(|it| it.encrypt(&text)).unwrap_or(text);
         json_file::replace(&self.path, &text)
             .map_err(|error| StoreError::Io { path: self.path.clone(), error })?;
@@ -214,7 +215,9 @@ fn read(path: &Path, key: Option<&FileKey>) -> Result<BTreeMap<String, Webhook>,
     let stored = fs::read_to_string(path).map_err(io_error)?;
     let text = FileKey::read(key, &stored).map_err(|it| damaged(it.into()))?;
     let webhooks: Vec<Webhook> = serde_json::from_str(&text).map_err(|e| damaged(e.to_string()))?;
-    if let Some(bad) = webhooks.iter().find(|it| !it.secrets(0).all(|it| signature::is_secret(it)))
+    if let Some(bad) = webhooks
+        .iter()
+        .find(|webhook| !webhook.secrets(0).all(|secret| signature::is_secret(secret)))
     {
         return Err(damaged(format!("webhook {} has an invalid secret", bad.id)));
     }

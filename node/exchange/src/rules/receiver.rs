@@ -76,10 +76,12 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
         let Ok(grant) = self.grant_to(self.member, record_type, version)? else {
             return Ok(RequiredAction::Nothing);
         };
-        let is_withheld =
+        let is_still_withheld =
             |field: &String| grant.is_some_and(|grant| grant.share.withheld.contains(field));
         match self.store.withheld_if_stored(&version.commitment)? {
-            Some(missing) if missing.iter().all(is_withheld) => Ok(RequiredAction::Nothing),
+            Some(missing_fields) if missing_fields.iter().all(is_still_withheld) => {
+                Ok(RequiredAction::Nothing)
+            }
             _ => {
                 let id = version.id;
                 let commitment = version.commitment;
@@ -113,9 +115,13 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
                 continue;
             }
             done.push(*requested);
-            let Some(opened) = self.open(owner, requested, reply, &build_entry)? else { continue };
-            let fault = opened.as_ref().err().map(|code| (*code).to_owned());
-            entries.extend(opened);
+            let Some(entry_or_code) =
+                self.verify_and_build_entry(owner, requested, reply, &build_entry)?
+            else {
+                continue;
+            };
+            let fault = entry_or_code.as_ref().err().map(|code| (*code).to_owned());
+            entries.extend(entry_or_code);
             checked.push(DeliveryAck { record: *requested, fault });
         }
         // Nodes of the same member send each other no acknowledgements.
@@ -137,7 +143,7 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
 
     /// Converts a delivered record into a vault entry, or returns its error code; `None` if there
     /// is nothing to store.
-    fn open(
+    fn verify_and_build_entry(
         &self,
         owner: &MemberId,
         requested: &VersionRef,
@@ -159,8 +165,8 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
             RecordReply::Part { withheld, .. } => withheld.clone(),
             _ => Vec::new(),
         };
-        // Remove the photo option, which is not a field. Releases before 0.6 list it among the
-        // withheld fields.
+        // Remove `WITH_PHOTOS`, which is an option of the agreement and not a field. Releases
+        // before 0.6 list it among the withheld fields.
         withheld.retain(|it| it != Share::WITH_PHOTOS);
         let retention_ms = grant.and_then(|grant| grant.agreement.terms.kept_ms());
         let verified = match verify_content(requested, &version.schema, reply) {

@@ -28,37 +28,42 @@ impl Scope<'_> {
         owner == self.member || self.owners.contains(&owner)
     }
 
+    /// Builds the rows for one document that mentions the data subject. The result also says which
+    /// data this scope leaves out.
     pub(super) fn part(
         &self,
-        found: &MentioningDocument,
+        mention: &MentioningDocument,
         state: &str,
         mut document: Value,
     ) -> AnswerPart {
-        let MentioningDocument { record, notarized, newest, holders, .. } = found;
+        let MentioningDocument { record, notarized, newest, holders, .. } = mention;
         let mut onward: Vec<_> =
-            found.onward.iter().flatten().copied().map(Onward::name).map(str::to_owned).collect();
+            mention.onward.iter().flatten().copied().map(Onward::name).map(str::to_owned).collect();
         onward.sort_unstable();
         onward.dedup();
         if !self.includes(&record.owner) {
             return AnswerPart { rows: Vec::new(), left_out: Some("record".into()), onward };
         }
-        let reasons = document.as_object_mut().filter(|_| !self.selection);
-        let left_out = reasons.and_then(|it| it.remove(SELECTION)).map(|_| SELECTION.to_owned());
+        let fields_to_redact = document.as_object_mut().filter(|_| !self.selection);
+        let left_out =
+            fields_to_redact.and_then(|it| it.remove(SELECTION)).map(|_| SELECTION.to_owned());
 
         let withdrawn = newest.as_ref().and_then(|it| it.withdrawn);
-        let mut facts = Vec::from_iter(withdrawn.map(|it| ("withdrawn".into(), it.name().into())));
-        add_fields(String::new(), &document, &mut facts);
+        let mut items = Vec::from_iter(withdrawn.map(|it| ("withdrawn".into(), it.name().into())));
+        add_fields(String::new(), &document, &mut items);
         let record_cells =
             [record.record_type.name().into(), record.owner.clone(), record.id.to_string()];
         let row = |version: &[String; 3], (item, value)| {
             [&record_cells[..], version, &[item, value]].concat()
         };
-        let filing = notarized.as_ref().map(|it| (it.0.number.to_string(), time(it.0.recorded_ms)));
+        let filing = notarized
+            .as_ref()
+            .map(|(version, ..)| (version.number.to_string(), time(version.recorded_ms)));
         let (number, recorded) = filing.unwrap_or_default();
         let version = [number, state.into(), recorded];
-        let mut rows: Vec<_> = facts.into_iter().map(|it| row(&version, it)).collect();
+        let mut rows: Vec<_> = items.into_iter().map(|it| row(&version, it)).collect();
         // Deliveries and reads belong to the whole record, so the version's cells stay empty.
-        rows.extend(holders.iter().flat_map(delivery).map(|it| row(&Default::default(), it)));
+        rows.extend(holders.iter().flat_map(delivery_items).map(|it| row(&Default::default(), it)));
         AnswerPart { rows, left_out, onward }
     }
 }
@@ -71,12 +76,12 @@ pub(super) fn time(time_ms: u64) -> String {
 /// Adds each value of a document with its JSON pointer.
 fn add_fields(pointer: String, value: &Value, fields: &mut Vec<(String, String)>) {
     match value {
-        Value::Object(it) => {
-            it.iter().for_each(|(name, it)| add_fields(format!("{pointer}/{name}"), it, fields))
-        }
-        Value::Array(it) => (0..)
-            .zip(it)
-            .for_each(|(index, it)| add_fields(format!("{pointer}/{index}"), it, fields)),
+        Value::Object(object) => object
+            .iter()
+            .for_each(|(name, child)| add_fields(format!("{pointer}/{name}"), child, fields)),
+        Value::Array(array) => (0..)
+            .zip(array)
+            .for_each(|(index, child)| add_fields(format!("{pointer}/{index}"), child, fields)),
         Value::Null => {}
         Value::String(text) => fields.push((pointer, text.clone())),
         other => fields.push((pointer, other.to_string())),
@@ -84,18 +89,23 @@ fn add_fields(pointer: String, value: &Value, fields: &mut Vec<(String, String)>
 }
 
 /// Describes a delivery and the holder's reads, as cells for the columns `item` and `value`.
-fn delivery((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)> {
+fn delivery_items((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)> {
     let Holder { member, node, agreement, given_ms, destroyed_ms, replaced, readers, .. } = holder;
-    let replaced = replaced.map(|it| {
-        format!("versions before {}: {}", it.before, it.destroyed_ms.map_or("not yet".into(), time))
+    let old_versions_erasure = replaced.map(|old_versions| {
+        format!(
+            "versions before {}: {}",
+            old_versions.before,
+            old_versions.destroyed_ms.map_or("not yet".into(), time)
+        )
     });
-    let erased = destroyed_ms.map(time).or(replaced).map(|it| format!("; erased: {it}"));
+    let erased =
+        destroyed_ms.map(time).or(old_versions_erasure).map(|it| format!("; erased: {it}"));
     let last_delivery = format!("{member}, node {node}, under {agreement}, {}", time(*given_ms));
     let (item, value) = match is_certain {
         true => ("last delivered to", last_delivery),
         false => ("possibly delivered earlier to", format!("{member}, node {node}")),
     };
-    let mut facts = vec![(item.into(), value + &erased.unwrap_or_default())];
+    let mut items = vec![(item.into(), value + &erased.unwrap_or_default())];
     for reader in readers {
         let reads = &reader.reads;
         let until = time(reader.until_ms);
@@ -107,7 +117,7 @@ fn delivery((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)> {
             "{member}, by {read_by}, for {purpose_text}: {} x {}, before {until}",
             reads.count, reads.content
         );
-        facts.push(("read at".into(), read));
+        items.push(("read at".into(), read));
     }
-    facts
+    items
 }

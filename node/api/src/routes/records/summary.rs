@@ -63,19 +63,22 @@ pub(crate) async fn summary(
 ) -> Result<Json<SummaryAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
     check_member(&*state.node, "member", params.member.as_deref()).await?;
-    let first = params.from.as_deref().map_or(Ok(Month(0)), |it| read("from", it))?;
-    let last = params.until.as_deref().map_or(Ok(Month(u32::MAX)), |it| read("until", it))?;
-    check_range(("from", first.0.into()), ("until", last.0.into()))?;
-    let scope = SummaryScope { member: params.member.clone(), months: first..=last };
+    let first_month = params.from.as_deref().map_or(Ok(Month(0)), |it| read("from", it))?;
+    let last_month = params.until.as_deref().map_or(Ok(Month(u32::MAX)), |it| read("until", it))?;
+    check_range(("from", first_month.0.into()), ("until", last_month.0.into()))?;
+    let scope = SummaryScope { member: params.member.clone(), months: first_month..=last_month };
     let audit_params = json!({ "member": params.member });
-    let (mut hit_rates, is_counted) = match params.hit_rates {
+    let (mut hit_rates, are_hit_rates_complete) = match params.hit_rates {
         Some(false) => (Vec::new(), true),
         _ => state.analytics.hit_rates(params.member.clone()).await?,
     };
-    hit_rates.retain(|it| it.month.parse().is_ok_and(|month| scope.has(&it.member, month)));
+    hit_rates.retain(|rate| rate.month.parse().is_ok_and(|month| scope.has(&rate.member, month)));
     let summary = state.search.control_summary(scope).await?;
-    let summary =
-        ControlSummary { hit_rates, indexing: summary.indexing || !is_counted, ..summary };
+    let summary = ControlSummary {
+        hit_rates,
+        indexing: summary.indexing || !are_hit_rates_complete,
+        ..summary
+    };
     audit.record(audit_params, None, None)?;
     Ok(Json(SummaryAnswer { loading: progress(&state, summary.indexing), content: summary }))
 }

@@ -101,44 +101,50 @@ pub(crate) async fn list(
         watch.seen_ms.get_or_insert(time_ms.saturating_sub(INITIAL_PERIOD_MS));
         Ok(())
     })?;
-    let operators = watch::operators(&watch);
-    let is_watched = |it: &StandingAuthorization| operators.contains(&it.authorization.operator);
+    let watched_operators = watch::operators(&watch);
+    let is_watched =
+        |it: &StandingAuthorization| watched_operators.contains(&it.authorization.operator);
     let register = &**reader.register;
     let now = reader.as_of(None).times();
     let view = View { register, removals: &reader.removals, party: &member, now };
+    // Copy the open notices out of the register. A notice is open until the account dismisses it.
     let undismissed = open_changes(&view, &watch);
     let changes_ms = register.next_status_change_ms();
     let arrangements =
         open_arrangements(&view, &watch).into_iter().map(arrangement_notice).collect();
     let agreements = open_agreements(&signed_agreements, &view, &watch);
     let total = undismissed.len();
-    let watched = undismissed.iter().filter(|it| is_watched(it.authorization)).count();
-    let verdict = |candidate: &StandingAuthorization| {
+    let watched_count = undismissed.iter().filter(|it| is_watched(it.authorization)).count();
+    let verdict_on = |candidate: &StandingAuthorization| {
         Inquiry::new(member.clone(), now).verdict(
             std::slice::from_ref(candidate),
             register.mras(),
             view.removals,
         )
     };
-    let logs = open_withholdings(&view, &watch);
-    let histories =
-        Vec::from_iter(logs.iter().take(limit).map(|it| WithholdingHistory::of(it, register, now)));
-    let total_withholdings = logs.len();
+    let withholding_logs = open_withholdings(&view, &watch);
+    let withholdings = Vec::from_iter(
+        withholding_logs.iter().take(limit).map(|it| WithholdingHistory::of(it, register, now)),
+    );
+    let total_withholdings = withholding_logs.len();
     let is_supervisor = caller.require(Role::Supervisor).is_ok();
-    let logs = if is_supervisor { open_extensions(&view, &watch) } else { Vec::new() };
-    let extensions =
-        Vec::from_iter(logs.iter().take(limit).map(|it| WithholdingHistory::of(it, register, now)));
-    let total_extensions = logs.len();
-    let decide = |change| {
+    let extension_logs = if is_supervisor { open_extensions(&view, &watch) } else { Vec::new() };
+    let extensions = Vec::from_iter(
+        extension_logs.iter().take(limit).map(|it| WithholdingHistory::of(it, register, now)),
+    );
+    let total_extensions = extension_logs.len();
+    let to_open_change = |change| {
         let backdated_ms = register.backdated_ms(&change);
         let losses = open_losses(&view, &watch, &change);
         let Change { authorization, lost, changed_ms, cause } = change;
-        let all = register.reach(authorization.authorization.operator, &member, now);
+        let operator_authorizations =
+            register.reach(authorization.authorization.operator, &member, now);
         let is_valid = |it: &_| view.removals.authorization(it, now).0 == Standing::Valid.name();
-        let valid_alternative =
-            all.into_iter().find(|it| lost && cause == Cause::Status && is_valid(it));
+        let valid_alternative = operator_authorizations
+            .into_iter()
+            .find(|it| lost && cause == Cause::Status && is_valid(it));
         Some(OpenChange {
-            verdict: verdict(authorization)?,
+            verdict: verdict_on(authorization)?,
             valid_instead: valid_alternative,
             lost,
             cause,
@@ -147,45 +153,63 @@ pub(crate) async fn list(
             losses,
         })
     };
-    let undismissed: Vec<_> = undismissed.into_iter().take(limit).filter_map(decide).collect();
-    let with_verdict = |it: Holder| {
-        Some((verdict(&register.authorization(&it.named.member, &it.named.number, now)?)?, it))
+    let undismissed: Vec<_> =
+        undismissed.into_iter().take(limit).filter_map(to_open_change).collect();
+    let with_verdict = |holder: Holder| {
+        Some((
+            verdict_on(&register.authorization(
+                &holder.named.member,
+                &holder.named.number,
+                now,
+            )?)?,
+            holder,
+        ))
     };
-    let named = |all: Vec<NamedAuthorization>| {
-        Vec::from_iter(all.into_iter().map(Holder::from).filter_map(with_verdict))
+    let with_verdicts = |authorizations: Vec<NamedAuthorization>| {
+        Vec::from_iter(authorizations.into_iter().map(Holder::from).filter_map(with_verdict))
     };
-    let [findings, own_findings] = [findings, own_findings]
-        .map(|all| Vec::from_iter(all.into_iter().take(limit).map(|it| (it.0, named(it.1)))));
-    let holders =
-        results.iter().map(|it| it.holders.iter().cloned().filter_map(with_verdict).collect());
+    let [findings, own_findings] = [findings, own_findings].map(|list| {
+        Vec::from_iter(
+            list.into_iter()
+                .take(limit)
+                .map(|(finding, authorizations)| (finding, with_verdicts(authorizations))),
+        )
+    });
+    let holders = results
+        .iter()
+        .map(|result| result.holders.iter().cloned().filter_map(with_verdict).collect());
     let holders: Vec<Vec<_>> = holders.collect();
 
+    // Release the register, and record the reads in the audit trail and for the owners.
     let lacks_names = reader.names.is_none() && super::may_read_names(&caller);
     let indexing = limit > 0 && (lacks_names || total_findings.is_none());
-    let shown = undismissed
+    let shown_authorizations = undismissed
         .iter()
         .flat_map(|it| it.valid_instead.iter().chain([&it.verdict.authorization]));
-    let shown =
-        shown.chain(histories.iter().chain(&extensions).flat_map(WithholdingHistory::shown));
-    let named = findings.iter().chain(&own_findings).map(|it| &it.1).chain(&holders).flatten();
-    let (names, removals) = reader.finish(shown.chain(named.map(|it| &it.0.authorization)));
+    let shown_authorizations = shown_authorizations
+        .chain(withholdings.iter().chain(&extensions).flat_map(WithholdingHistory::shown));
+    let all_holders =
+        findings.iter().chain(&own_findings).map(|(_, holders)| holders).chain(&holders).flatten();
+    let (names, removals) = reader
+        .finish(shown_authorizations.chain(all_holders.map(|(verdict, _)| &verdict.authorization)));
     let mut read_versions = Vec::from_iter(results.iter().flat_map(|it| it.readable_versions()));
     let documents = if read_versions.is_empty() {
         Vec::new()
     } else {
         state.search.alert_documents(read_versions.clone()).await?
     };
-    read_versions.extend(findings.iter().chain(&own_findings).map(|it| it.0.clone()));
-    let ids = BTreeSet::from_iter(read_versions.iter().map(|it| it.key.1.to_string()));
+    read_versions.extend(findings.iter().chain(&own_findings).map(|(finding, _)| finding.clone()));
+    let finding_ids = BTreeSet::from_iter(read_versions.iter().map(|it| it.key.1.to_string()));
     audit.record(
-        names.audited(json!({ "findings": ids })),
+        names.audited(json!({ "findings": finding_ids })),
         height,
-        undismissed.len() + histories.len() + extensions.len() + ids.len(),
+        undismissed.len() + withholdings.len() + extensions.len() + finding_ids.len(),
     )?;
     record_shown(&state, &caller, read_versions).await?;
     let has_findings = total_findings.is_some() && limit > 0;
     let unpermitted = state.feed.findings.unpermitted_partners(has_findings).await?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
+    // Convert the notices to the types of the response.
     let changes = undismissed.into_iter().map(|change| {
         let OpenChange { verdict, valid_instead, lost, cause, changed_ms, backdated_ms, losses } =
             change;
@@ -209,28 +233,28 @@ pub(crate) async fn list(
             valid_instead,
         }
     });
-    let operator = |(verdict, holder): (Verdict, Holder)| {
+    let holder_answer = |(verdict, holder): (Verdict, Holder)| {
         let watched = is_watched(&verdict.authorization);
         named_holder(&rows, verdict, holder, watched)
     };
     let mut documents = documents.into_iter();
     let results = results.iter().zip(holders);
-    let results = results.map(|(it, holders)| {
-        it.answer(holders.into_iter().map(operator).collect(), &mut documents)
+    let results = results.map(|(result, holders)| {
+        result.answer(holders.into_iter().map(holder_answer).collect(), &mut documents)
     });
-    let [findings, own_findings] = [findings, own_findings].map(|all| {
-        let notices = all.into_iter().map(|(finding, named)| FindingNotice {
+    let [findings, own_findings] = [findings, own_findings].map(|list| {
+        let notices = list.into_iter().map(|(finding, holders)| FindingNotice {
             result: finding_answer(&finding),
-            operators: named.into_iter().map(operator).collect(),
+            operators: holders.into_iter().map(holder_answer).collect(),
         });
         Vec::from_iter(notices)
     });
     Ok(Json(ChangesAnswer {
         changes: changes.collect(),
         total,
-        watched,
+        watched: watched_count,
         arrangements,
-        withholdings: histories.iter().map(|it| it.row(&rows)).collect(),
+        withholdings: withholdings.iter().map(|it| it.row(&rows)).collect(),
         total_withholdings,
         extensions: extensions.iter().map(|it| it.row(&rows)).collect(),
         total_extensions,

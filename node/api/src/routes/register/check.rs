@@ -148,11 +148,13 @@ pub(crate) async fn check(
     let scheme: Option<Scheme> = fields::optional("scheme", form.scheme.as_deref())?;
     let aeo_type = fields::optional("type", form.aeo_type.as_deref())?;
     let role = fields::optional("role", form.role.as_deref())?;
-    let requested = times::in_body(form.date.as_deref(), form.known.as_deref())?;
+    let requested_times = times::in_body(form.date.as_deref(), form.known.as_deref())?;
     let _slot = state.checks.acquire().await;
+    // Repeat the check if it reveals a new link between operators, because a withholding may extend
+    // to the linked operator.
     let (reader, mut results, inquiry, height, as_of) = loop {
         let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
-        let as_of = reader.as_of(requested);
+        let as_of = reader.as_of(requested_times);
         let mut inquiry = Inquiry::new(state.node.member(), as_of.times());
         inquiry.aeo_type = aeo_type;
         inquiry.role = role;
@@ -164,7 +166,8 @@ pub(crate) async fn check(
             break (reader, results, inquiry, height, as_of);
         }
     };
-    let (reader, decisions) = spellings::apply(&state, reader, &mut results, &inquiry).await?;
+    let (reader, confirmed_spellings) =
+        spellings::apply(&state, reader, &mut results, &inquiry).await?;
     let audit_details = audit_summary(results.iter().flat_map(shown));
     let texts = entries.iter().map(|it| it.text().to_owned());
     let texts: Vec<String> = texts.collect();
@@ -176,10 +179,11 @@ pub(crate) async fn check(
         let private_matches = results
             .iter()
             .filter(|it| it.matched == Match::OtherIdentifier || it.evidence.contains(&Part::Name));
-        let deciding = results.iter().filter_map(|it| it.verdict.as_ref().filter(|_| has_names));
+        let named_verdicts =
+            results.iter().filter_map(|it| it.verdict.as_ref().filter(|_| has_names));
         let read_authorizations: Vec<_> = private_matches
             .flat_map(shown)
-            .chain(deciding.map(|it| &it.authorization))
+            .chain(named_verdicts.map(|it| &it.authorization))
             .cloned()
             .collect();
         let rows =
@@ -198,20 +202,29 @@ pub(crate) async fn check(
         false => vec![None; results.len()],
     };
     let rows = Rows { names: names.report(&state, &caller).await?, removals, as_of: as_of.times() };
-    let eligible =
-        results.iter().filter(|it| it.verdict.as_ref().is_some_and(|it| it.is_due())).count();
+    let eligible = results
+        .iter()
+        .filter(|result| result.verdict.as_ref().is_some_and(|verdict| verdict.is_due()))
+        .count();
     let row = |(((entry, checked), findings), confirmed): (((_, CheckedEntry), _), _)| {
         let spelling = checked.open_name.map(|it| it.spelling.to_hex());
         CheckRow { entry, result: rows.checked(checked), findings, spelling, confirmed }
     };
-    let rows = texts.into_iter().zip(results).zip(finding_counts).zip(decisions).map(row).collect();
+    let rows = texts
+        .into_iter()
+        .zip(results)
+        .zip(finding_counts)
+        .zip(confirmed_spellings)
+        .map(row)
+        .collect();
     let role = inquiry.role.map(|it| it.name().to_owned());
     let unpermitted = state.feed.findings.unpermitted_partners(params.findings).await?;
     let answer =
         CheckAnswer { rows, eligible, role, names: has_names, unnamed, unpermitted, as_of };
     // Serializing a long list makes many small writes, which are faster into a `Vec` than into the
     // buffer of `axum::Json`.
-    let body = serde_json::to_vec(&answer).expect("the answer has only text as keys");
+    let body = serde_json::to_vec(&answer)
+        .expect("the response serializes, because all its map keys are strings");
     Ok(([(CONTENT_TYPE, "application/json")], body).into_response())
 }
 
@@ -225,14 +238,16 @@ fn check_provable(
     let removals = provable(&reader.removals);
     for checked in results.iter().filter(|it| it.reason() == "withheld") {
         let Some(verdict) = &checked.verdict else { continue };
-        let queried = Vec::from_iter(checked.subjects.iter().map(|it| it.0));
-        let reach = |tag: &Hash| reader.register.reach(*tag, &inquiry.party, inquiry.as_of);
-        let reached = match checked.matched {
+        let queried_tags = Vec::from_iter(checked.subjects.iter().map(|(tag, _)| *tag));
+        let authorizations_for =
+            |tag: &Hash| reader.register.reach(*tag, &inquiry.party, inquiry.as_of);
+        let authorizations = match checked.matched {
             Match::Number => vec![verdict.authorization.clone()],
-            _ => queried.iter().flat_map(reach).collect(),
+            _ => queried_tags.iter().flat_map(authorizations_for).collect(),
         };
-        let proven = inquiry.verdict_for(&queried, &reached, reader.register.mras(), &removals);
-        if let Some(eligible_verdict) = proven.filter(|it| it.is_due()) {
+        let provable_verdict =
+            inquiry.verdict_for(&queried_tags, &authorizations, reader.register.mras(), &removals);
+        if let Some(eligible_verdict) = provable_verdict.filter(|it| it.is_due()) {
             return Err(not_recorded(&eligible_verdict.authorization));
         }
     }
@@ -245,12 +260,14 @@ struct ProofRow {
     /// For each of the row's subjects that is an alias, the operators that the alias stands for.
     alias_targets: Vec<Hash>,
     /// The issuer and the number of the authorization on which the decision is based.
-    deciding: Option<(String, String)>,
+    deciding_authorization: Option<(String, String)>,
 }
 
 fn proof_row((entry, checked): (String, CheckedEntry), register: &Register) -> ProofRow {
-    let deciding = checked.verdict.as_ref().map(|it| key(&it.authorization.authorization));
-    let alias_targets = checked.subjects.iter().flat_map(|it| register.meanings(&it.0)).collect();
+    let deciding_authorization =
+        checked.verdict.as_ref().map(|it| key(&it.authorization.authorization));
+    let alias_targets =
+        checked.subjects.iter().flat_map(|(tag, _)| register.meanings(tag)).collect();
     let matched_by_number = checked
         .verdict
         .filter(|_| checked.matched == Match::Number)
@@ -261,15 +278,16 @@ fn proof_row((entry, checked): (String, CheckedEntry), register: &Register) -> P
     row.subjects = checked
         .subjects
         .into_iter()
-        .map(|it| ListSubject::new(it.0, it.1.map(public_identifier)))
+        .map(|(tag, identifier)| ListSubject::new(tag, identifier.map(public_identifier)))
         .collect();
+    // A match by number covers only that authorization, and not the holder's other ones.
     row.only = matched_by_number.map(|it| (it.member, it.number));
-    ProofRow { row, alias_targets, deciding }
+    ProofRow { row, alias_targets, deciding_authorization }
 }
 
 /// The response header that warns that a proof contains sensitive data, such as the grounds of a
 /// withholding.
-const DISCLOSES: &str = "precinto-discloses";
+const DISCLOSES_HEADER: &str = "precinto-discloses";
 
 /// Responds with the proof of a list.
 async fn prove(
@@ -280,21 +298,23 @@ async fn prove(
     names: &Names,
 ) -> Result<Response, ApiError> {
     let mut list = ListProof::new(inquiry);
-    let mut size = ROWS_PER_PART;
+    let mut rows_per_part = ROWS_PER_PART;
     while !rows.is_empty() {
-        let part = &rows[..size.min(rows.len())];
+        let part = &rows[..rows_per_part.min(rows.len())];
         let tags: BTreeSet<Hash> =
             part.iter().flat_map(|it| &it.row.subjects).map(|it| it.tag).collect();
         let alias_targets = part.iter().flat_map(|it| it.alias_targets.iter().copied());
         let selection = proof::of_list(&tags, alias_targets);
         let count = part.len();
-        let deciding: Vec<_> =
-            part.iter().filter_map(|it| Some((it.deciding.as_ref()?, &*it.row.entry))).collect();
+        let disclosed_entries: Vec<_> = part
+            .iter()
+            .filter_map(|it| Some((it.deciding_authorization.as_ref()?, &*it.row.entry)))
+            .collect();
         match proof::with_details(
             &*state.node,
             format,
             selection,
-            names.disclose(state, deciding).await?,
+            names.disclose(state, disclosed_entries).await?,
         )
         .await
         {
@@ -304,7 +324,7 @@ async fn prove(
                 details,
             ),
             Err(error) if error.problem().code == codes::PROOF_TOO_LARGE && count > 1 => {
-                size = count / 2
+                rows_per_part = count / 2
             }
             Err(error) => return Err(error),
         }
@@ -318,7 +338,9 @@ async fn prove(
     }
     let mut response = proof::download("list", file);
     if list.parts.iter().any(|it| discloses_grounds(&it.bundle)) {
-        response.headers_mut().insert(DISCLOSES, HeaderValue::from_static("withholding-grounds"));
+        response
+            .headers_mut()
+            .insert(DISCLOSES_HEADER, HeaderValue::from_static("withholding-grounds"));
     }
     Ok(response)
 }

@@ -103,7 +103,7 @@ struct CheckedOperator {
     checked: Option<(SupplyChainRole, CheckedEntry)>,
 }
 
-fn results(
+fn operator_results(
     checked_declarations: &[Result<CheckedDeclaration, Vec<Fault>>],
 ) -> impl Iterator<Item = &CheckedEntry> {
     let operators = checked_declarations.iter().flatten().flat_map(|it| &it.operators);
@@ -144,31 +144,37 @@ pub(crate) async fn check(
         false => None,
     };
     let party = state.node.member();
+    // Repeat the check if it reveals a new link between operators, because a withholding may extend
+    // to the linked operator.
     let (reader, checked_declarations, RegisterState { height, time_ms }) = loop {
         let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
         let register_state = reader.register.state();
         let check = |checker: &Checker<'_>, index: usize| {
             let declaration = parsed[index].as_ref().map_err(Clone::clone);
-            declaration.map(|it| check_one(checker, it, (&party, register_state.time_ms)))
+            declaration.map(|it| check_declaration(checker, it, (&party, register_state.time_ms)))
         };
         let (reader, checked_declarations) =
             reader.check_all(&state, 0..parsed.len(), check).await?;
-        if !reader.learn_links(&state, results(&checked_declarations).collect()).await {
+        if !reader.learn_links(&state, operator_results(&checked_declarations).collect()).await {
             break (reader, checked_declarations, register_state);
         }
     };
-    let all_shown = || results(&checked_declarations).flat_map(shown);
+    let all_shown = || operator_results(&checked_declarations).flat_map(shown);
     let (names, removals) = reader.finish(all_shown());
     let refused = checked_declarations.iter().filter(|it| it.is_err()).count();
-    let matched = matches.iter().flatten().flat_map(|it| &it.1).map(|it| it.finding.clone());
-    let matched = Vec::from_iter(matched);
+    let shown_findings = matches
+        .iter()
+        .flatten()
+        .flat_map(|(_, listed_matches)| listed_matches)
+        .map(|it| it.finding.clone());
+    let shown_findings = Vec::from_iter(shown_findings);
     let mut audit_details = names.audited(audit_summary(all_shown()));
     if params.findings {
-        audit_details["findings"] = matched.len().into();
+        audit_details["findings"] = shown_findings.len().into();
     }
     audit.record(audit_details, height, checked_declarations.len() - refused)?;
-    if !matched.is_empty() {
-        super::results::record_shown(&state, &caller, matched).await?;
+    if !shown_findings.is_empty() {
+        super::results::record_shown(&state, &caller, shown_findings).await?;
     }
     let as_of = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
     let mut rows = Rows { names: names.report(&state, &caller).await?, removals, as_of };
@@ -180,8 +186,11 @@ pub(crate) async fn check(
         Ok(CheckedDeclaration { reference, effective_ms, operators }) => {
             rows.as_of.effective_ms = effective_ms;
             let operator = |CheckedOperator { role, checked }| {
-                let (checked_as, result) =
-                    checked.map(|it| (it.0.name().to_owned(), rows.checked(it.1))).unzip();
+                let (checked_as, result) = checked
+                    .map(|(checked_role, entry)| {
+                        (checked_role.name().to_owned(), rows.checked(entry))
+                    })
+                    .unzip();
                 OperatorEligibility { role, checked_as, result }
             };
             let operators = operators.into_iter().map(operator).collect();
@@ -198,12 +207,14 @@ pub(crate) async fn check(
         declaration.warnings = warnings.into_iter().map(Into::into).collect();
     }
     let pairs = declarations.iter_mut().zip(matches.into_iter().flatten());
-    for (declaration, (total, found)) in pairs.filter(|it| it.0.faults.is_empty()) {
+    for (declaration, (total, finding_matches)) in
+        pairs.filter(|(declaration, _)| declaration.faults.is_empty())
+    {
         let answer = |FindingMatch { finding, matched }| MatchedFinding {
             result: finding_answer(&finding),
             matched: matched.into_iter().map(str::to_owned).collect(),
         };
-        declaration.findings = Some(found.into_iter().map(answer).collect());
+        declaration.findings = Some(finding_matches.into_iter().map(answer).collect());
         declaration.total_findings = Some(total);
     }
     Ok(Json(DeclarationsEligibility {
@@ -218,9 +229,9 @@ pub(crate) async fn check(
 /// warnings if each concerns a single value, and so cannot affect the result for another operator.
 fn parse(text: &str) -> (Result<Value, Vec<Fault>>, Vec<Fault>) {
     use precinto_records::Fault::{CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm};
-    let affects_one_value = |it: &Fault| {
-        [CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm].contains(&it.code)
-            && !["", "/accepted", "/operators"].contains(&it.pointer.as_str())
+    let affects_one_value = |error: &Fault| {
+        [CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm].contains(&error.code)
+            && !["", "/accepted", "/operators"].contains(&error.pointer.as_str())
     };
     match read_declaration(text.as_bytes()) {
         Err(faults) if faults.len() < MAX_PROBLEMS && faults.iter().all(affects_one_value) => {
@@ -229,7 +240,7 @@ fn parse(text: &str) -> (Result<Value, Vec<Fault>>, Vec<Fault>) {
                 Err(_) => (Err(faults), Vec::new()),
             }
         }
-        read => (read, Vec::new()),
+        result => (result, Vec::new()),
     }
 }
 
@@ -241,27 +252,28 @@ async fn matching_findings(
     declarations: &[Result<Value, Vec<Fault>>],
 ) -> Result<Vec<(usize, Vec<FindingMatch>)>, ApiError> {
     check_reader(caller, RecordType::ControlResult)?;
-    let read = state.feed.findings.read(INDEX_WAIT, |index| {
+    let lookup = state.feed.findings.read(INDEX_WAIT, |index| {
         let match_declaration = |declaration: &Result<Value, _>| {
             let shipment = declaration.as_ref().map(Shipment::read).unwrap_or_default();
-            let found = index.links.matching(&shipment, index.checker, index.party, index.now);
-            (found.len(), found.into_iter().take(MAX_FINDINGS).collect())
+            let finding_matches =
+                index.links.matching(&shipment, index.checker, index.party, index.now);
+            (finding_matches.len(), finding_matches.into_iter().take(MAX_FINDINGS).collect())
         };
         declarations.iter().map(match_declaration).collect()
     });
-    read.await
+    lookup.await
 }
 
 /// Checks whether the operators of a valid declaration are eligible at the border of `party`. Uses
 /// the data that the ledger had recorded by `recorded_ms`.
-fn check_one(
+fn check_declaration(
     checker: &Checker<'_>,
     declaration: &Value,
     (party, recorded_ms): (&str, u64),
 ) -> CheckedDeclaration {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let effective_ms =
-        parse_time(&text(&declaration["accepted"])).expect("the schema checks the time");
+    let effective_ms = parse_time(&text(&declaration["accepted"]))
+        .expect("schema validation has checked the time in `accepted`");
     let mut inquiry = Inquiry::new(party.into(), aeo::AsOf { effective_ms, recorded_ms });
     let operator = |operator: &Value| {
         let role = text(&operator["role"]);
@@ -270,8 +282,8 @@ fn check_one(
             "courier" => Some(SupplyChainRole::ParcelOperator),
             other => other.parse().ok(),
         };
-        let stated = inquiry.role.zip(text(&operator["scheme"]).parse().ok());
-        let checked = stated.map(|(role, scheme)| {
+        let role_and_scheme = inquiry.role.zip(text(&operator["scheme"]).parse().ok());
+        let checked = role_and_scheme.map(|(role, scheme)| {
             let identifier = text(&operator["value"]);
             (role, checker.check(identifier.as_str().into(), Some(scheme), &inquiry))
         });

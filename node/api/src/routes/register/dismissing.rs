@@ -130,20 +130,23 @@ pub(crate) async fn dismiss(
     caller: Caller,
     ApiJson(form): ApiJson<DismissForm>,
 ) -> Result<StatusCode, ApiError> {
-    let newest = AsOf::newest(&*state.node).await?;
+    let ledger_state = AsOf::newest(&*state.node).await?;
     // Refuse a future time, which would hide changes that the caller has not seen.
     let require_past = |name, time_ms, now_ms: u64| match time_ms <= now_ms {
         true => Ok(time_ms),
         false => Err(ApiError::field(name, format!("is after the ledger's time, {now_ms}"))),
     };
     let until_ms =
-        form.until_ms.map(|it| require_past("until_ms", it, newest.time_ms)).transpose()?;
+        form.until_ms.map(|it| require_past("until_ms", it, ledger_state.time_ms)).transpose()?;
     let mut dismissals = Vec::new();
     for DismissedFinding { member, id, recorded_ms, awaited } in form.findings.iter().flatten() {
         let key = key(fields::bounded("member", member)?, fields::bounded("id", id)?);
         dismissals.push((
             key,
-            Notice::stamp(require_past("recorded_ms", *recorded_ms, newest.time_ms)?, *awaited),
+            Notice::stamp(
+                require_past("recorded_ms", *recorded_ms, ledger_state.time_ms)?,
+                *awaited,
+            ),
         ));
     }
     for DismissedAgreement { agreement, partner, changed_ms } in &form.agreements {
@@ -151,7 +154,7 @@ pub(crate) async fn dismiss(
             fields::bounded("agreement", agreement)?,
             fields::bounded("partner", partner)?,
         );
-        dismissals.push((key, require_past("changed_ms", *changed_ms, newest.time_ms)?));
+        dismissals.push((key, require_past("changed_ms", *changed_ms, ledger_state.time_ms)?));
     }
     if form.all_results && until_ms.is_none() {
         return Err(ApiError::field("all_results", "requires until_ms"));
@@ -162,14 +165,20 @@ pub(crate) async fn dismiss(
             open_results(&state, &caller, &state.watching.read(caller.name())?, 0).await;
         let undismissed = undismissed.unwrap_or_default();
         if form.all_results {
-            for (it, is_awaited) in undismissed.all.iter().filter(|it| it.0.recorded_ms <= until_ms)
+            for (finding, is_awaited) in
+                undismissed.all.iter().filter(|(finding, _)| finding.recorded_ms <= until_ms)
             {
-                dismissals.push((finding_key(it), Notice::stamp(it.recorded_ms, *is_awaited)));
+                dismissals
+                    .push((finding_key(finding), Notice::stamp(finding.recorded_ms, *is_awaited)));
             }
         } else {
-            let shown =
-                undismissed.on_authorizations.iter().filter(|it| it.0.recorded_ms <= until_ms);
-            dismissals.extend(shown.map(|it| (findings_list_key(&it.0), it.0.recorded_ms)));
+            let shown = undismissed
+                .on_authorizations
+                .iter()
+                .filter(|(finding, _)| finding.recorded_ms <= until_ms);
+            dismissals.extend(
+                shown.map(|(finding, _)| (findings_list_key(finding), finding.recorded_ms)),
+            );
         }
     }
     let removals = match form.withholdings.is_empty() {
@@ -181,16 +190,19 @@ pub(crate) async fn dismiss(
         for &DismissedWithholding { ref party, ref operator, recorded_ms } in &form.withholdings {
             let as_of = aeo::AsOf { effective_ms: recorded_ms, recorded_ms };
             let operator = fields::hash("operator", operator)?;
-            // The notice of an extension that the ledger still lacks names an implied entry.
+            // Look for the decision on the ledger first. The notice may instead be about a
+            // withholding that this node has extended to a linked operator, but has not yet
+            // recorded on the ledger. `deciding` finds that entry too.
             let recorded = withholdings
                 .log(&operator, party)
                 .iter()
                 .find(|entry| entry.recorded_ms == recorded_ms);
-            let found = recorded.or_else(|| withholdings.deciding(&operator, party, as_of));
-            let unknown = || ApiError::field("withholdings", "names no recorded decision");
-            let found = found.ok_or_else(unknown)?;
-            let seen_ms = watch.withholdings.entry(withholdings::key(found)).or_default();
-            *seen_ms = found.recorded_ms.max(*seen_ms);
+            let dismissed_entry =
+                recorded.or_else(|| withholdings.deciding(&operator, party, as_of));
+            let unknown_decision = || ApiError::field("withholdings", "names no recorded decision");
+            let dismissed_entry = dismissed_entry.ok_or_else(unknown_decision)?;
+            let seen_ms = watch.withholdings.entry(withholdings::key(dismissed_entry)).or_default();
+            *seen_ms = dismissed_entry.recorded_ms.max(*seen_ms);
         }
         for DismissedChange { member, number, cause, changed_ms } in &form.changes {
             let key = key(fields::bounded("member", member)?, fields::bounded("number", number)?);
@@ -205,25 +217,30 @@ pub(crate) async fn dismiss(
                 }
             };
             let seen_ms = watch.dismissed.entry(key).or_default();
-            *seen_ms = require_past("changed_ms", *changed_ms, newest.now_ms())?.max(*seen_ms);
+            *seen_ms =
+                require_past("changed_ms", *changed_ms, ledger_state.now_ms())?.max(*seen_ms);
         }
         for DismissedArrangement { mra, partner, changed_ms } in &form.arrangements {
             let key = mra_key(fields::bounded("mra", mra)?, fields::bounded("partner", partner)?);
             let seen_ms = watch.dismissed.entry(key).or_default();
-            *seen_ms = require_past("changed_ms", *changed_ms, newest.now_ms())?.max(*seen_ms);
+            *seen_ms =
+                require_past("changed_ms", *changed_ms, ledger_state.now_ms())?.max(*seen_ms);
         }
         for (key, recorded_ms) in dismissals {
             let seen_ms = watch.findings.entry(key).or_default();
             *seen_ms = recorded_ms.max(*seen_ms);
         }
-        watch.findings.retain(|_, it| *it + ANNOUNCED_MS >= newest.time_ms);
+        // Forget the dismissals of notices that are too old to be listed.
+        watch
+            .findings
+            .retain(|_, dismissed_ms| *dismissed_ms + ANNOUNCED_MS >= ledger_state.time_ms);
         watch.seen_ms = watch.seen_ms.max(until_ms);
         let seen_ms = watch.seen_ms;
-        watch.dismissed.retain(|_, it| Some(*it) > seen_ms);
+        watch.dismissed.retain(|_, dismissed_ms| Some(*dismissed_ms) > seen_ms);
         let has_individual_dismissals =
             form.findings.iter().any(|it| !it.is_empty()) || !form.agreements.is_empty();
-        let has_too_many = has_individual_dismissals && watch.findings.len() > MAX_WATCHED;
-        if watch.dismissed.len() > MAX_WATCHED || has_too_many {
+        let has_too_many_findings = has_individual_dismissals && watch.findings.len() > MAX_WATCHED;
+        if watch.dismissed.len() > MAX_WATCHED || has_too_many_findings {
             let detail = format!("an account can dismiss up to {MAX_WATCHED} single changes");
             return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
                 .with_hint("Dismiss all changes at once."));

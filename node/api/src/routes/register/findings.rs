@@ -60,23 +60,23 @@ pub(crate) async fn list(
 ) -> Result<Json<FindingsAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
     let operator = fields::hash("operator", &params.operator).map_err(FieldError::parameter)?;
-    let linker = &state.feed.findings;
-    let lookup = linker.read(INDEX_WAIT, |index| {
-        let found = index
+    let findings_index = &state.feed.findings;
+    let lookup = findings_index.read(INDEX_WAIT, |index| {
+        let firm_findings = index
             .links
             .of_firm(&index.checker.firm_of(operator, index.party).tags, index.now.effective_ms);
-        (Vec::from_iter(found.into_iter().cloned()), index.checker.register.state().height)
+        (Vec::from_iter(firm_findings.into_iter().cloned()), index.checker.register.state().height)
     });
-    let (mut found, height) = lookup.await?;
-    let total = found.len();
-    found.sort_by_key(|it| Reverse(it.controlled_ms));
-    found.truncate(MAX_LISTED);
-    audit.record(json!({ "operator": params.operator }), height, found.len())?;
-    let findings = found.iter().map(|finding| finding_answer(finding)).collect();
-    super::results::record_shown(&state, &caller, found).await?;
+    let (mut firm_findings, height) = lookup.await?;
+    let total = firm_findings.len();
+    firm_findings.sort_by_key(|it| Reverse(it.controlled_ms));
+    firm_findings.truncate(MAX_LISTED);
+    audit.record(json!({ "operator": params.operator }), height, firm_findings.len())?;
+    let findings = firm_findings.iter().map(|finding| finding_answer(finding)).collect();
+    super::results::record_shown(&state, &caller, firm_findings).await?;
     Ok(Json(FindingsAnswer {
         findings,
         total,
-        unpermitted: linker.unpermitted_partners(true).await?,
+        unpermitted: findings_index.unpermitted_partners(true).await?,
     }))
 }

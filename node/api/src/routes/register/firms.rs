@@ -90,9 +90,9 @@ pub(crate) async fn link(
     let height = register.state().height;
     drop(register);
     let mut linked = Vec::new();
-    for (index, it) in form.identifiers.iter().enumerate() {
-        let scheme: Scheme = fields::named("scheme", &it.scheme)?;
-        let identifier = fields::bounded("identifier", &it.identifier)?;
+    for (index, requested) in form.identifiers.iter().enumerate() {
+        let scheme: Scheme = fields::named("scheme", &requested.scheme)?;
+        let identifier = fields::bounded("identifier", &requested.identifier)?;
         let identifier = scheme.normalize_stored(identifier).map_err(FieldError::identifier)?;
         let firm = links.firm(scheme, &identifier, &tag);
         linked.extend(firm.map(|it| LinkedIdentifier { index, firm: it.to_hex() }));
@@ -113,10 +113,16 @@ pub(in crate::routes) async fn expand_identifiers(
     }
     let reader = RegisterReader::new(state, caller, Naming::Required).await?;
     let party = state.node.member();
-    let find_firm = |checker: &Checker<'_>, it: (Scheme, String)| checker.firm(it.0, &it.1, &party);
+    let find_firm = |checker: &Checker<'_>, (scheme, identifier): (Scheme, String)| {
+        checker.firm(scheme, &identifier, &party)
+    };
     let mut firms = reader.check_all(state, operators.to_vec(), find_firm).await?.1;
     for firm in firms.iter_mut().filter(|it| it.has_unknown_identifier()) {
-        state.feed.findings.read(INDEX_WAIT, |it| it.links.complete(firm, it.checker)).await?;
+        state
+            .feed
+            .findings
+            .read(INDEX_WAIT, |index| index.links.complete(firm, index.checker))
+            .await?;
     }
     let identifiers: BTreeSet<_> = firms.iter().flat_map(|it| &it.identifiers).cloned().collect();
     if identifiers.len() > MAX_SEARCH_IDENTIFIERS {
@@ -138,13 +144,14 @@ pub(in crate::routes) async fn authorizations(
     identifiers: Vec<(Scheme, String)>,
 ) -> Result<(Vec<(MemberId, String)>, bool), ApiError> {
     let party = state.node.member();
-    let find_authorizations = |checker: &Checker<'_>, it: (Scheme, String)| {
-        let found = checker.authorizations(&it, &party).into_iter();
-        found.map(|it| (it.member.clone(), it.number.clone())).collect::<Vec<_>>()
+    let find_authorizations = |checker: &Checker<'_>, identifier: (Scheme, String)| {
+        let authorizations = checker.authorizations(&identifier, &party).into_iter();
+        authorizations.map(|it| (it.member.clone(), it.number.clone())).collect::<Vec<_>>()
     };
     let reader = RegisterReader::new(state, caller, Naming::Preferred).await?;
-    let (reader, found) = reader.check_all(state, identifiers, find_authorizations).await?;
-    Ok((found.concat(), reader.names.is_some()))
+    let (reader, authorizations) =
+        reader.check_all(state, identifiers, find_authorizations).await?;
+    Ok((authorizations.concat(), reader.names.is_some()))
 }
 
 /// Returns the distinct firms that a data subject's request matches, by an identifier in
@@ -157,9 +164,10 @@ pub(in crate::routes) async fn mentioned(
 ) -> Result<Vec<Firm>, ApiError> {
     let party = state.node.member();
     let find = |checker: &Checker<'_>, ()| {
-        let mut seen = BTreeSet::new();
-        let firms =
-            checker.mentioned(operators, query, &party).filter(|it| seen.insert(it.tags.clone()));
+        let mut seen_tags = BTreeSet::new();
+        let firms = checker
+            .mentioned(operators, query, &party)
+            .filter(|it| seen_tags.insert(it.tags.clone()));
         firms.take(MAX_MENTIONED_FIRMS + 1).collect::<Vec<_>>()
     };
     let reader = RegisterReader::new(state, caller, Naming::Required).await?;

@@ -167,9 +167,10 @@ pub(crate) async fn list(
     }
     let bad_cursor =
         || ApiError::parameter("cursor", "must be the `next` value of the previous page");
-    let cursor = |text: &String| cbor::decode::<PageCursor>(&hex::decode(text).ok()?).ok();
-    let cursor = params.cursor.as_ref().map(|it| cursor(it).ok_or_else(bad_cursor)).transpose()?;
-    let requested = times::as_of(params.effective.as_deref(), params.known.as_deref())?;
+    let decode_cursor = |text: &String| cbor::decode::<PageCursor>(&hex::decode(text).ok()?).ok();
+    let cursor =
+        params.cursor.as_ref().map(|it| decode_cursor(it).ok_or_else(bad_cursor)).transpose()?;
+    let requested_times = times::as_of(params.effective.as_deref(), params.known.as_deref())?;
     let operator = params.operator.as_deref().map(|it| fields::hash("operator", it));
     let operator = operator.transpose().map_err(FieldError::parameter)?;
     let mut filter = params.filter().map_err(FieldError::parameter)?;
@@ -192,20 +193,22 @@ pub(crate) async fn list(
         let detail = "the previous pages were read at a block that this node has not reached";
         return Err(ApiError::new(codes::NODE_BEHIND, detail).retryable());
     }
-    let as_of = reader.as_of(cursor.as_ref().map(|it| it.as_of).or(requested));
+    let as_of = reader.as_of(cursor.as_ref().map(|it| it.as_of).or(requested_times));
     let inquiry = Inquiry::new(party, as_of.times());
     if let Some(id) = &params.mra {
-        let unknown = || ApiError::parameter("mra", "is not the id of an arrangement");
+        let unknown_mra = || ApiError::parameter("mra", "is not the id of an arrangement");
         filter.mra =
-            Some(&register.mras().iter().find(|it| it.id == *id).ok_or_else(unknown)?.terms);
+            Some(&register.mras().iter().find(|it| it.id == *id).ok_or_else(unknown_mra)?.terms);
     }
     let today = Date::of_ms(inquiry.as_of.effective_ms);
     filter.ends = params.ends_within_days.map(|days| (today, Date(today.0.saturating_add(days))));
-    let reached = operator.map(|tag| register.reach(tag, &inquiry.party, inquiry.as_of));
-    let mut operators: Option<BTreeSet<_>> =
-        reached.map(|all| all.iter().map(|it| it.authorization.operator).collect());
+    let operator_authorizations =
+        operator.map(|tag| register.reach(tag, &inquiry.party, inquiry.as_of));
+    let mut operators: Option<BTreeSet<_>> = operator_authorizations
+        .map(|authorizations| authorizations.iter().map(|it| it.authorization.operator).collect());
     if params.watched {
-        operators = Some(operators.map_or_else(|| watched.clone(), |it| &it & &watched));
+        operators =
+            Some(operators.map_or_else(|| watched.clone(), |selected| &selected & &watched));
     }
     filter.operators = operators.as_ref();
     let after = cursor.as_ref().map(|it| (&*it.member, &*it.number));
@@ -220,9 +223,9 @@ pub(crate) async fn list(
     let verdicts: Vec<_> = page.authorizations.iter().filter_map(verdict).collect();
     let has_names = reader.names.is_some();
     let changes_ms = register.next_status_change_ms();
-    let next = page.authorizations.last().filter(|_| page.more).map(|it| {
-        let member = it.authorization.member.clone();
-        let number = it.authorization.number.clone();
+    let next = page.authorizations.last().filter(|_| page.more).map(|last| {
+        let member = last.authorization.member.clone();
+        let number = last.authorization.number.clone();
         hex::encode(cbor::encode(&PageCursor { as_of: inquiry.as_of, member, number, has_names }))
     });
 

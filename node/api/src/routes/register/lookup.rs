@@ -50,16 +50,17 @@ impl IdentifierLookup {
         caller: &Caller,
         (text, operator): (&str, &Operator),
         party: &str,
-        requested: Option<aeo::AsOf>,
+        requested_times: Option<aeo::AsOf>,
     ) -> Result<IdentifierLookup, ApiError> {
         // Try without the name index first, because it may still be loading. That index covers the
         // private records, so it is needed only if the ledger has no match.
         let mut naming = Naming::Unneeded;
         loop {
             let reader = RegisterReader::new(state, caller, naming).await?;
-            let inquiry = Inquiry::new(party.into(), reader.as_of(requested).times());
+            let inquiry = Inquiry::new(party.into(), reader.as_of(requested_times).times());
             let identifier = (operator.scheme, operator.identifier.clone());
-            let checked = reader.with_checker(|it| it.identify(text, identifier, &inquiry));
+            let checked =
+                reader.with_checker(|checker| checker.identify(text, identifier, &inquiry));
             if checked.matched == Match::None
                 && naming == Naming::Unneeded
                 && may_read_names(caller)
@@ -73,7 +74,7 @@ impl IdentifierLookup {
                     head_office: head_office.filter(|_| checked.evidence.contains(&Part::Branch)),
                     mras: reader.register.mras().to_vec(),
                     height: reader.register.state().height,
-                    as_of: reader.as_of(requested),
+                    as_of: reader.as_of(requested_times),
                     removals: reader.removals,
                 });
             }
@@ -117,18 +118,21 @@ fn tag_matches(
     let mut matches = Vec::new();
     for (tag, identifier) in checked.subjects.iter().cloned() {
         let mut authorizations = reader.register.reach(tag, &inquiry.party, inquiry.as_of);
-        authorizations.retain(|it| match_by_number.is_none_or(|only| only.authorization == *it));
-        authorizations.sort_by_cached_key(|it| {
-            let it = &it.authorization;
-            (it.operator, it.member.clone(), it.number.clone())
+        authorizations
+            .retain(|it| match_by_number.is_none_or(|verdict| verdict.authorization == *it));
+        authorizations.sort_by_cached_key(|standing| {
+            let authorization = &standing.authorization;
+            (authorization.operator, authorization.member.clone(), authorization.number.clone())
         });
         let direct_authorizations =
             authorizations.iter().map(|it| &it.authorization).filter(|it| it.operator == tag);
-        let mut published = direct_authorizations.filter_map(|it| it.terms.identifier.as_ref());
-        let published = published.find_map(|it| Some((it.scheme.parse().ok()?, it.value.clone())));
+        let mut published_identifiers =
+            direct_authorizations.filter_map(|it| it.terms.identifier.as_ref());
+        let published_identifier =
+            published_identifiers.find_map(|it| Some((it.scheme.parse().ok()?, it.value.clone())));
         // A match by number gets no identifier, because a proof by identifier would also cover the
         // holder's other authorizations.
-        let identifier = identifier.or(published).filter(|_| match_by_number.is_none());
+        let identifier = identifier.or(published_identifier).filter(|_| match_by_number.is_none());
         let operator = identifier.map(|(scheme, identifier)| Operator { scheme, identifier, tag });
         matches.push(TagMatch { tag, operator, authorizations });
     }

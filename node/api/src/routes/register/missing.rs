@@ -101,7 +101,8 @@ pub(crate) async fn missing(
     let numbers = slot
         .run(move || Ok(form.numbers.iter().map(|it| number(it)).collect::<Result<Vec<_>, _>>()?))
         .await?;
-    // After one linearizable read, this node's state is at least as new as the request.
+    // Run a linearizable query and discard its result. Afterwards, this node's state includes every
+    // change that was committed before the request.
     let barrier_query =
         NumberQuery { member: state.node.member(), number: "0".into(), as_of: None };
     query_aeo::<_, Option<StandingAuthorization>>(
@@ -126,11 +127,17 @@ pub(crate) async fn missing(
         slot.run(compare).await?;
     let as_of = reader.as_of(None).times();
     let height = reader.register.state().height;
-    let named = || authorizations.iter().take(MAX_BATCH).map(|it| &it.0);
-    let (names, removals) = reader.finish(named());
-    audit.record(names.audited(audit_summary(named())), height, authorizations.len())?;
+    let authorizations_to_name =
+        || authorizations.iter().take(MAX_BATCH).map(|(authorization, _)| authorization);
+    let (names, removals) = reader.finish(authorizations_to_name());
+    audit.record(
+        names.audited(audit_summary(authorizations_to_name())),
+        height,
+        authorizations.len(),
+    )?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of };
-    let row = |(it, request)| MissingRow { authorization: rows.authorization(it), request };
+    let row =
+        |(standing, request)| MissingRow { authorization: rows.authorization(standing), request };
     let authorizations = authorizations.into_iter().map(row).collect();
     Ok(Json(MissingAnswer { authorizations, in_force, problem: refusal.map(Into::into) }))
 }

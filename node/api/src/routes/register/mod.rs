@@ -49,6 +49,7 @@ struct RegisterReader {
     register: IndexGuard<Register>,
     /// Absent if the caller may not read names, or the node cannot serve them yet.
     names: Option<IndexGuard<NameIndex>>,
+    /// The members that were removed from the channel, and the withholdings of benefits.
     removals: Removals,
     members: Vec<MemberId>,
     /// The countries of `members`.
@@ -85,10 +86,10 @@ impl RegisterReader {
     }
 
     /// Describes the ledger state together with the requested times, which default to the present.
-    fn as_of(&self, requested: Option<aeo::AsOf>) -> AsKnown {
+    fn as_of(&self, requested_times: Option<aeo::AsOf>) -> AsKnown {
         let RegisterState { height, time_ms } = self.register.state();
         let state = AsOf::new(&*self.node, height, time_ms);
-        AsKnown::new(state, requested.unwrap_or(state.present()))
+        AsKnown::new(state, requested_times.unwrap_or(state.present()))
     }
 
     fn name_index(&self) -> Option<&NameIndex> {
@@ -148,8 +149,10 @@ impl RegisterReader {
         self,
         shown: impl Iterator<Item = &'a StandingAuthorization>,
     ) -> (Names, Removals) {
-        let details = |it: &StandingAuthorization| {
-            self.name_index()?.details(&it.authorization.member, &it.authorization.number).cloned()
+        let details = |standing: &StandingAuthorization| {
+            self.name_index()?
+                .details(&standing.authorization.member, &standing.authorization.number)
+                .cloned()
         };
         (shown.filter_map(details).collect(), self.removals.clone())
     }

@@ -14,6 +14,7 @@ use precinto_wire::changes::AgreementNotice;
 use super::{watch, withholdings};
 use crate::watching::Watch;
 
+/// Returns the key under which an account's [`Watch`] stores the dismissal of a notice.
 pub(super) fn key(member: &str, name: &str) -> String {
     format!("{member}/{name}")
 }
@@ -45,8 +46,8 @@ fn dismissed_ms(watch: &Watch, change: &Change<'_>, causes: &[&Cause]) -> u64 {
 }
 
 /// Returns the past periods in which an authorization lost its status or eligibility, except those
-/// that the account has dismissed. A newer notice replaces the older one, so it must repeat these
-/// periods.
+/// that the account has dismissed. A newer notice about the authorization replaces the older
+/// notice, and must therefore repeat these periods.
 pub(super) fn open_losses(view: &View<'_>, watch: &Watch, change: &Change<'_>) -> Vec<PastLoss> {
     let after_ms = dismissed_ms(watch, change, &[&Cause::Status, &Cause::Backdated]);
     view.past_losses(change, after_ms)
@@ -76,15 +77,19 @@ pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>
 /// sorted newest first.
 pub(super) fn open_arrangements(view: &View<'_>, watch: &Watch) -> Vec<ArrangementChange> {
     let mut open = view.arrangement_changes(watch.seen_ms.unwrap_or_default());
-    open.retain(|it| {
-        watch.dismissed.get(&mra_key(&it.mra, &it.partner)).is_none_or(|ms| *ms < it.changed_ms)
+    open.retain(|change| {
+        watch
+            .dismissed
+            .get(&mra_key(&change.mra, &change.partner))
+            .is_none_or(|seen_ms| *seen_ms < change.changed_ms)
     });
     open.sort_by_key(|it| Reverse((it.lost, it.changed_ms)));
     open
 }
 
-/// Returns the logs of partners' decisions on this member's AEOs, unless the account has dismissed
-/// a log's last decision. Withholdings come before liftings, each newest first.
+/// Returns partners' withholding logs for this member's AEOs. A log holds one party's decisions on
+/// one operator, and is omitted if the account has dismissed its last decision. Withholdings come
+/// before liftings, each newest first.
 pub(super) fn open_withholdings<'a>(
     view: &View<'a>,
     watch: &Watch,
@@ -97,7 +102,7 @@ pub(super) fn open_withholdings<'a>(
             && watch
                 .withholdings
                 .get(&withholdings::key(last))
-                .is_none_or(|ms| *ms < last.recorded_ms)
+                .is_none_or(|seen_ms| *seen_ms < last.recorded_ms)
             && authorizations().iter().any(|it| it.authorization.member == view.party)
     };
     let logs = view.removals.withholdings().logs();
@@ -106,8 +111,9 @@ pub(super) fn open_withholdings<'a>(
     open
 }
 
-/// Whether the last entries of a log record an extension that was already over: an automatic
-/// withholding and its lifting, both recorded at the same time.
+/// Whether a withholding log ends with an extension (see [`open_extensions`]) that was already over
+/// when the ledger recorded it. The last entries are then an automatic withholding and its lifting,
+/// with the same recorded time.
 fn ends_with_past_extension(log: &[RecordedWithholding]) -> bool {
     let last_ms = log.last().map(|entry| entry.recorded_ms);
     let mut newest = without_repetitions(log).filter(|entry| Some(entry.recorded_ms) == last_ms);
@@ -125,7 +131,7 @@ pub(super) fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<withhol
             && watch
                 .withholdings
                 .get(&withholdings::key(last))
-                .is_none_or(|ms| *ms < last.recorded_ms)
+                .is_none_or(|seen_ms| *seen_ms < last.recorded_ms)
     };
     let mut open = withholdings::logs(view.removals.withholdings());
     open.retain(|log| {
@@ -148,18 +154,28 @@ pub(super) fn open_agreements(
     let notice = |shared_agreement: &Agreement, partner: &Party| {
         let left = partner.left_ms.map(|it| ("left", it));
         let (change, changed_ms) = left.or(partner.suspended_ms.map(|it| ("suspended", it)))?;
-        let began_ms = |it: &Agreement| {
-            Some(it.party(&partner.member)?.signed_ms?.max(it.terms.valid_from.start_ms()))
+        let began_ms = |successor: &Agreement| {
+            Some(
+                successor
+                    .party(&partner.member)?
+                    .signed_ms?
+                    .max(successor.terms.valid_from.start_ms()),
+            )
         };
         let successors = signed_agreements
             .iter()
             .filter(|it| it.terms.replaces.as_ref() == Some(&shared_agreement.id));
-        let ends = [
+        let end_times_ms = [
             shared_agreement.party(view.party)?.left_ms,
             shared_agreement.terms.valid_until.map(|it| it.end_ms()),
         ];
-        let had_ended =
-            ends.into_iter().chain(successors.map(began_ms)).flatten().any(|it| it <= changed_ms);
+        // The partner's change needs no notice if the agreement had already ended: this member had
+        // left it, it had expired, or a successor had replaced it.
+        let had_ended = end_times_ms
+            .into_iter()
+            .chain(successors.map(began_ms))
+            .flatten()
+            .any(|it| it <= changed_ms);
         let is_open = changed_ms + ANNOUNCED_MS >= view.now.recorded_ms
             && watch
                 .findings

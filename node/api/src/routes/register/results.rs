@@ -64,12 +64,14 @@ pub(super) fn named_holder(
     NamedHolder { role: holder.named.role, authorization, decision, watched, measures }
 }
 
-/// A [`Notice`] that does not borrow the index.
+/// A [`Notice`] that the account has not dismissed, copied out of the index of findings.
 pub(super) struct OpenResult {
     newest: Arc<Finding>,
+    /// The finding that the newest version replaced.
     before: Option<Arc<Finding>>,
     change: ResultChange,
     withdrawn: Option<WithdrawalReason>,
+    /// Whether the document of the newest version has yet to arrive at this node.
     is_awaited: bool,
     concerns: Vec<Concern>,
     pub(super) holders: Vec<Holder>,
@@ -108,20 +110,24 @@ impl OpenResult {
         operators: Vec<NamedHolder>,
         documents: &mut impl Iterator<Item = Value>,
     ) -> ResultNotice {
-        let [finding, before] = self.findings().map(|it| {
-            let it = it?;
-            let document =
-                if it.has_document { documents.next().unwrap_or_default() } else { Value::Null };
+        let [finding, before] = self.findings().map(|version| {
+            let version = version?;
+            let document = if version.has_document {
+                documents.next().unwrap_or_default()
+            } else {
+                Value::Null
+            };
             Some(NoticedFinding {
-                result: finding_answer(it),
+                result: finding_answer(version),
                 reference: document["reference"].as_str().map(str::to_owned),
                 subject: (!document.is_null()).then(|| ControlSubject::of(&document)),
-                prompted_by: it.prompted_by.as_ref().map(|it| it.1.to_string()),
+                prompted_by: version.prompted_by.as_ref().map(|(_, id)| id.to_string()),
             })
         });
+        let (owner, id) = &self.newest.key;
         ResultNotice {
-            member: self.newest.key.0.clone(),
-            id: self.newest.key.1.to_string(),
+            member: owner.clone(),
+            id: id.to_string(),
             version: self.newest.version,
             recorded_ms: self.newest.recorded_ms,
             change: self.change.name().into(),
@@ -155,17 +161,20 @@ impl OpenResults {
     pub(super) fn digest(&self) -> String {
         let mut hasher = DefaultHasher::new();
         for (finding, is_awaited) in &self.all {
-            (finding.key.1.0, finding.version, is_awaited).hash(&mut hasher);
+            let (_, id) = &finding.key;
+            (id.0, finding.version, is_awaited).hash(&mut hasher);
         }
-        for (finding, named) in &self.own {
-            (finding.key.1.0, finding.version, named.len()).hash(&mut hasher);
+        for (finding, authorizations) in &self.own {
+            let (_, id) = &finding.key;
+            (id.0, finding.version, authorizations.len()).hash(&mut hasher);
         }
         format!("{:016x}", hasher.finish())
     }
 }
 
 pub(super) fn finding_key(finding: &Finding) -> String {
-    key(&finding.key.0, &finding.key.1.to_string())
+    let (owner, id) = &finding.key;
+    key(owner, &id.to_string())
 }
 
 /// Returns the key that dismisses a finding from the response's `findings`, but not from its
@@ -192,14 +201,15 @@ pub(super) async fn open_results(
         return Some(OpenResults::default());
     }
     state.search.is_ready().await.then_some(())?;
-    let own = state.node.members().await.ok()?.into_iter().find(|it| it.id == state.node.member());
+    let own_member =
+        state.node.members().await.ok()?.into_iter().find(|it| it.id == state.node.member());
     let audience = Audience {
-        country: own.map(|it| it.country).unwrap_or_default(),
+        country: own_member.map(|it| it.country).unwrap_or_default(),
         watched: watch::operators(watch),
         dismissed: watch
             .findings
             .iter()
-            .filter_map(|(key, ms)| Some((parse_finding_key(key)?, *ms)))
+            .filter_map(|(key, dismissed_ms)| Some((parse_finding_key(key)?, *dismissed_ms)))
             .collect(),
         notified: watch.told.keys().filter_map(|it| parse_finding_key(it)).collect(),
         ..Audience::default()
@@ -211,10 +221,13 @@ pub(super) async fn open_results(
         for linked in
             notices.iter().filter_map(|it| it.usable_finding).filter(|it| !it.named.is_empty())
         {
-            let mut named = index.affected_authorizations(linked, &audience.watched);
-            named.retain(|it| audience.watched.contains(&it.operator) || view.monitors(it));
-            named.sort_by_key(|it| !view.monitors(it));
-            on_authorizations.extend((!named.is_empty()).then(|| (linked.finding.clone(), named)));
+            let mut authorizations = index.affected_authorizations(linked, &audience.watched);
+            authorizations
+                .retain(|it| audience.watched.contains(&it.operator) || view.monitors(it));
+            authorizations.sort_by_key(|it| !view.monitors(it));
+            on_authorizations.extend(
+                (!authorizations.is_empty()).then(|| (linked.finding.clone(), authorizations)),
+            );
         }
         on_authorizations.retain(|(finding, _)| {
             watch
@@ -222,7 +235,8 @@ pub(super) async fn open_results(
                 .get(&findings_list_key(finding))
                 .is_none_or(|it| *it < finding.recorded_ms)
         });
-        on_authorizations.sort_by_key(|it| Reverse((it.0.is_serious, it.0.recorded_ms)));
+        on_authorizations
+            .sort_by_key(|(finding, _)| Reverse((finding.is_serious, finding.recorded_ms)));
         let is_supervisor = caller.roles().contains(&Role::Supervisor);
         let mut own = if is_supervisor { index.links.awaiting_decision(&view) } else { Vec::new() };
         own.retain(|(finding, _)| {
@@ -253,12 +267,13 @@ pub(super) async fn record_shown(
     let partner_findings = Vec::from_iter(findings.iter().filter(|it| it.key.0 != member));
     if !partner_findings.is_empty() {
         state.watching.change(caller.name(), |watch| {
+            // `told` holds the findings that the account has been shown.
             for finding in partner_findings {
                 watch.told.entry(finding_key(finding)).or_insert(finding.recorded_ms);
             }
             if watch.told.len() > MAX_WATCHED {
                 let mut newest = Vec::from_iter(std::mem::take(&mut watch.told));
-                newest.sort_unstable_by_key(|it| Reverse(it.1));
+                newest.sort_unstable_by_key(|(_, recorded_ms)| Reverse(*recorded_ms));
                 watch.told = newest.into_iter().take(MAX_WATCHED).collect();
             }
             Ok(())

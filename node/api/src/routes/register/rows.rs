@@ -61,14 +61,14 @@ impl Rows {
         let eligible = verdict.is_due();
         let reason = verdict.reason().to_owned();
         let authorization = &verdict.authorization;
-        let party = verdict.arrangements.first();
-        let withheld = party.and_then(|it| {
+        let first_arrangement = verdict.arrangements.first();
+        let withheld = first_arrangement.and_then(|arrangement| {
             withholdings::in_force(
                 &self.removals,
                 authorization,
-                &[it.query.tag],
+                &[arrangement.query.tag],
                 [],
-                &it.query.member,
+                &arrangement.query.member,
                 self.as_of,
             )
         });
@@ -93,7 +93,7 @@ impl Rows {
         let undecided =
             DecisionAnswer { reason: checked.reason().into(), ..DecisionAnswer::default() };
         let (authorization, decision) = checked.verdict.map(|it| self.verdict(it)).unzip();
-        let read_as = checked.subjects.into_iter().find_map(|it| it.1);
+        let read_as = checked.subjects.into_iter().find_map(|(_, identifier)| identifier);
         CheckedAnswer {
             matched: checked.matched.name().into(),
             decision: decision.unwrap_or(undecided),

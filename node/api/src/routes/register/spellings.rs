@@ -45,7 +45,7 @@ pub(crate) async fn list(
 ) -> Result<Json<SpellingsAnswer>, ApiError> {
     check_reader(&caller, RecordType::Aeo)?;
     let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
-    let decisions = reader.with_checker(|it| state.spellings.read(it))?;
+    let decisions = reader.with_checker(|checker| state.spellings.read(checker))?;
     let mut spellings = Vec::from_iter(decisions.into_values().map(|it| it.decision));
     spellings.sort_by_key(|it| it.confirmed_ms);
     Ok(Json(SpellingsAnswer { spellings }))
@@ -75,16 +75,18 @@ pub(crate) async fn confirm(
             let country = form.country.as_deref().unwrap_or_default();
             let entry = Entry { name: &form.name, country, ..Entry::default() };
             let unresolved = checker.check(entry, None, &inquiry);
-            let stored = read_decision(checker, &unresolved, &form, &inquiry, &caller)?;
+            let stored = build_decision(checker, &unresolved, &form, &inquiry, &caller)?;
             let decision = stored.decision.clone();
             // An earlier decision may be replaced if checks no longer apply it, for example after a
             // renewal under another name.
-            let applies = |it: &&ConfirmedSpelling| {
-                checker.confirmed(&unresolved, &it.member, &it.number, &inquiry).is_some()
+            let applies = |earlier: &&ConfirmedSpelling| {
+                checker.confirmed(&unresolved, &earlier.member, &earlier.number, &inquiry).is_some()
             };
             let earlier = decisions.get(&decision.spelling).map(|it| &it.decision);
             match earlier.filter(applies) {
-                Some(known) if known.operator == decision.operator => return Ok(known.clone()),
+                Some(existing) if existing.operator == decision.operator => {
+                    return Ok(existing.clone());
+                }
                 Some(ConfirmedSpelling { confirmed_by, number, member, spelling, .. }) => {
                     let detail =
                         format!("{confirmed_by} has confirmed this name for {number} of {member}");
@@ -135,7 +137,7 @@ pub(crate) async fn delete(
 
 /// Builds the decision that a request describes. Fails unless a check would apply that decision
 /// now.
-fn read_decision(
+fn build_decision(
     checker: &Checker<'_>,
     unresolved: &CheckedEntry,
     ConfirmSpellingForm { number, member, .. }: &ConfirmSpellingForm,
@@ -151,8 +153,9 @@ fn read_decision(
         return Err(ApiError::field("name", rule));
     };
     let number = normalize_number(number);
-    let candidates = unresolved.others.iter().map(|it| &it.authorization).filter(|it| {
-        Some(&it.number) == number.as_ref() && member.as_ref().is_none_or(|id| *id == it.member)
+    let candidates = unresolved.others.iter().map(|it| &it.authorization).filter(|candidate| {
+        Some(&candidate.number) == number.as_ref()
+            && member.as_ref().is_none_or(|id| *id == candidate.member)
     });
     let chosen = match Vec::from_iter(candidates)[..] {
         [only] => only,
@@ -207,7 +210,7 @@ pub(super) async fn apply(
     if reader.names.is_none() || results.iter().all(|it| it.open_name.is_none()) {
         return Ok((reader, vec![None; results.len()]));
     }
-    let decisions = reader.with_checker(|it| state.spellings.read(it))?;
+    let decisions = reader.with_checker(|checker| state.spellings.read(checker))?;
     let apply = |checker: &Checker<'_>, result: &mut CheckedEntry| {
         let stored = decisions.get(&result.open_name?.spelling.to_hex())?;
         // Validate the decision again here, because the operator's legal name can change whenever

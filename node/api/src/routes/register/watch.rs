@@ -76,14 +76,14 @@ pub(crate) async fn change(
     caller: Caller,
     ApiJson(form): ApiJson<WatchForm>,
 ) -> Result<Json<WatchAnswer>, ApiError> {
-    let tags = |name, texts: &[String]| {
+    let parse_tags = |name, texts: &[String]| {
         texts.iter().map(|it| fields::hash(name, it)).collect::<Result<Vec<_>, _>>()
     };
-    let add = tags("add", &form.add)?;
-    let mut remove = tags("remove", &form.remove)?;
-    check_firms(form.add_firms.len().max(form.remove_firms.len()))?;
+    let added_tags = parse_tags("add", &form.add)?;
+    let mut removed_tags = parse_tags("remove", &form.remove)?;
+    check_firm_count(form.add_firms.len().max(form.remove_firms.len()))?;
     for firm in &form.remove_firms {
-        remove.push(read_firm(&state, firm)?.0);
+        removed_tags.push(read_firm(&state, firm)?.0);
     }
     let mut firms = Vec::new();
     for firm in &form.add_firms {
@@ -94,7 +94,7 @@ pub(crate) async fn change(
         ));
     }
     let register = state.search.register().await?;
-    if let Some(unknown) = add.iter().find(|it| !register.has_operator(it)) {
+    if let Some(unknown) = added_tags.iter().find(|it| !register.has_operator(it)) {
         return Err(ApiError::field(
             "add",
             format!("no operator has the lookup tag {}", unknown.to_hex()),
@@ -102,14 +102,14 @@ pub(crate) async fn change(
     }
     drop(register);
     let watch = state.watching.change(caller.name(), |watch| {
-        for tag in remove {
+        for tag in removed_tags {
             watch.operators.remove(&tag.to_hex());
             watch.firms.remove(&tag.to_hex());
         }
-        watch.operators.extend(firms.iter().map(|it| it.0.clone()));
+        watch.operators.extend(firms.iter().map(|(tag, _)| tag.clone()));
         watch.firms.extend(firms);
-        check_firms(watch.firms.len())?;
-        watch.operators.extend(add.iter().map(Hash::to_hex));
+        check_firm_count(watch.firms.len())?;
+        watch.operators.extend(added_tags.iter().map(Hash::to_hex));
         if watch.operators.len() > MAX_WATCHED {
             let detail = format!(
                 "the watch list would have {} operators, but the limit is {MAX_WATCHED}",
@@ -123,7 +123,7 @@ pub(crate) async fn change(
     answer(&state, watch).await
 }
 
-fn check_firms(count: usize) -> Result<(), ApiError> {
+fn check_firm_count(count: usize) -> Result<(), ApiError> {
     if count > MAX_FIRMS {
         let detail = format!("a watch list can have up to {MAX_FIRMS} firms by their identifier");
         return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
@@ -140,16 +140,19 @@ fn read_firm(state: &AppState, firm: &IdentifierForm) -> Result<(Hash, String), 
     Ok((state.node.lookup_tag(scheme, &identifier), format!("{scheme} {identifier}")))
 }
 
-/// Returns the id to which the encrypted identifier of a firm is bound.
+/// Derives a record id from a firm's lookup tag. The firm's identifier is encrypted with
+/// `encrypt_note`, which binds each ciphertext to a record id.
 fn note_id(tag: &Hash) -> RecordId {
     RecordId(std::array::from_fn(|index| tag.0[index]))
 }
 
 async fn answer(state: &AppState, watch: Watch) -> Result<Json<WatchAnswer>, ApiError> {
     let mut firms = Vec::new();
-    for (operator, note) in watch.firms {
-        let identifier = match (operator.parse(), hex::decode(note)) {
-            (Ok(tag), Ok(note)) => state.records.decrypt_note(note_id(&tag), note).await?,
+    for (operator, ciphertext) in watch.firms {
+        let identifier = match (operator.parse(), hex::decode(ciphertext)) {
+            (Ok(tag), Ok(ciphertext)) => {
+                state.records.decrypt_note(note_id(&tag), ciphertext).await?
+            }
             _ => None,
         };
         firms.push(WatchedFirm { operator, identifier });

@@ -103,7 +103,7 @@ async fn decide(
 ) -> CommandResult {
     let node = &*state.node;
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
-    let limit = wait.limit()?;
+    let wait_limit = wait.limit()?;
     let number = aeo::fields::number(&form.number)?;
     let class = fields::named("class", &form.class)?;
     let reference = reference(form.reference)?;
@@ -116,7 +116,7 @@ async fn decide(
     let (operator, mra) =
         find_partner_operator(&register, &node.member(), form.member.as_deref(), &number)?;
     drop(register);
-    let result = match &form.result {
+    let control_result = match &form.result {
         Some(id) => Some(check_own_result(state, caller, id, operator).await?),
         None => None,
     };
@@ -124,9 +124,10 @@ async fn decide(
         effective_ms =
             prepare_lifting(state, supervisor, (operator, mra.clone()), effective_ms).await?;
     }
-    // Blocks permanently store the arguments of a call, so a placeholder replaces the grounds
-    // before the node signs.
-    let placeholder = state.grounds.keep(operator, class, reference.clone(), result)?;
+    // The grounds (the reason class, the reference and the control result) must stay erasable, but
+    // blocks store the arguments of a call permanently. The node therefore stores the grounds
+    // locally, and signs a call with a placeholder.
+    let placeholder = state.grounds.keep(operator, class, reference.clone(), control_result)?;
     let args = ChangeWithholding {
         operator,
         mra,
@@ -139,19 +140,20 @@ async fn decide(
     let call =
         OfficerCall { contract: CONTRACT.into(), method: method.into(), args: cbor::encode(&args) };
     let submitted = submit_one(node, supervisor, call, Reply::Transaction).await;
-    // Keep the grounds after a failure of the node, because the transaction may still be committed.
+    // Discard the grounds only if the request itself was refused. After a failure of the node, the
+    // transaction may still be committed.
     if submitted.as_ref().is_err_and(|it| !it.is_of_node()) {
         state.grounds.discard(&placeholder)?;
     }
     let id = submitted?;
     let is_lifting = method == "lift";
-    let completion = tokio::spawn(complete(
+    let completion = tokio::spawn(finish_decision(
         state.clone(),
         (id, supervisor),
         args,
         is_lifting.then_some((class, reference)),
     ));
-    let answer = command_outcome(node, id, limit).await?;
+    let answer = command_outcome(node, id, wait_limit).await?;
     if node.transaction(id).await?.status == Status::Committed {
         completion.await.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?;
     }
@@ -162,14 +164,15 @@ async fn decide(
 /// if the transaction failed. Otherwise releases dependent operators and records the extensions.
 ///
 /// `lifting` has the reason class and the reference if the decision is a lifting.
-async fn complete(
+async fn finish_decision(
     state: AppState,
     (id, supervisor): (TransactionId, OnBehalf),
     args: ChangeWithholding,
     lifting: Option<(ReasonClass, String)>,
 ) {
-    let views = state.node.wait(vec![id], Wait { attested: false, within: OUTCOME_WAIT }).await;
-    if views.iter().flatten().any(|it| ApiError::of_transaction(it).is_some()) {
+    let transactions =
+        state.node.wait(vec![id], Wait { attested: false, within: OUTCOME_WAIT }).await;
+    if transactions.iter().flatten().any(|it| ApiError::of_transaction(it).is_some()) {
         // Ignore a failure, which is already logged. Any leftover grounds are removed when the
         // operator's grounds are erased.
         state.grounds.discard(&args.reference).ok();
@@ -211,8 +214,8 @@ pub(crate) async fn erase_grounds(
     let removals = state.extender.recorded().await?;
     let decisions = removals.withholdings().logs().flatten().map(|it| &it.decision);
     let own_decisions = decisions.filter(|it| it.operator == operator && it.party == party);
-    let places = Vec::from_iter(own_decisions.map(|it| grounds::locate(it).0));
-    let count = |place| places.iter().filter(|it| **it == place).count();
+    let locations = Vec::from_iter(own_decisions.map(|it| grounds::locate(it).0));
+    let count = |place| locations.iter().filter(|it| **it == place).count();
     let audit_params = json!({ "operator": operator.to_hex() });
     state.trail.record(Act { asked: audit_params, ..act(&parts, &caller, Kind::Account) })?;
     state.grounds.erase(operator)?;
@@ -231,12 +234,14 @@ async fn check_own_result(
     let party = state.node.member();
     let record = RecordRef { owner: party.clone(), record_type: RecordType::ControlResult, id };
     let refusal = |rule: &str| ApiError::field("result", rule);
-    let found = state.records.show(record, None).await?;
-    let found = found.ok_or_else(|| refusal("is not the id of one of your own control results"))?;
-    if found.version.withdrawn.is_some() {
+    let stored_result = state.records.show(record, None).await?;
+    let stored_result =
+        stored_result.ok_or_else(|| refusal("is not the id of one of your own control results"))?;
+    if stored_result.version.withdrawn.is_some() {
         return Err(refusal("is the id of a withdrawn control result"));
     }
-    let document: Option<Value> = found.document.and_then(|it| serde_json::from_str(&it).ok());
+    let document: Option<Value> =
+        stored_result.document.and_then(|it| serde_json::from_str(&it).ok());
     let document =
         document.ok_or_else(|| refusal("is the id of a result whose document this node lacks"))?;
     let reader = RegisterReader::new(state, caller, Naming::Required).await?;
@@ -258,10 +263,10 @@ fn find_partner_operator(
     number: &str,
 ) -> Result<(Hash, Option<String>), ApiError> {
     let time_ms = register.state().time_ms;
-    let found =
+    let authorizations =
         register.find_by_number(number, AsOf { effective_ms: time_ms, recorded_ms: time_ms });
-    let found = found.into_iter().map(|it| it.authorization);
-    let (own_authorizations, partner_authorizations): (Vec<_>, Vec<_>) = found
+    let authorizations = authorizations.into_iter().map(|it| it.authorization);
+    let (own_authorizations, partner_authorizations): (Vec<_>, Vec<_>) = authorizations
         .filter(|it| issuer.is_none_or(|issuer| issuer == it.member))
         .partition(|it| it.member == party);
     match &partner_authorizations[..] {

@@ -49,7 +49,11 @@ pub(crate) struct WithholdingsParams {
 }
 
 /// Returns `operator`, and every operator whose withholding has ever been extended to it.
-fn sources(all_withholdings: &Withholdings, operator: Hash, party: &str) -> BTreeSet<Hash> {
+fn withholding_sources(
+    all_withholdings: &Withholdings,
+    operator: Hash,
+    party: &str,
+) -> BTreeSet<Hash> {
     let entries = all_withholdings
         .implied_for(&operator)
         .chain([all_withholdings.log(&operator, party)])
@@ -93,25 +97,28 @@ pub(crate) async fn list(
             logs.iter().position(|log| key(&log[0]) == *after).ok_or_else(bad_cursor)? + 1
         }
     };
-    let firm_sources = same_firm.map(|tag| sources(all_withholdings, tag, &member));
+    let firm_sources = same_firm.map(|tag| withholding_sources(all_withholdings, tag, &member));
     let is_same_firm = |operator: Hash, firm: &BTreeSet<Hash>| {
         Some(operator) != same_firm
-            && !sources(all_withholdings, operator, &member).is_disjoint(firm)
+            && !withholding_sources(all_withholdings, operator, &member).is_disjoint(firm)
     };
-    let matches = |log: &&Log<'_>| {
-        let last = &log[log.len() - 1].decision;
-        (last.is_withheld || params.lifted)
-            && params.party.as_ref().is_none_or(|it| *it == last.party)
-            && operator.is_none_or(|it| it == last.operator)
-            && firm_sources
-                .as_ref()
-                .is_none_or(|it| last.party == member && is_same_firm(last.operator, it))
+    let matches_filters = |log: &&Log<'_>| {
+        let last_decision = &log[log.len() - 1].decision;
+        (last_decision.is_withheld || params.lifted)
+            && params.party.as_ref().is_none_or(|it| *it == last_decision.party)
+            && operator.is_none_or(|it| it == last_decision.operator)
+            && firm_sources.as_ref().is_none_or(|sources| {
+                last_decision.party == member && is_same_firm(last_decision.operator, sources)
+            })
     };
-    let total = logs.iter().filter(matches).count();
-    let rest = Vec::from_iter(logs[start..].iter().filter(matches));
-    let next = (rest.len() > limit).then(|| key(&rest[limit - 1][0]));
+    let total = logs.iter().filter(matches_filters).count();
+    let remaining_logs = Vec::from_iter(logs[start..].iter().filter(matches_filters));
+    let next = (remaining_logs.len() > limit).then(|| key(&remaining_logs[limit - 1][0]));
     let histories = Vec::from_iter(
-        rest.iter().take(limit).map(|it| WithholdingHistory::of(it, &reader.register, now)),
+        remaining_logs
+            .iter()
+            .take(limit)
+            .map(|it| WithholdingHistory::of(it, &reader.register, now)),
     );
     let height = reader.register.state().height;
     let (names, removals) = reader.finish(histories.iter().flat_map(WithholdingHistory::shown));

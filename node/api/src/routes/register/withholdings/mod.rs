@@ -34,17 +34,18 @@ pub(super) fn logs(withholdings: &Withholdings) -> Vec<Log<'_>> {
     for log in withholdings.logs() {
         logs.insert((log[0].decision.operator, &log[0].decision.party), Cow::Borrowed(log));
     }
-    for first in withholdings.implied().map(|it| &it[0].decision) {
-        let deciding = withholdings.deciding(&first.operator, &first.party, latest);
+    for first_decision in withholdings.implied().map(|it| &it[0].decision) {
+        let entry_in_force =
+            withholdings.deciding(&first_decision.operator, &first_decision.party, latest);
         if let Some(implied_extension) =
-            deciding.filter(|it| it.is_implied && it.decision.is_withheld)
+            entry_in_force.filter(|it| it.is_implied && it.decision.is_withheld)
         {
             let log = [
-                withholdings.log(&first.operator, &first.party),
+                withholdings.log(&first_decision.operator, &first_decision.party),
                 std::slice::from_ref(implied_extension),
             ]
             .concat();
-            logs.insert((first.operator, &first.party), Cow::Owned(log));
+            logs.insert((first_decision.operator, &first_decision.party), Cow::Owned(log));
         }
     }
     logs.into_values().collect()
@@ -54,6 +55,7 @@ pub(super) fn logs(withholdings: &Withholdings) -> Vec<Log<'_>> {
 pub(super) struct WithholdingHistory {
     log: Vec<RecordedWithholding>,
     authorizations: Vec<StandingAuthorization>,
+    /// If the last decision is an extension: an authorization of the originally withheld operator.
     source: Option<StandingAuthorization>,
 }
 
@@ -103,47 +105,47 @@ impl WithholdingHistory {
 
 /// Returns the JSON of a decision.
 pub fn answer(entry: &RecordedWithholding) -> WithholdingAnswer {
-    let it = &entry.decision;
-    let (place, reference) = grounds::locate(it);
-    let grounds = match place {
+    let decision = &entry.decision;
+    let (location, reference) = grounds::locate(decision);
+    let grounds = match location {
         Place::Ledger => None,
         Place::Private => Some("private".into()),
         Place::Unavailable => Some("unavailable".into()),
     };
     WithholdingAnswer {
-        operator: it.operator.to_hex(),
-        party: it.party.clone(),
-        action: if it.is_withheld { "withhold" } else { "lift" }.into(),
-        effective_ms: it.effective_ms,
+        operator: decision.operator.to_hex(),
+        party: decision.party.clone(),
+        action: if decision.is_withheld { "withhold" } else { "lift" }.into(),
+        effective_ms: decision.effective_ms,
         recorded_ms: entry.recorded_ms,
-        class: it.class.to_string(),
+        class: decision.class.to_string(),
         reference: reference.into(),
-        result: it.result.map(|it| it.to_string()),
+        result: decision.result.map(|it| it.to_string()),
         grounds,
-        extends: it.source().map(|it| it.to_hex()),
+        extends: decision.source().map(|it| it.to_hex()),
         unrecorded: entry.is_implied,
     }
 }
 
 /// Returns the withholding by `party` that is in force for an authorization. The withholding may
-/// concern the holder, one of the `queried` lookup tags, or another operator that was `reached`
-/// through those tags.
+/// concern the holder, one of the `queried_tags`, or one of the `reached_operators`, to which those
+/// lookup tags lead.
 pub(in crate::routes) fn in_force(
     removals: &Removals,
     standing: &StandingAuthorization,
-    queried: &[Hash],
-    reached: impl IntoIterator<Item = Hash>,
+    queried_tags: &[Hash],
+    reached_operators: impl IntoIterator<Item = Hash>,
     party: &str,
     as_of: AsOf,
 ) -> Option<WithholdingAnswer> {
-    let governing = removals.withholdings().governing(
+    let entry_in_force = removals.withholdings().governing(
         standing.authorization.operator,
-        queried,
-        reached,
+        queried_tags,
+        reached_operators,
         party,
         as_of,
     );
-    governing
+    entry_in_force
         .filter(|it| it.decision.is_withheld && standing.authorization.member != party)
         .map(answer)
 }

@@ -38,7 +38,8 @@ const OLD_MAX_DECISIONS: usize = 64;
 /// Maximum time to wait for the commit of a call that this module submits.
 const COMMIT_WAIT: Duration = Duration::from_secs(10);
 
-/// Returns the removals without the implied extensions, as a verifier derives them from the ledger.
+/// Returns the removed members and the withholdings as a verifier derives them from the ledger,
+/// which means without the implied extensions.
 pub(in crate::routes) fn provable(removals: &Removals) -> Removals {
     removals.clone().with_withholdings(Arc::new(removals.withholdings().without_implied()))
 }
@@ -61,7 +62,7 @@ pub(super) async fn prepare_lifting(
     state: &AppState,
     supervisor: OnBehalf,
     (operator, mra): (Hash, Option<String>),
-    stated_ms: Option<u64>,
+    requested_effective_ms: Option<u64>,
 ) -> Result<Option<u64>, ApiError> {
     let node = &*state.node;
     let party = node.member();
@@ -70,15 +71,17 @@ pub(super) async fn prepare_lifting(
     let withholdings = snapshot.removals.withholdings().clone();
     drop(snapshot);
     let log = withholdings.log(&operator, &party);
-    let implied_at = |effective_ms| {
-        let deciding =
+    let implied_extension_at = |effective_ms| {
+        let entry_in_force =
             withholdings.deciding(&operator, &party, AsOf { effective_ms, recorded_ms: u64::MAX });
-        deciding.filter(|it| it.is_implied && it.decision.is_withheld)
+        entry_in_force.filter(|it| it.is_implied && it.decision.is_withheld)
     };
     let is_withheld_on_ledger = log.last().is_some_and(|it| it.decision.is_withheld);
-    let implied = implied_at(u64::MAX).or_else(|| implied_at(stated_ms?));
-    let Some(implied) = implied.filter(|_| !is_withheld_on_ledger).map(|it| &it.decision) else {
-        return Ok(stated_ms);
+    let extension =
+        implied_extension_at(u64::MAX).or_else(|| implied_extension_at(requested_effective_ms?));
+    let Some(extension) = extension.filter(|_| !is_withheld_on_ledger).map(|it| &it.decision)
+    else {
+        return Ok(requested_effective_ms);
     };
     if log.len() + 1 >= OLD_MAX_DECISIONS && revision(node).await? < EXTENDING_REVISION {
         let detail = "this channel's aeo contract records no further lifting for this operator: it needs an upgrade to release 0.6";
@@ -88,13 +91,14 @@ pub(super) async fn prepare_lifting(
     // an earlier withholding.
     let lifted_ms = log.last().map_or(0, |it| it.decision.effective_ms);
     let earliest_ms = lifted_ms.max(now_ms.saturating_sub(MAX_BACKDATING_MS));
-    let effective_ms = Some(stated_ms.unwrap_or(earliest_ms).max(implied.effective_ms));
+    let effective_ms =
+        Some(requested_effective_ms.unwrap_or(earliest_ms).max(extension.effective_ms));
     let args = ChangeWithholding {
         operator,
         mra,
         effective_ms,
-        class: implied.class,
-        reference: implied.reference.clone(),
+        class: extension.class,
+        reference: extension.reference.clone(),
         result: None,
         follows: log.len().try_into().ok(),
     };
@@ -107,7 +111,7 @@ pub(super) async fn prepare_lifting(
     let wait = Wait { attested: false, within: COMMIT_WAIT };
     match command_outcome(node, id, Some(wait)).await {
         // The node has recorded the extension in the meantime.
-        Err(error) if error.problem().code == codes::NOT_NEWEST => Ok(stated_ms),
+        Err(error) if error.problem().code == codes::NOT_NEWEST => Ok(requested_effective_ms),
         outcome => outcome.map(|_| effective_ms),
     }
 }
