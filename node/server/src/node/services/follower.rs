@@ -62,7 +62,7 @@ pub(in crate::node) trait Tracker: Default + Send + Sync + 'static {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         records: (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError>;
 }
@@ -95,7 +95,7 @@ impl<T: Tracker> Live<T> {
 
     /// Whether the value has been requested since the node started.
     pub(in crate::node) async fn is_in_use(&self) -> bool {
-        self.follower.read().await.day.is_some()
+        self.follower.read().await.last_pass_day.is_some()
     }
 
     /// Returns the value, and whether it is current. Waits only briefly for it to become current.
@@ -152,11 +152,11 @@ impl<T: Tracker> Live<T> {
 #[derive(Clone, Default)]
 struct Pass {
     /// Index into [`Tracker::TYPES`].
-    record_type: usize,
+    type_index: usize,
     /// The last record of that type that the pass has seen.
     after: Option<RecordKey>,
     /// Number of records of all types that the pass has seen.
-    seen: u64,
+    seen_count: u64,
 }
 
 /// A value, and the positions up to which it includes the ledger's events and the vault's arrivals.
@@ -165,15 +165,15 @@ pub(in crate::node) struct Follower<T> {
     /// Records to reconsider, each with its due time. A time of 0 means now.
     due: BTreeSet<(u64, RecordRef)>,
     /// Records to reconsider at the next delivery ([`Recheck::OnDelivery`]).
-    awaited: BTreeSet<RecordRef>,
+    awaiting_delivery: BTreeSet<RecordRef>,
     details: DetailsIndex,
     /// Signals every delivery to this node.
     deliveries: watch::Receiver<u64>,
     /// Receives the records whose delivery status changed; see [`Exchange::touched`].
-    touched: Option<broadcast::Receiver<Vec<RecordRef>>>,
+    delivery_changes: Option<broadcast::Receiver<Vec<RecordRef>>>,
     pass: Option<Pass>,
     /// The UTC day on which the last pass began; `None` before the first.
-    day: Option<Date>,
+    last_pass_day: Option<Date>,
     next_event: Position,
     next_arrival: u64,
 }
@@ -183,12 +183,12 @@ impl<T: Tracker> Follower<T> {
         Follower {
             tracker: T::default(),
             due: BTreeSet::new(),
-            awaited: BTreeSet::new(),
+            awaiting_delivery: BTreeSet::new(),
             details: DetailsIndex::default(),
             deliveries: exchange.arrived.subscribe(),
-            touched: T::FOLLOWS_DELIVERIES.then(|| exchange.touched.subscribe()),
+            delivery_changes: T::FOLLOWS_DELIVERIES.then(|| exchange.touched.subscribe()),
             pass: None,
-            day: None,
+            last_pass_day: None,
             next_event: Position { height: 0, index: 0 },
             next_arrival: 0,
         }
@@ -200,14 +200,14 @@ impl<T: Tracker> Follower<T> {
 
     fn is_current(&self, exchange: &Exchange) -> bool {
         let now_ms = wall_clock_ms();
-        self.day == Some(Date::of_ms(now_ms))
+        self.last_pass_day == Some(Date::of_ms(now_ms))
             && !self.has_work(now_ms)
             // Use the ledger's head, not the announced height: a client can learn of a commit
             // before it is announced.
             && end_position(&exchange.ledger.view()).is_ok_and(|end| self.next_event >= end)
             && self.next_arrival > exchange.vault.newest_arrival()
             && self.deliveries.has_changed().is_ok_and(|changed| !changed)
-            && self.touched.as_ref().is_none_or(broadcast::Receiver::is_empty)
+            && self.delivery_changes.as_ref().is_none_or(broadcast::Receiver::is_empty)
     }
 
     fn has_work(&self, now_ms: u64) -> bool {
@@ -219,55 +219,57 @@ impl<T: Tracker> Follower<T> {
         // Read the vault first, so that the ledger state read afterwards has every version that has
         // arrived.
         let has_all_arrivals = self.follow_arrivals(exchange)?;
-        self.follow_touched();
+        self.follow_delivery_changes();
         let now_ms = wall_clock_ms();
-        let agreed = AgreementView::newest(&exchange.ledger, &exchange.member)?;
-        let has_all_events = self.follow_events(exchange, &agreed)?;
-        if self.day.replace(Date::of_ms(now_ms)) != Some(Date::of_ms(now_ms)) {
+        let agreement_view = AgreementView::newest(&exchange.ledger, &exchange.member)?;
+        let has_all_events = self.follow_events(exchange, &agreement_view)?;
+        if self.last_pass_day.replace(Date::of_ms(now_ms)) != Some(Date::of_ms(now_ms)) {
             self.pass = Some(Pass::default());
         }
-        self.report_progress(exchange, &agreed)?;
+        self.report_progress(exchange, &agreement_view)?;
         let due_records =
             self.due.iter().take_while(|(due_ms, _)| *due_ms <= now_ms).take(STEP_SIZE);
         let due_records: Vec<_> = due_records.cloned().collect();
         let mut versions: BTreeMap<RecordType, Vec<_>> = BTreeMap::new();
         for record in due_records.iter().map(|(_, record)| record).collect::<BTreeSet<_>>() {
-            versions.entry(record.record_type).or_default().extend(agreed.version(record)?);
+            versions.entry(record.record_type).or_default().extend(agreement_view.version(record)?);
         }
         for (record_type, versions) in versions {
-            self.reconsider(exchange, &agreed, record_type, &versions)?;
+            self.reconsider(exchange, &agreement_view, record_type, &versions)?;
         }
         for entry in &due_records {
             self.due.remove(entry);
         }
-        self.continue_pass(exchange, &agreed)?;
-        self.report_progress(exchange, &agreed)?;
+        self.continue_pass(exchange, &agreement_view)?;
+        self.report_progress(exchange, &agreement_view)?;
         Ok(has_all_arrivals && has_all_events && !self.has_work(now_ms))
     }
 
     fn continue_pass(
         &mut self,
         exchange: &Exchange,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
     ) -> Result<(), NodeError> {
         let mut remaining = STEP_SIZE;
         while let Some(pass) = self.pass.clone().filter(|_| remaining > 0) {
-            let record_type = T::TYPES[pass.record_type];
+            let record_type = T::TYPES[pass.type_index];
             let mut versions = Vec::new();
-            agreed.ledger.each_after(record_type, None, pass.after.as_ref(), |version| {
-                versions.push(version);
-                Ok(versions.len() < remaining)
-            })?;
-            self.reconsider(exchange, agreed, record_type, &versions)?;
+            agreement_view.ledger.each_after(
+                record_type,
+                None,
+                pass.after.as_ref(),
+                |version| {
+                    versions.push(version);
+                    Ok(versions.len() < remaining)
+                },
+            )?;
+            self.reconsider(exchange, agreement_view, record_type, &versions)?;
             remaining -= versions.len();
             let after = versions.last().filter(|_| remaining == 0).map(RecordKey::of);
-            let next = pass.record_type + usize::from(after.is_none());
-            let seen_count = pass.seen + versions.len() as u64;
-            self.pass = (next < T::TYPES.len()).then_some(Pass {
-                record_type: next,
-                after,
-                seen: seen_count,
-            });
+            let next = pass.type_index + usize::from(after.is_none());
+            let seen_count = pass.seen_count + versions.len() as u64;
+            self.pass =
+                (next < T::TYPES.len()).then_some(Pass { type_index: next, after, seen_count });
         }
         Ok(())
     }
@@ -275,14 +277,14 @@ impl<T: Tracker> Follower<T> {
     fn report_progress(
         &self,
         exchange: &Exchange,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
     ) -> Result<(), NodeError> {
         let mut total = 0;
         for record_type in T::TYPES.iter().filter(|_| self.pass.is_some()) {
-            let prefix = agreed.ledger.records_prefix(*record_type)?;
+            let prefix = agreement_view.ledger.records_prefix(*record_type)?;
             total += prefix.map_or(0, |it| exchange.count_keys(&it));
         }
-        exchange.loading.set(T::NAME, self.pass.as_ref().map(|it| (it.seen, total)));
+        exchange.loading.set(T::NAME, self.pass.as_ref().map(|it| (it.seen_count, total)));
         Ok(())
     }
 
@@ -294,29 +296,29 @@ impl<T: Tracker> Follower<T> {
     /// Marks the newly arrived records as due. Returns `true` if all arrivals have been read.
     fn follow_arrivals(&mut self, exchange: &Exchange) -> Result<bool, NodeError> {
         if self.deliveries.borrow_and_update().has_changed() {
-            let awaited = std::mem::take(&mut self.awaited);
-            self.mark_due(awaited);
+            let awaiting_delivery = std::mem::take(&mut self.awaiting_delivery);
+            self.mark_due(awaiting_delivery);
         }
-        if self.day.is_none() {
+        if self.last_pass_day.is_none() {
             // The first pass reads everything that has arrived so far.
             self.next_arrival = exchange.vault.newest_arrival() + 1;
         }
         let arrivals =
             exchange.vault.arrivals(self.next_arrival, STEP_SIZE).map_err(vault_error)?;
-        let is_last = arrivals.len() < STEP_SIZE;
+        let has_read_all = arrivals.len() < STEP_SIZE;
         self.next_arrival = arrivals.last().map_or(self.next_arrival, |it| it.number + 1);
         self.mark_due(arrivals.into_iter().map(|it| RecordRef {
             owner: it.owner,
             record_type: it.record.record_type,
             id: it.record.id,
         }));
-        Ok(is_last)
+        Ok(has_read_all)
     }
 
     /// Marks the delivered or erased records as due. Starts a pass if notifications were dropped.
-    fn follow_touched(&mut self) {
-        for _ in 0..self.touched.as_ref().map_or(0, broadcast::Receiver::len) {
-            match self.touched.as_mut().map(broadcast::Receiver::try_recv) {
+    fn follow_delivery_changes(&mut self) {
+        for _ in 0..self.delivery_changes.as_ref().map_or(0, broadcast::Receiver::len) {
+            match self.delivery_changes.as_mut().map(broadcast::Receiver::try_recv) {
                 Some(Ok(records)) => self.mark_due(records),
                 Some(Err(TryRecvError::Lagged(_))) => self.pass = Some(Pass::default()),
                 _ => break,
@@ -329,9 +331,9 @@ impl<T: Tracker> Follower<T> {
     fn follow_events(
         &mut self,
         exchange: &Exchange,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
     ) -> Result<bool, NodeError> {
-        let view = agreed.ledger.view();
+        let view = agreement_view.ledger.view();
         let end = end_position(view)?;
         if self.next_event >= end {
             return Ok(true);
@@ -341,7 +343,7 @@ impl<T: Tracker> Follower<T> {
         let block = view
             .summary(self.next_event.height.saturating_sub(1))
             .map_err(|error| internal(&error.into()))?;
-        if self.day.is_none() || block.is_none() {
+        if self.last_pass_day.is_none() || block.is_none() {
             self.pass = Some(Pass::default());
             self.next_event = end;
         }
@@ -356,7 +358,7 @@ impl<T: Tracker> Follower<T> {
         }
         let versions = changes.versions.iter();
         let versions =
-            versions.filter(|it| !T::FOLLOWS_DELIVERIES || agreed.affects_deliveries(it));
+            versions.filter(|it| !T::FOLLOWS_DELIVERIES || agreement_view.affects_deliveries(it));
         self.mark_due(
             versions.map(|(record_type, version)| RecordKey::of(version).with(*record_type)),
         );
@@ -371,23 +373,28 @@ impl<T: Tracker> Follower<T> {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         record_type: RecordType,
         versions: &[Version<Facts>],
     ) -> Result<(), NodeError> {
         let mut schedule = Schedule::new();
         for (index, version) in versions.iter().enumerate() {
-            schedule
-                .extend(self.details.watch(agreed, version)?.map(|it| (index, Recheck::At(it))));
+            schedule.extend(
+                self.details.watch(agreement_view, version)?.map(|it| (index, Recheck::At(it))),
+            );
         }
-        schedule.extend(self.tracker.reconsider(exchange, agreed, (record_type, versions))?);
+        schedule.extend(self.tracker.reconsider(
+            exchange,
+            agreement_view,
+            (record_type, versions),
+        )?);
         let horizon_ms = wall_clock_ms() + HORIZON_MS;
         for (index, recheck) in schedule {
             let record = || RecordKey::of(&versions[index]).with(record_type);
             match recheck {
                 Recheck::At(time_ms) if time_ms > horizon_ms => {}
                 Recheck::At(time_ms) => self.due.extend([(time_ms, record())]),
-                Recheck::OnDelivery => self.awaited.extend([record()]),
+                Recheck::OnDelivery => self.awaiting_delivery.extend([record()]),
             }
         }
         Ok(())

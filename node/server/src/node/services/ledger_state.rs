@@ -35,7 +35,7 @@ use super::cursor::{RecordKey, bad_cursor};
 use crate::node::port::internal;
 
 /// Maximum number of entries in one scan of the state.
-const PAGE: usize = 1000;
+const PAGE_SIZE: usize = 1000;
 
 /// Maximum number of versions that a search through one record's history reads.
 const MAX_EARLIER: usize = 1000;
@@ -96,7 +96,7 @@ impl LedgerState {
     ) -> Result<Option<RecordedVersion>, NodeError> {
         let Some(key) = self.record_key(HISTORY, record)? else { return Ok(None) };
         let Some(log) = read(self.state.record_log(&key))? else { return Ok(None) };
-        self.entry(record.record_type, &key, log.size() - 1)
+        self.version_in_history(record.record_type, &key, log.size() - 1)
     }
 
     /// Returns version `number` of a record, and the transaction that recorded it.
@@ -108,7 +108,9 @@ impl LedgerState {
         let Some(key) = self.record_key(HISTORY, record)? else { return Ok(None) };
         let size = read(self.state.record_log(&key))?.map_or(0, |log| log.size());
         match u64::from(number) {
-            number @ 1.. if number <= size => self.entry(record.record_type, &key, number - 1),
+            number @ 1.. if number <= size => {
+                self.version_in_history(record.record_type, &key, number - 1)
+            }
             _ => Ok(None),
         }
     }
@@ -123,7 +125,7 @@ impl LedgerState {
         let numbers = (1..newest.number).rev().take(MAX_EARLIER);
         numbers
             .filter_map(move |it| self.version_by_number(&record, it).transpose())
-            .map(|it| Ok(it?.0))
+            .map(|result| result.map(|(version, _)| version))
     }
 
     /// Calls `visit` with the newest version of every record of this type and member. Does nothing
@@ -235,7 +237,7 @@ impl LedgerState {
         &self,
         node: (&str, NodeId),
     ) -> Result<Option<u64>, NodeError> {
-        let Some(key) = self.reading_key(node)? else { return Ok(None) };
+        let Some(key) = self.access_report_key(node)? else { return Ok(None) };
         Ok(Some(read(self.state.record_log(&key))?.map_or(0, |log| log.size())))
     }
 
@@ -245,16 +247,19 @@ impl LedgerState {
         node: (&str, NodeId),
         index: u64,
     ) -> Result<Option<(Reading, RecordLogEntry)>, NodeError> {
-        let Some(key) = self.reading_key(node)? else { return Ok(None) };
+        let Some(key) = self.access_report_key(node)? else { return Ok(None) };
         let entry = read(self.state.record_log_entry(&key, index))?;
-        let reading = |bytes: Vec<u8>| {
+        let decode_report = |bytes: Vec<u8>| {
             let entry: RecordLogEntry = read(cbor::decode(&bytes))?;
             Ok((read(cbor::decode(&entry.payload))?, entry))
         };
-        entry.map(reading).transpose()
+        entry.map(decode_report).transpose()
     }
 
-    fn reading_key(&self, (member, node): (&str, NodeId)) -> Result<Option<StateKey>, NodeError> {
+    fn access_report_key(
+        &self,
+        (member, node): (&str, NodeId),
+    ) -> Result<Option<StateKey>, NodeError> {
         let contract = self.contract_id(agreements::CONTRACT)?;
         Ok(contract.map(|it| key(it, &[READING, member.as_bytes(), &node.to_be_bytes()])))
     }
@@ -279,10 +284,10 @@ impl LedgerState {
                 && until_ms.is_multiple_of(old_period_ms.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
         };
         for id in (1..=read(registry.proposal_count())?).rev() {
-            if read(registry.proposal(id))?.is_some_and(|it| {
-                it.status == ProposalStatus::Enacted
-                    && it.closed_ms >= Some(until_ms)
-                    && it.changes.iter().any(matches_old_period)
+            if read(registry.proposal(id))?.is_some_and(|proposal| {
+                proposal.status == ProposalStatus::Enacted
+                    && proposal.closed_ms >= Some(until_ms)
+                    && proposal.changes.iter().any(matches_old_period)
             }) {
                 return Ok(true);
             }
@@ -372,13 +377,13 @@ impl LedgerState {
         mut visit: impl FnMut(&[u8]) -> Result<bool, NodeError>,
     ) -> Result<(), NodeError> {
         loop {
-            let page = read(self.state.scan(prefix, after.as_ref(), PAGE))?;
+            let page = read(self.state.scan(prefix, after.as_ref(), PAGE_SIZE))?;
             for (_, bytes) in &page {
                 if !visit(bytes)? {
                     return Ok(());
                 }
             }
-            if page.len() < PAGE {
+            if page.len() < PAGE_SIZE {
                 return Ok(());
             }
             after = page.into_iter().last().map(|(key, _)| key);
@@ -418,7 +423,7 @@ impl LedgerState {
         })
     }
 
-    fn entry(
+    fn version_in_history(
         &self,
         record_type: RecordType,
         key: &StateKey,
@@ -435,7 +440,7 @@ impl LedgerState {
 }
 
 fn key(contract: u32, components: &[&[u8]]) -> StateKey {
-    try_key(contract, components).expect("names of members and ids are short")
+    try_key(contract, components).expect("member names and ids are short enough for a state key")
 }
 
 /// Builds a state key; `None` if the components are too long.
@@ -449,7 +454,7 @@ fn read<T, E: Into<anyhow::Error>>(result: Result<T, E>) -> Result<T, NodeError>
 
 /// Returns the contract of a notarized record type. The API accepts no other types.
 pub(in crate::node) fn contract_of(record_type: RecordType) -> &'static str {
-    contract(record_type).expect("only types that are notarized come here")
+    contract(record_type).expect("the API accepts only notarized record types")
 }
 
 #[cfg(test)]
@@ -469,7 +474,7 @@ mod tests {
 
     /// Builds a ledger with the contracts for agreements and control results, and with these
     /// agreements.
-    fn notarized(agreements: &[Agreement]) -> LedgerState {
+    fn ledger_with(agreements: &[Agreement]) -> LedgerState {
         let contract = |(id, name): (u32, &str)| {
             let name = name.to_owned();
             let policies = Vec::new();
@@ -478,9 +483,9 @@ mod tests {
             (key.into_bytes(), Some(cbor::encode(&entry)))
         };
         let contracts = [(AGREEMENTS, agreements::CONTRACT), (6, control::CONTRACT)].map(contract);
-        let agreement = |it: &Agreement| {
-            let key = key(AGREEMENTS, &[AGREEMENT, it.id.as_bytes()]);
-            (key.into_bytes(), Some(cbor::encode(it)))
+        let agreement = |agreement: &Agreement| {
+            let key = key(AGREEMENTS, &[AGREEMENT, agreement.id.as_bytes()]);
+            (key.into_bytes(), Some(cbor::encode(agreement)))
         };
         let frontier = Frontier::new();
         let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: Hash::ZERO };
@@ -515,7 +520,7 @@ mod tests {
 
     #[test]
     fn contracts_are_looked_up_by_name() {
-        let ledger = notarized(&[]);
+        let ledger = ledger_with(&[]);
         for _ in 0..2 {
             assert_eq!(ledger.contract(agreements::CONTRACT).unwrap(), AGREEMENTS);
             assert_eq!(ledger.contract(control::CONTRACT).unwrap(), 6);
@@ -525,7 +530,7 @@ mod tests {
 
     #[test]
     fn a_lookup_with_an_overlong_member_name_finds_no_record() {
-        let ledger = notarized(&[]);
+        let ledger = ledger_with(&[]);
         for length in [3, 128, 1000] {
             let record_type = RecordType::ControlResult;
             let id = RecordId([1; 16]);
@@ -555,7 +560,7 @@ mod tests {
                 .map(|(member, signed_ms)| Party { signed_ms, ..Party::new(member.into()) })
                 .into(),
         };
-        let ledger = notarized(&[
+        let ledger = ledger_with(&[
             agreement("a", [("br", Some(1)), ("uy", Some(2))]),
             agreement("b", [("br", Some(1)), ("uy", None)]),
             agreement("c", [("br", Some(1)), ("pe", Some(1))]),

@@ -14,8 +14,8 @@ impl Loading {
     /// Records the progress of an index; `None` when the index is complete.
     pub(in crate::node) fn set(&self, index: &'static str, progress: Option<(u64, u64)>) {
         match progress {
-            // Raise the total to at least `done`. It comes from a different ledger state than the
-            // records, so it may be too low.
+            // Raise the total to at least `done`. The total is counted in another ledger state than
+            // the one from which the records are read, so it may be too low.
             Some((done, total)) => self.0.lock().insert(index, (done, total.max(done))),
             None => self.0.lock().remove(index),
         };
@@ -80,14 +80,14 @@ mod tests {
         }
         assert!(
             loading.yield_to_indexes(pause, Instant::now()).now_or_never().is_some(),
-            "the limit"
+            "the wait ends at the deadline"
         );
         let stalled = tokio::time::timeout(Duration::from_secs(60), waiting).await;
         assert!(stalled.is_ok());
     }
 
     #[test]
-    fn an_error_has_the_progress_of_its_own_index_until_that_is_complete() {
+    fn an_error_includes_the_progress_of_its_index_while_the_index_loads() {
         let loading = Loading::default();
         loading.set("names", Some((40, 100)));
         loading.set("scans", Some((7, 5)));

@@ -15,20 +15,24 @@ use super::{
 };
 
 /// One state of a ledger. Every method fails if the ledger cannot be read.
-pub struct OfflineLedger(AgreementView);
+pub struct OfflineLedger {
+    state: AgreementView,
+}
 
 impl OfflineLedger {
     /// Reads the state of `view`.
     pub fn new(view: LedgerView) -> anyhow::Result<OfflineLedger> {
-        Ok(OfflineLedger(AgreementView {
-            ledger: LedgerState::of(view)?,
-            agreements: SignedAgreements::default(),
-        }))
+        Ok(OfflineLedger {
+            state: AgreementView {
+                ledger: LedgerState::of(view)?,
+                agreements: SignedAgreements::default(),
+            },
+        })
     }
 
-    /// Returns the view.
+    /// Returns the underlying view of the whole ledger.
     pub fn view(&self) -> LedgerView {
-        self.0.ledger.view().clone()
+        self.state.ledger.view().clone()
     }
 
     /// Passes the newest version of each of a member's records to `visit`, one record type after
@@ -40,7 +44,7 @@ impl OfflineLedger {
     ) -> anyhow::Result<()> {
         NOTARIZED.into_iter().try_for_each(|record_type| {
             let mut result = Ok(());
-            self.0.ledger.each_after(record_type, Some(member), None, |version| {
+            self.state.ledger.each_after(record_type, Some(member), None, |version| {
                 result = visit(record_type, version.map(drop));
                 Ok(result.is_ok())
             })?;
@@ -50,7 +54,7 @@ impl OfflineLedger {
 
     /// Returns the newest version of a record.
     pub fn newest(&self, record: &RecordRef) -> anyhow::Result<Option<Version<()>>> {
-        Ok(self.0.ledger.version(record)?.map(|it| it.map(drop)))
+        Ok(self.state.ledger.version(record)?.map(|it| it.map(drop)))
     }
 
     /// Returns the version with which the document `commitment` was filed, and the state of the
@@ -60,14 +64,16 @@ impl OfflineLedger {
         record: &RecordRef,
         commitment: &Hash,
     ) -> anyhow::Result<Option<(Version<()>, CopyState)>> {
-        let ledger = &self.0.ledger;
+        let ledger = &self.state.ledger;
         let record_type = record.record_type;
         let Some(newest) = &ledger.version(record)? else { return Ok(None) };
         let Some(version) = &ledger.version_with((record_type, newest), commitment)? else {
             return Ok(None);
         };
-        let state =
-            self.0.copy_terms(&record.owner, Subject { record_type, version, newest }, None)?.state;
+        let state = self
+            .state
+            .copy_terms(&record.owner, Subject { record_type, version, newest }, None)?
+            .state;
         Ok(Some((ledger.filing_of(record_type, version)?.map(drop), state)))
     }
 
@@ -75,14 +81,15 @@ impl OfflineLedger {
     /// Covers both the member's tables and the common tables.
     pub fn published_by(&self, member: &str) -> anyhow::Result<Vec<(TableKind, TableVersion)>> {
         let mut published = Vec::new();
-        for table in [self.0.ledger.tables(COMMON)?, self.0.ledger.tables(member)?].concat() {
+        for table in [self.state.ledger.tables(COMMON)?, self.state.ledger.tables(member)?].concat()
+        {
             let mut versions = Vec::new();
-            self.0.ledger.each_edition(&table.owner, &table.name, |version| {
+            self.state.ledger.each_edition(&table.owner, &table.name, |version| {
                 versions.push(version);
                 true
             })?;
             for version in versions {
-                if self.0.ledger.publisher(&version)? == member {
+                if self.state.ledger.publisher(&version)? == member {
                     published.push((table.kind, version));
                 }
             }

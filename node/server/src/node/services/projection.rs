@@ -45,10 +45,10 @@ pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
     /// Returns the basis for including the newest version of a record, if there is one now.
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a AgreementView,
+        agreement_view: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        exchange.basis(agreed, (Self::TYPE, version), None)
+        exchange.basis(agreement_view, (Self::TYPE, version), None)
     }
 
     /// Reads a document, on any thread. The document lacks the fields that `basis` withholds.
@@ -67,8 +67,8 @@ pub(in crate::node) type Live<P> = follower::Live<Projected<P>>;
 
 /// The data that a projection stores for one included record.
 struct IncludedRecord<T> {
-    /// The digest that shows whether the record must be read again; see [`content`].
-    content: u64,
+    /// The digest that shows whether the record must be read again; see [`content_digest`].
+    content_digest: u64,
     item: T,
     /// End of the copy's retention period; `u64::MAX` if it has none.
     keep_until_ms: u64,
@@ -76,7 +76,7 @@ struct IncludedRecord<T> {
 
 /// A document that was read for a projection.
 pub(in crate::node) struct ParsedDocument<P: Projection> {
-    counted: IncludedRecord<P::Read>,
+    record: IncludedRecord<P::Read>,
     ends_ms: Option<u64>,
 }
 
@@ -87,11 +87,11 @@ impl<P: Projection> ParsedDocument<P> {
         (entry, document): (&Entry, &Value),
     ) -> Self {
         let included = IncludedRecord {
-            content: content(version, &entry.withheld, basis),
+            content_digest: content_digest(version, &entry.withheld, basis),
             item: P::read(version, &basis.visible(document, &entry.withheld), basis),
             keep_until_ms: entry.keep_until_ms.unwrap_or(u64::MAX),
         };
-        ParsedDocument { ends_ms: included.ends_ms(version, basis), counted: included }
+        ParsedDocument { ends_ms: included.ends_ms(version, basis), record: included }
     }
 }
 
@@ -105,12 +105,12 @@ impl<T> IncludedRecord<T> {
 
 /// Returns a digest of the version, the fields that the copy lacks, and the restrictions of the
 /// basis. The digest has only 64 bits, so a secret key prevents deliberate collisions.
-fn content(version: &Version<Facts>, absent: &[String], basis: Basis<'_>) -> u64 {
+fn content_digest(version: &Version<Facts>, absent_fields: &[String], basis: Basis<'_>) -> u64 {
     static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
     KEY.hash_one((
         version.number,
         version.commitment,
-        absent,
+        absent_fields,
         basis.withheld(),
         basis.findings_only(),
     ))
@@ -119,12 +119,12 @@ fn content(version: &Version<Facts>, absent: &[String], basis: Basis<'_>) -> u64
 /// A projection with the records that it includes.
 pub(in crate::node) struct Projected<P: Projection> {
     projection: P,
-    counted: BTreeMap<MemberId, RecordMap<IncludedRecord<P::Item>>>,
+    included_records: BTreeMap<MemberId, RecordMap<IncludedRecord<P::Item>>>,
 }
 
 impl<P: Projection> Default for Projected<P> {
     fn default() -> Self {
-        Projected { projection: P::default(), counted: BTreeMap::new() }
+        Projected { projection: P::default(), included_records: BTreeMap::new() }
     }
 }
 
@@ -135,16 +135,18 @@ impl<P: Projection> Projected<P> {
     pub(in crate::node) fn review<'a>(
         &mut self,
         exchange: &Exchange,
-        agreed: &'a AgreementView,
+        agreement_view: &'a AgreementView,
         versions: &[Version<Facts>],
         schedule: &mut Schedule,
     ) -> Result<Vec<Option<Basis<'a>>>, NodeError> {
         let review = |(index, version): (usize, &Version<Facts>)| {
-            let basis = P::basis(exchange, agreed, version)?;
-            let included = self.counted.get(&version.member).and_then(|it| it.get(version.id));
+            let basis = P::basis(exchange, agreement_view, version)?;
+            let included =
+                self.included_records.get(&version.member).and_then(|it| it.get(version.id));
             if let (Some(basis), Some(included)) = (basis, included) {
-                let absent = exchange.vault.withheld(&version.commitment).map_err(vault_error)?;
-                if included.content == content(version, &absent, basis)
+                let absent_fields =
+                    exchange.vault.withheld(&version.commitment).map_err(vault_error)?;
+                if included.content_digest == content_digest(version, &absent_fields, basis)
                     && wall_clock_ms() < included.keep_until_ms
                 {
                     schedule.extend(
@@ -154,7 +156,7 @@ impl<P: Projection> Projected<P> {
                 }
             }
             if let Some(removed) =
-                self.counted.get_mut(&version.member).and_then(|it| it.remove(version.id))
+                self.included_records.get_mut(&version.member).and_then(|it| it.remove(version.id))
             {
                 self.projection.exclude(&version.member, removed.item);
             }
@@ -170,10 +172,10 @@ impl<P: Projection> Projected<P> {
         version: &Version<Facts>,
         parsed: ParsedDocument<P>,
     ) -> Option<u64> {
-        let IncludedRecord { content, item, keep_until_ms } = parsed.counted;
+        let IncludedRecord { content_digest, item, keep_until_ms } = parsed.record;
         let item = self.projection.include(version, item);
-        let records = self.counted.entry(version.member.clone()).or_default();
-        records.insert(version.id, IncludedRecord { content, item, keep_until_ms });
+        let records = self.included_records.entry(version.member.clone()).or_default();
+        records.insert(version.id, IncludedRecord { content_digest, item, keep_until_ms });
         parsed.ends_ms
     }
 }
@@ -200,11 +202,11 @@ impl<P: Projection> Tracker for Projected<P> {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
-        let bases = self.review(exchange, agreed, versions, &mut schedule)?;
+        let bases = self.review(exchange, agreement_view, versions, &mut schedule)?;
         schedule.extend(each_document(
             exchange,
             versions,

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use precinto_protocol::records::RecordId;
 
 /// Maximum number of entries in a chunk.
-const MAX_CHUNK: usize = 64;
+const MAX_CHUNK_ENTRIES: usize = 64;
 
 /// Number of entries by which a chunk's capacity grows.
-const GROWTH: usize = 8;
+const CAPACITY_STEP: usize = 8;
 
 /// A map from record id to value that needs little more memory than its entries. A `BTreeMap` needs
 /// twice as much, because a pass over the ledger inserts in ascending order, which leaves each tree
@@ -27,7 +27,7 @@ impl<V> Default for RecordMap<V> {
 impl<V> RecordMap<V> {
     pub(in crate::node) fn get(&self, id: RecordId) -> Option<&V> {
         let (_, chunk) = self.chunks.range(..=id).next_back()?;
-        let index = chunk.binary_search_by_key(&id, |it| it.0).ok()?;
+        let index = chunk.binary_search_by_key(&id, |(entry_id, _)| *entry_id).ok()?;
         Some(&chunk[index].1)
     }
 
@@ -37,17 +37,17 @@ impl<V> RecordMap<V> {
             Some((_, chunk)) => chunk,
             None => self.chunks.entry(RecordId([0; 16])).or_default(),
         };
-        match chunk.binary_search_by_key(&id, |it| it.0) {
+        match chunk.binary_search_by_key(&id, |(entry_id, _)| *entry_id) {
             Ok(index) => chunk[index].1 = value,
             Err(index) => {
                 if chunk.len() == chunk.capacity() {
-                    chunk.reserve_exact(GROWTH);
+                    chunk.reserve_exact(CAPACITY_STEP);
                 }
                 chunk.insert(index, (id, value));
             }
         }
-        if chunk.len() == MAX_CHUNK {
-            let upper_half = chunk.split_off(MAX_CHUNK / 2);
+        if chunk.len() == MAX_CHUNK_ENTRIES {
+            let upper_half = chunk.split_off(MAX_CHUNK_ENTRIES / 2);
             chunk.shrink_to_fit();
             self.chunks.insert(upper_half[0].0, upper_half);
         }
@@ -55,7 +55,8 @@ impl<V> RecordMap<V> {
 
     pub(in crate::node) fn remove(&mut self, id: RecordId) -> Option<V> {
         let (&chunk_key, chunk) = self.chunks.range_mut(..=id).next_back()?;
-        let (_, value) = chunk.remove(chunk.binary_search_by_key(&id, |it| it.0).ok()?);
+        let (_, value) =
+            chunk.remove(chunk.binary_search_by_key(&id, |(entry_id, _)| *entry_id).ok()?);
         if chunk.is_empty() {
             self.chunks.remove(&chunk_key);
         }

@@ -64,14 +64,15 @@ impl AgreementView {
     /// Among the agreements that share `record_type`, returns the one that `partner` signed last,
     /// even if it is no longer in force.
     pub(super) fn signed_with(&self, partner: &str, record_type: RecordType) -> Option<&Agreement> {
-        let shares_type =
-            |it: &&Agreement| it.terms.shares.iter().any(|it| it.record_type == record_type);
-        let signed = self
+        let shares_type = |agreement: &&Agreement| {
+            agreement.terms.shares.iter().any(|share| share.record_type == record_type)
+        };
+        let signing_times = self
             .agreements
             .iter()
             .filter(shares_type)
-            .filter_map(|it| Some((it.party(partner)?.signed_ms?, it)));
-        signed.max_by_key(|(signed_ms, _)| *signed_ms).map(|(_, it)| it)
+            .filter_map(|agreement| Some((agreement.party(partner)?.signed_ms?, agreement)));
+        signing_times.max_by_key(|(signed_ms, _)| *signed_ms).map(|(_, agreement)| agreement)
     }
 
     /// Whether a new version can change the delivery counters: it is a withdrawal, or an agreement
@@ -81,7 +82,7 @@ impl AgreementView {
         (record_type, version): &(RecordType, Version<Facts>),
     ) -> bool {
         let mut shares = self.agreements.iter().flat_map(|it| &it.terms.shares);
-        version.withdrawn.is_some() || shares.any(|it| it.record_type == *record_type)
+        version.withdrawn.is_some() || shares.any(|share| share.record_type == *record_type)
     }
 
     /// Whether any agreement makes the sharing of an operator's details depend on the
@@ -103,7 +104,9 @@ impl AgreementView {
             return Ok(false);
         }
         let grants = self.ledger.grants(&self.agreements, receiver, RecordType::Aeo, version)?;
-        Ok(!grants.iter().any(|it| it.share.withheld.iter().all(|it| withheld.contains(it))))
+        Ok(!grants
+            .iter()
+            .any(|grant| grant.share.withheld.iter().all(|field| withheld.contains(field))))
     }
 }
 
@@ -136,9 +139,9 @@ impl Ledger for AgreementView {
         copy: Option<&Entry>,
     ) -> anyhow::Result<CopyState> {
         Ok(match copy {
-            Some(copy) => {
-                self.stored_copy_state(holder, newest, copy)?.map_or(CopyState::Replaced, |it| it.1)
-            }
+            Some(copy) => self
+                .stored_copy_state(holder, newest, copy)?
+                .map_or(CopyState::Replaced, |(_, state)| state),
             None => self.copy_terms(holder, newest.into(), None)?.state,
         })
     }

@@ -35,37 +35,37 @@ impl Exchange {
     /// `None` if no alert is permitted now.
     pub(in crate::node) fn alert_basis<'a>(
         &self,
-        agreed: &'a AgreementView,
+        agreement_view: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        self.basis_by(agreed, (RecordType::ControlResult, version), for_alerts)
+        self.basis_by(agreement_view, (RecordType::ControlResult, version), select_alert_basis)
     }
 
     /// Returns the fields of a partner's version that may appear in an alert. Also accepts a
     /// replaced or withdrawn version, because an alert also reports findings that no longer hold.
     pub(in crate::node) fn alert_document(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         version: &Version<Facts>,
         newest: &Version<Facts>,
     ) -> Result<Option<AlertDocument>, NodeError> {
         let Some(copy) = self.copy_of(version)? else { return Ok(None) };
         let subject = Subject { record_type: RecordType::ControlResult, version, newest };
-        let terms = agreed.copy_terms(&self.member, subject, Some(&copy))?;
-        let (basis, copy) = match for_alerts(&terms.grants) {
+        let terms = agreement_view.copy_terms(&self.member, subject, Some(&copy))?;
+        let (basis, copy) = match select_alert_basis(&terms.grants) {
             Some(basis) => (Some(basis), terms.state.is_readable().then_some(copy)),
             // Fall back to a former agreement, so that the alert still shows which firm a retracted
             // finding was about. The alert then shows no more than the result's own page does.
             None if version.number != newest.number => (
-                self.former_alert_basis(agreed, version),
-                self.access(agreed, subject, copy, None)?.map(|it| it.entry),
+                self.former_alert_basis(agreement_view, version),
+                self.access(agreement_view, subject, copy, None)?.map(|it| it.entry),
             ),
             None => (None, None),
         };
         let Some((basis, copy)) = basis.zip(copy) else { return Ok(None) };
-        let document = serde_json::from_str(&copy.text).map_err(|it| internal(&it.into()))?;
+        let document = serde_json::from_str(&copy.text).map_err(|error| internal(&error.into()))?;
         let ends_ms = basis.keep_until_ms(version).into_iter().chain(terms.ends_ms).min();
-        let hides_operators = basis.withheld().iter().chain(&copy.withheld).any(is_of_operators);
+        let hides_operators = basis.withheld().iter().chain(&copy.withheld).any(is_operator_field);
         let document = basis.visible(&document, &copy.withheld).into_owned();
         Ok(Some(AlertDocument { document, ends_ms, hides_operators }))
     }
@@ -74,42 +74,48 @@ impl Exchange {
     /// in force.
     pub(in crate::node) fn former_alert_basis<'a>(
         &self,
-        agreed: &'a AgreementView,
+        agreement_view: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Option<Basis<'a>> {
         let record_type = RecordType::ControlResult;
         let facts = Some(version.facts.scope(version.recorded_ms));
         let query = Asked { owner: &version.member, receiver: &self.member, record_type, facts };
-        let agreements = agreed.agreements.of(version);
+        let agreements = agreement_view.agreements.of(version);
         agreements.iter().filter(|it| permits_alerts(it)).find_map(|agreement| {
             let signed_ms = agreement.party(query.owner)?.signed_ms?;
             let signed_ms = signed_ms.max(agreement.party(query.receiver)?.signed_ms?);
             let began_ms = signed_ms.max(agreement.terms.valid_from.start_ms());
-            let first_ms = began_ms.max(version.recorded_ms);
+            let first_shared_ms = began_ms.max(version.recorded_ms);
             let has_begun = agreement.terms.valid_from.start_ms() <= wall_clock_ms();
-            let agreements_then = as_at(agreements, first_ms);
-            let mut grants = covering(&agreements_then, &query, first_ms).into_iter();
-            let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
+            let agreements_then = agreements_as_of(agreements, first_shared_ms);
+            let mut grants = covering(&agreements_then, &query, first_shared_ms).into_iter();
+            let share =
+                agreement.terms.shares.iter().find(|share| share.record_type == record_type)?;
             (has_begun && grants.any(|it| it.agreement.id == agreement.id))
                 .then(|| Basis::under(Grant { agreement, share }))
         })
     }
 
-    /// Returns the last version of a partner's result that an agreement shares for alerts, or else
-    /// the newest.
+    /// Returns the last version of a partner's control result that an agreement shares for alerts.
+    /// Returns `newest` if there is no such version.
     pub(super) fn last_for_alerts(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         newest: Version<Facts>,
     ) -> Result<Version<Facts>, NodeError> {
         let record_type = RecordType::ControlResult;
-        for version in
-            [Ok(newest.clone())].into_iter().chain(agreed.ledger.earlier(record_type, &newest))
+        for version in [Ok(newest.clone())]
+            .into_iter()
+            .chain(agreement_view.ledger.earlier(record_type, &newest))
         {
             let version = version?;
-            let grants =
-                agreed.ledger.grants(&agreed.agreements, &self.member, record_type, &version)?;
-            if version.withdrawn.is_none() && for_alerts(&grants).is_some() {
+            let grants = agreement_view.ledger.grants(
+                &agreement_view.agreements,
+                &self.member,
+                record_type,
+                &version,
+            )?;
+            if version.withdrawn.is_none() && select_alert_basis(&grants).is_some() {
                 return Ok(version);
             }
         }
@@ -118,21 +124,23 @@ impl Exchange {
 
     /// Returns the partners whose control results cannot raise an alert on a firm, because their
     /// sharing is suspended, has no purpose that permits alerts, or withholds the operators.
-    pub(in crate::node) fn without_alerts(&self, agreed: &AgreementView) -> Vec<MemberId> {
+    pub(in crate::node) fn without_alerts(&self, agreement_view: &AgreementView) -> Vec<MemberId> {
         let cannot_alert = |owner: &&MemberId| {
             let receiver = &*self.member;
             let record_type = RecordType::ControlResult;
             let query = Asked { owner, receiver, record_type, facts: None };
             let now_ms = wall_clock_ms();
-            let delivery_grant = match granted(&agreed.agreements, &query, now_ms) {
+            let delivery_grant = match granted(&agreement_view.agreements, &query, now_ms) {
                 Ok(grant) => grant,
                 Err(obstacle) => return obstacle == Obstacle::Suspended,
             };
             let alert_grant =
-                for_alerts(&covering(&agreed.agreements, &query, now_ms)).and_then(|it| it.grant);
+                select_alert_basis(&covering(&agreement_view.agreements, &query, now_ms))
+                    .and_then(|it| it.grant);
             alert_grant.is_none_or(|it| hides_operators(&it)) || hides_operators(&delivery_grant)
         };
-        let parties = agreed.agreements.iter().flat_map(|it| &it.parties).map(|it| &it.member);
+        let parties =
+            agreement_view.agreements.iter().flat_map(|it| &it.parties).map(|it| &it.member);
         BTreeSet::from_iter(parties)
             .into_iter()
             .filter(|it| **it != self.member)
@@ -147,7 +155,7 @@ fn permits_alerts(agreement: &Agreement) -> bool {
 }
 
 /// Returns the agreements as they were at `time_ms`, without later suspensions and departures.
-fn as_at(agreements: &[Agreement], time_ms: u64) -> Vec<Agreement> {
+fn agreements_as_of(agreements: &[Agreement], time_ms: u64) -> Vec<Agreement> {
     let mut agreements = agreements.to_vec();
     for party in agreements.iter_mut().flat_map(|it| &mut it.parties) {
         party.suspended_ms.take_if(|it| *it > time_ms);
@@ -157,7 +165,7 @@ fn as_at(agreements: &[Agreement], time_ms: u64) -> Vec<Agreement> {
 }
 
 /// Selects the agreement that permits alerts and withholds the fewest fields.
-fn for_alerts<'a>(grants: &[Grant<'a>]) -> Option<Basis<'a>> {
+fn select_alert_basis<'a>(grants: &[Grant<'a>]) -> Option<Basis<'a>> {
     grants
         .iter()
         .filter(|it| permits_alerts(it.agreement))
@@ -169,9 +177,9 @@ fn for_alerts<'a>(grants: &[Grant<'a>]) -> Option<Basis<'a>> {
 /// Whether an agreement withholds the operators, or a field that is needed to attribute a finding
 /// to an operator.
 fn hides_operators(grant: &Grant<'_>) -> bool {
-    grant.share.withheld.iter().any(is_of_operators)
+    grant.share.withheld.iter().any(is_operator_field)
 }
 
-fn is_of_operators(field: impl AsRef<str>) -> bool {
+fn is_operator_field(field: impl AsRef<str>) -> bool {
     field.as_ref().split('/').nth(1) == Some("operators")
 }

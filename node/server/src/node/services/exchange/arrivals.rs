@@ -17,7 +17,7 @@ impl Exchange {
         limit: usize,
     ) -> Result<Vec<EventView>, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
-        let first = first_number(from, self.vault.newest_arrival());
+        let first = first_arrival_number(from, self.vault.newest_arrival());
         let arrivals = self.vault.arrivals(first, limit).map_err(vault_error)?;
         let mut events = Vec::with_capacity(arrivals.len());
         for Arrival { number, owner, record, arrived_ms } in arrivals {
@@ -44,7 +44,7 @@ impl Exchange {
 /// Returns the number of the first arrival at or after a cursor. A cursor beyond the next arrival
 /// belongs to a vault that has since been lost. The current vault restarted the numbering, so all
 /// of its arrivals are new to the client.
-fn first_number(from: Cursor, newest: u64) -> u64 {
+fn first_arrival_number(from: Cursor, newest: u64) -> u64 {
     let first = from.height.saturating_add(u64::from(from.index > 0));
     if first > newest.saturating_add(1) { 0 } else { first }
 }
@@ -55,7 +55,7 @@ mod tests {
 
     #[test]
     fn a_cursor_from_a_lost_vault_restarts_at_the_first_arrival() {
-        let first = |height, index| first_number(Cursor { height, index }, 7);
+        let first = |height, index| first_arrival_number(Cursor { height, index }, 7);
         assert_eq!([first(0, 0), first(7, 0), first(7, 1), first(8, 0)], [0, 7, 8, 8]);
         assert_eq!([first(8, 1), first(5_000, 0), first(u64::MAX, 1)], [0, 0, 0]);
     }

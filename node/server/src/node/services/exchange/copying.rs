@@ -29,6 +29,7 @@ const BATCH_SIZE: usize = 100;
 
 /// A missing file, and the record that refers to it.
 struct MissingFile {
+    /// The file's digest, and the commitment of the version that refers to the file.
     reference: Reference,
     record: RecordRef,
 }
@@ -65,8 +66,8 @@ impl Exchange {
             });
             let Some(last) = missing.last() else { return (scan_time, is_complete) };
             after = last.reference;
-            for it in missing {
-                match self.copy_file(&it).await {
+            for missing_file in missing {
+                match self.copy_file(&missing_file).await {
                     Ok(()) => {}
                     // The record was withdrawn, or replaced by a version without this file.
                     Err(error) if error.code == codes::UNKNOWN_FILE => {}
@@ -75,7 +76,8 @@ impl Exchange {
                         is_complete &= self.other_nodes_of(&self.member).is_empty()
                     }
                     Err(error) => {
-                        tracing::debug!(%error, file = %it.reference.0, "a file is not copied yet");
+                        let (file, _) = missing_file.reference;
+                        tracing::debug!(%error, %file, "a file is not copied yet");
                         is_complete = false;
                     }
                 }
@@ -113,16 +115,16 @@ impl Exchange {
     /// Copies a file chunk by chunk. No user has requested the file, so copying stops when disk
     /// space is low, to leave space for writes by this member's users.
     async fn copy_file(self: &Arc<Self>, missing: &MissingFile) -> Result<(), NodeError> {
-        let file = missing.reference.0;
+        let (file, _) = missing.reference;
         loop {
             let this = self.clone();
-            let stored = owner::blocking(move || this.vault.file(&file)).await;
-            let stored = stored.map_err(vault_error)?;
-            if stored.is_some_and(|it| it.complete) {
+            let file_state = owner::blocking(move || this.vault.file(&file)).await;
+            let file_state = file_state.map_err(vault_error)?;
+            if file_state.is_some_and(|it| it.complete) {
                 return Ok(());
             }
             self.check_spare_space()?;
-            self.chunk(missing.record.clone(), file, stored.map_or(0, |it| it.chunks)).await?;
+            self.chunk(missing.record.clone(), file, file_state.map_or(0, |it| it.chunks)).await?;
         }
     }
 }

@@ -57,7 +57,7 @@ type Key = (RecordType, RecordId);
 struct Tally {
     count: u64,
     /// Number of records by recorded time. Filled only for a class with an outstanding delivery.
-    times: BTreeMap<u64, u64>,
+    counts_by_time: BTreeMap<u64, u64>,
 }
 
 #[derive(Default)]
@@ -78,12 +78,12 @@ impl Tracker for Counters {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         (record_type, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
         for (index, version) in versions.iter().enumerate() {
-            let end_ms = self.count(exchange, agreed, (record_type, version))?;
+            let end_ms = self.count_record(exchange, agreement_view, (record_type, version))?;
             schedule.extend(end_ms.map(|it| (index, Recheck::At(it))));
         }
         Ok(schedule)
@@ -93,38 +93,41 @@ impl Tracker for Counters {
 impl Counters {
     /// Counts the newest version of a record. Returns the time at which the shortest of its
     /// retention periods ends.
-    fn count(
+    fn count_record(
         &mut self,
         exchange: &Exchange,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         (record_type, version): (RecordType, &Version<Facts>),
     ) -> Result<Option<u64>, NodeError> {
         let key = (record_type, version.id);
         let is_own = version.member == exchange.member;
-        let grants = grants(exchange, agreed, record_type, version)?;
+        let grants = receiver_grants(exchange, agreement_view, record_type, version)?;
         let record = RecordKey::of(version).with(record_type);
+        // Partners may have to erase an operator's details (if consent is missing), a withdrawn
+        // record, or replaced versions whose erasure was ordered.
         let is_erasable = is_own
             && (record_type == RecordType::Aeo
                 || version.withdrawn.is_some()
-                || (version.number > 1 && agreed.ledger.replaced_order(&record)?.is_some()));
+                || (version.number > 1
+                    && agreement_view.ledger.replaced_order(&record)?.is_some()));
         let mut holders = Vec::new();
         if is_erasable || (is_own && !grants.is_empty()) {
             holders = exchange.vault.holders(record_type, &version.id).map_err(vault_error)?;
         }
         if is_erasable && !holders.is_empty() {
-            let erasures = Erasures::of(&agreed.ledger, &record)?;
+            let erasures = Erasures::of(&agreement_view.ledger, &record)?;
             for records in self.unerased.values_mut() {
                 records.remove(&key);
             }
             for holder in std::mem::take(&mut holders) {
-                if erasures.fully_erased_ms(&agreed.ledger, &holder)?.is_some() {
+                if erasures.fully_erased_ms(&agreement_view.ledger, &holder)?.is_some() {
                     continue;
                 }
                 let replaced = erasures.replaced(&holder).filter(|it| it.destroyed_ms.is_none());
                 // A node that refused its copy has stored nothing.
-                let erasure_due_ms = match state(Some(&holder)) {
+                let erasure_due_ms = match delivery_state(Some(&holder)) {
                     State::Refused => None,
-                    _ => must_erase_since(agreed, version, &holder)?,
+                    _ => must_erase_since(agreement_view, version, &holder)?,
                 };
                 if let Some(since_ms) = erasure_due_ms.or(replaced.map(|it| it.ordered_ms)) {
                     self.unerased.entry(holder.member.clone()).or_default().insert(key, since_ms);
@@ -135,15 +138,15 @@ impl Counters {
         let mut class = Vec::new();
         for (receiver, grant) in &grants {
             let (partner, state) = if is_own {
-                let is_current = |it: &&DeliveryEntry| {
-                    it.member == *receiver && it.record.commitment == version.commitment
+                let is_current = |delivery: &&DeliveryEntry| {
+                    delivery.member == *receiver && delivery.record.commitment == version.commitment
                 };
                 // One verified copy at any of the partner's nodes is enough.
                 let delivery = holders.iter().filter(is_current).max_by_key(|it| it.is_verified());
-                (*receiver, state(delivery))
+                (*receiver, delivery_state(delivery))
             } else {
-                let is_here = exchange.vault.has(&version.commitment).map_err(vault_error)?;
-                (&*version.member, if is_here { State::Held } else { State::Missing })
+                let is_stored = exchange.vault.has(&version.commitment).map_err(vault_error)?;
+                (&*version.member, if is_stored { State::Held } else { State::Missing })
             };
             if matches!(state, State::Unsent | State::Sent | State::Missing)
                 && exchange.is_lost(record_type, version)
@@ -153,7 +156,7 @@ impl Counters {
             let agreement = grant.agreement.id.clone();
             class.push(Delivery { partner: partner.into(), agreement, state });
         }
-        self.set(&version.member, key, class, version.recorded_ms);
+        self.set_class(&version.member, key, class, version.recorded_ms);
         let periods = grants.iter().filter_map(|(_, it)| it.agreement.terms.kept_ms());
         Ok(periods.min().map(|retention_ms| version.recorded_ms + retention_ms))
     }
@@ -162,33 +165,37 @@ impl Counters {
 /// Returns the time at which the holder of a delivered copy became obliged to erase it; `None` if
 /// the holder may keep it.
 fn must_erase_since(
-    agreed: &AgreementView,
+    agreement_view: &AgreementView,
     version: &Version<Facts>,
     holder: &DeliveryEntry,
 ) -> Result<Option<u64>, NodeError> {
     if version.withdrawn == Some(WithdrawalReason::Rights) {
         return Ok(Some(version.recorded_ms));
     }
-    let agreement = agreed.agreements.iter().filter(|it| it.id == holder.agreement);
+    let agreement = agreement_view.agreements.iter().filter(|it| it.id == holder.agreement);
     let mut shares = agreement.flat_map(|it| &it.terms.shares);
-    let share = shares.find(|it| it.record_type == holder.record.record_type);
-    if !agreed.forbids_copy(&holder.member, version, share.map_or(&[], |it| &it.withheld))? {
+    let share = shares.find(|share| share.record_type == holder.record.record_type);
+    if !agreement_view.forbids_copy(
+        &holder.member,
+        version,
+        share.map_or(&[], |it| &it.withheld),
+    )? {
         return Ok(None);
     }
-    agreed.ledger.lacks_consent_since(&agreed.agreements, &holder.member, version)
+    agreement_view.ledger.lacks_consent_since(&agreement_view.agreements, &holder.member, version)
 }
 
 /// Returns the receivers of a record, each with its grant. For a partner's record, only this member
 /// is considered as a receiver.
-fn grants<'a>(
+fn receiver_grants<'a>(
     exchange: &'a Exchange,
-    agreed: &'a AgreementView,
+    agreement_view: &'a AgreementView,
     record_type: RecordType,
     version: &Version<Facts>,
 ) -> Result<Vec<(&'a str, Grant<'a>)>, NodeError> {
-    let agreements = agreed.agreements.iter();
-    let agreements =
-        agreements.filter(|it| it.terms.shares.iter().any(|it| it.record_type == record_type));
+    let agreements = agreement_view.agreements.iter();
+    let agreements = agreements
+        .filter(|it| it.terms.shares.iter().any(|share| share.record_type == record_type));
     let is_receiver = |it: &&str| {
         *it != version.member && (version.member == exchange.member || *it == exchange.member)
     };
@@ -198,14 +205,14 @@ fn grants<'a>(
     receivers.dedup();
     let mut grants = Vec::new();
     for receiver in receivers {
-        let terms = agreed.copy_terms(receiver, (record_type, version).into(), None)?;
+        let terms = agreement_view.copy_terms(receiver, (record_type, version).into(), None)?;
         let grant = terms.grants.into_iter().min_by_key(|it| it.share.withheld.len());
         grants.extend(grant.filter(|_| terms.state.is_usable()).map(|grant| (receiver, grant)));
     }
     Ok(grants)
 }
 
-fn state(delivery: Option<&DeliveryEntry>) -> State {
+fn delivery_state(delivery: Option<&DeliveryEntry>) -> State {
     match delivery.map(|delivery| &delivery.answer) {
         Some(Some(answer)) if answer.fault.is_none() => State::Verified,
         Some(Some(_)) => State::Refused,
@@ -216,14 +223,14 @@ fn state(delivery: Option<&DeliveryEntry>) -> State {
 
 impl Counters {
     /// Moves a record to a class. A record that is shared with nobody is not stored.
-    fn set(&mut self, owner: &MemberId, key: Key, class: Vec<Delivery>, time_ms: u64) {
+    fn set_class(&mut self, owner: &MemberId, key: Key, class: Vec<Delivery>, time_ms: u64) {
         let (record_type, id) = key;
         let records = self.records.entry((owner.clone(), record_type)).or_default();
         if let Some((class, time_ms)) = records.remove(id)
             && let Some(tally) = self.classes.get_mut(&class)
         {
-            if let Some(count @ 2..) = tally.times.remove(&time_ms) {
-                tally.times.insert(time_ms, count - 1);
+            if let Some(count @ 2..) = tally.counts_by_time.remove(&time_ms) {
+                tally.counts_by_time.insert(time_ms, count - 1);
             }
             tally.count -= 1;
             if tally.count == 0 {
@@ -238,7 +245,7 @@ impl Counters {
         let tally = self.classes.entry(class.clone()).or_default();
         tally.count += 1;
         if class.iter().any(|it| !matches!(it.state, State::Verified | State::Held)) {
-            *tally.times.entry(time_ms).or_default() += 1;
+            *tally.counts_by_time.entry(time_ms).or_default() += 1;
         }
         records.insert(id, (class, time_ms));
     }
@@ -275,19 +282,21 @@ impl Counters {
 
 impl Tally {
     fn add_to(&self, deliveries: &mut Deliveries, state: State) {
-        let oldest = |current_ms: Option<u64>| {
-            current_ms.into_iter().chain(self.times.keys().next().copied()).min()
+        let oldest_ms = |current_ms: Option<u64>| {
+            current_ms.into_iter().chain(self.counts_by_time.keys().next().copied()).min()
         };
+        // In the API, `given` counts the verified deliveries, and `owed` the outstanding ones.
+        // `held` and `lacking` count the partner's records that this node has and does not have.
         match state {
             State::Verified => deliveries.given += self.count,
             State::Held => deliveries.held += self.count,
             State::Missing => {
                 deliveries.lacking += self.count;
-                deliveries.lacking_since_ms = oldest(deliveries.lacking_since_ms);
+                deliveries.lacking_since_ms = oldest_ms(deliveries.lacking_since_ms);
             }
             State::Unsent | State::Sent | State::Refused => {
                 deliveries.owed += self.count;
-                deliveries.owed_since_ms = oldest(deliveries.owed_since_ms);
+                deliveries.owed_since_ms = oldest_ms(deliveries.owed_since_ms);
                 deliveries.sent += if state == State::Sent { self.count } else { 0 };
                 deliveries.refused += if state == State::Refused { self.count } else { 0 };
             }
@@ -307,7 +316,12 @@ mod tests {
             let delivery =
                 |state| Delivery { partner: partner.clone(), agreement: "pool".into(), state };
             let key = (RecordType::ControlResult, RecordId([id; 16]));
-            counters.set(&"uy-dna".into(), key, state.map(delivery).into_iter().collect(), time_ms);
+            counters.set_class(
+                &"uy-dna".into(),
+                key,
+                state.map(delivery).into_iter().collect(),
+                time_ms,
+            );
             let total = counters.partner(&partner).total;
             (total.given, total.owed, total.sent, total.owed_since_ms, counters.classes.len())
         };

@@ -15,7 +15,9 @@ use super::AgreementView;
 
 /// Owner, authorization number and id of each record whose sharing depends on its authorization.
 #[derive(Default)]
-pub(in crate::node) struct DetailsIndex(BTreeSet<(MemberId, String, RecordId)>);
+pub(in crate::node) struct DetailsIndex {
+    records: BTreeSet<(MemberId, String, RecordId)>,
+}
 
 impl DetailsIndex {
     /// Adds a record if its sharing depends on an authorization, and returns the time of that
@@ -23,26 +25,26 @@ impl DetailsIndex {
     /// shared, so that a change just after the decision is not missed.
     pub(in crate::node) fn watch(
         &mut self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<u64>, NodeError> {
         match &version.facts {
-            Facts::Details(details) if agreed.depends_on_authorizations() => {
-                self.0.insert((version.member.clone(), details.number.clone(), version.id));
-                agreed.ledger.next_change_ms(version)
+            Facts::Details(details) if agreement_view.depends_on_authorizations() => {
+                self.records.insert((version.member.clone(), details.number.clone(), version.id));
+                agreement_view.ledger.next_change_ms(version)
             }
             _ => Ok(None),
         }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.records.is_empty()
     }
 
     /// Returns the records of an authorization.
     pub(super) fn of(&self, member: &str, number: &str) -> Vec<RecordRef> {
         let bound = |byte| (member.to_owned(), number.to_owned(), RecordId([byte; 16]));
         let record = |id| RecordRef { owner: member.into(), record_type: RecordType::Aeo, id };
-        self.0.range(bound(0)..=bound(u8::MAX)).map(|(_, _, id)| record(*id)).collect()
+        self.records.range(bound(0)..=bound(u8::MAX)).map(|(_, _, id)| record(*id)).collect()
     }
 }

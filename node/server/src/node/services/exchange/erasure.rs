@@ -62,7 +62,7 @@ impl Exchange {
                 }
             }
             if !commitments.is_empty() {
-                self.destroy(ledger, fully_erased, &commitments)?;
+                self.erase_versions(ledger, fully_erased, &commitments)?;
             }
         }
         Ok(())
@@ -96,13 +96,13 @@ impl Exchange {
                     fully_erased.insert(record);
                 }
             }
-            self.destroy(ledger, fully_erased, &expired)?;
+            self.erase_versions(ledger, fully_erased, &expired)?;
         }
     }
 
     /// Erases `versions`. `fully_erased` lists the records that lose their last version on this
     /// node. Their erasure must be declared.
-    fn destroy(
+    fn erase_versions(
         &self,
         ledger: &LedgerState,
         fully_erased: BTreeSet<RecordRef>,
@@ -124,14 +124,15 @@ impl Exchange {
         Ok(())
     }
 
+    /// Returns the time of this node's erasure declaration for a record, if the ledger has one.
     fn declared_ms(
         &self,
         ledger: &LedgerState,
         record: &RecordRef,
     ) -> Result<Option<u64>, NodeError> {
-        let declared = ledger.destructions(record)?;
+        let declarations = ledger.destructions(record)?;
         let own_declaration =
-            declared.into_iter().find(|it| it.holder == self.member && it.node == self.node);
+            declarations.into_iter().find(|it| it.holder == self.member && it.node == self.node);
         Ok(own_declaration.map(|it| it.declared_ms))
     }
 
@@ -146,7 +147,7 @@ impl Exchange {
         loop {
             let this = self.clone();
             let start = Instant::now();
-            if let Err(error) = owner::blocking(move || this.declare_all()).await {
+            if let Err(error) = owner::blocking(move || this.erase_and_declare()).await {
                 tracing::error!(%error, "failed to erase records or to declare their erasure");
             }
             sleep(DECLARE_EVERY.max(start.elapsed() * PAUSE_FACTOR)).await;
@@ -162,7 +163,7 @@ impl Exchange {
         })
     }
 
-    fn declare_all(&self) -> Result<(), NodeError> {
+    fn erase_and_declare(&self) -> Result<(), NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
         self.erase_expired(&ledger)?;
         let mut undeclared = self.vault.undeclared().map_err(vault_error)?;
@@ -184,8 +185,10 @@ impl Exchange {
         }
         orders.into_iter().for_each(|it| self.declare_replaced(it));
         for (record, previous_declared_ms) in undeclared {
-            let declared = self.declared_ms(&ledger, &record)?;
-            if declared.is_some() && declared != previous_declared_ms {
+            let declared_ms = self.declared_ms(&ledger, &record)?;
+            // A record can be erased more than once. Only a declaration with a new time belongs to
+            // this erasure.
+            if declared_ms.is_some() && declared_ms != previous_declared_ms {
                 self.vault.remove_declared(&record).map_err(vault_error)?;
             } else {
                 let args = cbor::encode(&Destroyed { record, node: self.node });

@@ -108,10 +108,12 @@ fn changes_agreements(event: &Event) -> bool {
     }
     // An arrangement decides whether operators' details need consent.
     (event.contract == aeo::CONTRACT && event.topic.starts_with("aeo.mra-"))
-        || (event.contract == agreements::CONTRACT && matches!(erasure(event), Ok(None)))
+        || (event.contract == agreements::CONTRACT && matches!(decode_erasure(event), Ok(None)))
 }
 
-fn erasure(event: &Event) -> Result<Option<(RecordRef, bool)>, cbor::CborError> {
+/// Returns the record that an erasure event concerns. The flag is true if the event orders the
+/// erasure, and false if a node declares that it has erased the record.
+fn decode_erasure(event: &Event) -> Result<Option<(RecordRef, bool)>, cbor::CborError> {
     if event.contract == agreements::CONTRACT {
         erased_record(&event.topic, &event.payload)
     } else {
@@ -128,9 +130,9 @@ fn read_page(
     let Some(last) = events.last().map(|event| event.position) else { return Ok(None) };
     let count = events.len();
     let mut page = EventPage { count, last, has_more: count == PAGE_SIZE, ..EventPage::default() };
-    for stored in events {
+    for stored_event in events {
         let record: EventRecord =
-            cbor::decode(&stored.bytes).map_err(|error| internal(&error.into()))?;
+            cbor::decode(&stored_event.bytes).map_err(|error| internal(&error.into()))?;
         let event = record.event;
         page.agreements_changed |= changes_agreements(&event);
         if !details.is_empty()
@@ -139,7 +141,7 @@ fn read_page(
         {
             page.affected.extend(details.of(&authorization.member, &authorization.number));
         }
-        match erasure(&event).map_err(|error| internal(&error.into()))? {
+        match decode_erasure(&event).map_err(|error| internal(&error.into()))? {
             Some((record, true)) => page.affected.push(record),
             Some((record, false)) => page.destroyed.push(record),
             None => {}

@@ -66,8 +66,8 @@ impl Exchange {
         (member, node): (&MemberId, NodeId),
         requested: &ChunkRequest,
     ) -> Result<Option<Option<ChunkReply>>, NodeError> {
-        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
-        let rules = self.rules(&agreed);
+        let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
+        let rules = self.rules(&agreement_view);
         let grant_result = rules.grant_for(member, &requested.record).map_err(rules_error)?;
         let Some(grant) = grant_result.ok().filter(|_| self.within_quota(member)) else {
             return Ok(None);
@@ -77,7 +77,7 @@ impl Exchange {
             None => {
                 let content =
                     rules.content(member, &requested.record, share).map_err(vault_error)?;
-                record_chunk(&content, requested.index)
+                chunk_of_reply(&content, requested.index)
             }
             Some(file) => self.file_chunk(&requested.record, share, (file, requested.index))?,
         };
@@ -86,9 +86,9 @@ impl Exchange {
             let delivery = rules.release(requested.record, (member, node), grant);
             self.record_chunk_delivery(delivery, begins_record, content.len())?;
         }
-        let is_lost = |it| {
-            self.lost_files.lock().contains(&(requested.record, it))
-                && self.stored_bytes(&it).is_none()
+        let is_lost = |file| {
+            self.lost_files.lock().contains(&(requested.record, file))
+                && self.stored_bytes(&file).is_none()
         };
         Ok((reply.is_some() || requested.file.is_some_and(is_lost)).then_some(reply))
     }
@@ -167,16 +167,17 @@ impl Exchange {
         }
     }
 
-    /// Requests a chunk. Returns `None` if there is no valid reply, and `Some(None)` if the reply
-    /// is null.
+    /// Requests a chunk. Returns `None` if there is no valid reply, and `Some(None)` if the peer
+    /// replies that it does not have the file.
     async fn request_chunk(
         &self,
         node: NodeId,
         request: PeerRequest,
     ) -> Option<Option<ChunkReply>> {
         let body = cbor::encode(&request);
-        let answer = self.network.request(node, RequestLane::Request, body, CHUNK_TIMEOUT).await;
-        cbor::decode(&answer.ok()?).ok()
+        let reply_result =
+            self.network.request(node, RequestLane::Request, body, CHUNK_TIMEOUT).await;
+        cbor::decode(&reply_result.ok()?).ok()
     }
 
     /// Returns a chunk of a stored record's file. If the vault lacks the chunk, fetches it from a
@@ -200,6 +201,8 @@ impl Exchange {
         };
         self.check_space_for(&owner)?;
         let is_own = owner == self.member;
+        // Each node is paired with a flag: `true` if the node is requested to return its copy of
+        // this member's file (a reclaim), and `false` for an ordinary fetch.
         let mut requests: Vec<_> =
             self.other_nodes_of(&owner).into_iter().map(|it| (it, false)).collect();
         // Decide this before reading the holders, because a running recovery may still add some.
@@ -207,6 +210,8 @@ impl Exchange {
         if is_own {
             requests.extend(self.active_holders(&wanted.record)?.into_iter().map(|it| (it, true)));
         }
+        // Start with another node after each rejected chunk, so that one node with wrong content
+        // cannot block the file.
         let first_index = self.wrong_files.load(Ordering::Relaxed) % requests.len().max(1);
         requests.rotate_left(first_index);
         for (node, is_reclaim) in requests {
@@ -224,7 +229,9 @@ impl Exchange {
                         self.refused(error)
                     });
                 }
+                // A null reply from a partner that owns the record means that the file is lost.
                 Some(None) => is_lost |= !is_own,
+                // A holder that did not reply may still have the file.
                 None => is_lost &= !is_reclaim,
             }
         }
@@ -247,8 +254,8 @@ impl Exchange {
     /// still upload the files of a newer record.
     fn may_be_lost(&self, record: &VersionRef) -> Result<bool, NodeError> {
         let version = LedgerState::newest(&self.ledger)?.version(&self.own_record_ref(record))?;
-        Ok(version.is_some_and(|it| {
-            it.commitment == record.commitment && it.recorded_ms < self.started_ms
+        Ok(version.is_some_and(|version| {
+            version.commitment == record.commitment && version.recorded_ms < self.started_ms
         }) && self.recovery.borrow().as_ref().is_some_and(|it| it.awaited.is_empty()))
     }
 
@@ -266,15 +273,17 @@ impl Exchange {
         record: &RecordRef,
         file: Hash,
     ) -> Result<Entry, NodeError> {
-        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
-        let version = agreed.ledger.version(record)?;
+        let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
+        let version = agreement_view.ledger.version(record)?;
         let mut entry = None;
         if let Some(version) = &version
             && let Some(copy) = self.vault.get(&version.commitment).map_err(vault_error)?
         {
-            let access = self.access(&agreed, (record.record_type, version).into(), copy, None)?;
+            let access =
+                self.access(&agreement_view, (record.record_type, version).into(), copy, None)?;
+            // `stands` is true while the owner still asserts the document.
             entry = access
-                .filter(|it| it.state.stands() && it.entry.files.contains(&file))
+                .filter(|access| access.state.stands() && access.entry.files.contains(&file))
                 .map(|it| it.entry);
         }
         // Fall back to the proposed version: its approver must see the files before the record is
@@ -337,13 +346,13 @@ impl Exchange {
 /// does not get the file.
 fn reveals_file(share: &Share, entry: &Entry, file: &Hash) -> bool {
     let digest = Value::Text(file.to_hex());
-    let reveals_digest = |it: &Field| it.value == digest && !share.withholds(&it.pointer);
+    let reveals_digest = |field: &Field| field.value == digest && !share.withholds(&field.pointer);
     let record = Record::read(share.record_type, entry.schema, &entry.text);
     record.is_ok_and(|record| record.fields().iter().any(reveals_digest))
 }
 
 /// Returns one chunk of the encoded reply for a record.
-fn record_chunk(reply: &RecordReply, index: u32) -> Option<ChunkReply> {
+fn chunk_of_reply(reply: &RecordReply, index: u32) -> Option<ChunkReply> {
     if matches!(reply, RecordReply::Nothing(_)) {
         return None;
     }
@@ -379,7 +388,7 @@ mod tests {
             withheld: Vec::new(),
             keep_until_ms: None,
         };
-        let shown = |withheld: &str| {
+        let revealed_files = |withheld: &str| {
             let share = Share {
                 record_type: RecordType::ReferenceData,
                 withheld: vec![withheld.into()],
@@ -391,9 +400,9 @@ mod tests {
             files.map(|file| reveals_file(&share, &entry, &file))
         };
         for all in ["/images", "/images/*", "/images/*/sha256"] {
-            assert_eq!(shown(all), [false; 2], "{all}");
+            assert_eq!(revealed_files(all), [false; 2], "{all}");
         }
-        assert_eq!(shown("/images/1"), [true, false]);
-        assert_eq!(shown("/images/*/view"), [true; 2]);
+        assert_eq!(revealed_files("/images/1"), [true, false]);
+        assert_eq!(revealed_files("/images/*/view"), [true; 2]);
     }
 }

@@ -16,15 +16,15 @@ use crate::node::services::ledger_state::LedgerState;
 /// before the delivery is ignored, because it concerns an earlier copy.
 ///
 /// The delivery time comes from this node's clock, which may be ahead. Nothing is delivered after
-/// `final_ms`, so a declaration from then on always counts.
+/// `deliveries_end_ms`, so a declaration from then on always counts.
 fn declared_ms(
     destructions: &[Destruction],
     delivery: &DeliveryEntry,
-    final_ms: u64,
+    deliveries_end_ms: u64,
 ) -> Option<u64> {
-    let matches_delivery = |it: &&Destruction| {
-        (&it.holder, it.node) == (&delivery.member, delivery.node)
-            && it.declared_ms >= delivery.given_ms.min(final_ms)
+    let matches_delivery = |declaration: &&Destruction| {
+        (&declaration.holder, declaration.node) == (&delivery.member, delivery.node)
+            && declaration.declared_ms >= delivery.given_ms.min(deliveries_end_ms)
     };
     destructions.iter().find(matches_delivery).map(|it| it.declared_ms)
 }
@@ -36,10 +36,10 @@ pub(super) fn erased_ms(destructions: &[Destruction], delivery: &DeliveryEntry) 
 
 /// The declared erasures of one of this member's records.
 pub(super) struct Erasures {
-    whole: Vec<Destruction>,
+    whole_record_declarations: Vec<Destruction>,
     /// Ledger time of a withdrawal for `rights`, after which nothing is delivered. It is `u64::MAX`
     /// if there is no such withdrawal.
-    final_ms: u64,
+    deliveries_end_ms: u64,
     /// The order to erase the replaced versions, with the declarations made for it.
     replaced: Option<(EraseReplaced, Vec<Destruction>)>,
 }
@@ -47,12 +47,16 @@ pub(super) struct Erasures {
 impl Erasures {
     pub(super) fn of(ledger: &LedgerState, record: &RecordRef) -> Result<Erasures, NodeError> {
         let with_declarations =
-            |it| ledger.replaced_destructions(&it).map(|declarations| (it, declarations));
+            |order| ledger.replaced_destructions(&order).map(|declarations| (order, declarations));
         let replaced = ledger.replaced_order(record)?.map(with_declarations).transpose()?;
         let withdrawal =
             ledger.version(record)?.filter(|it| it.withdrawn == Some(WithdrawalReason::Rights));
-        let final_ms = withdrawal.map_or(u64::MAX, |it| it.recorded_ms);
-        Ok(Erasures { whole: ledger.destructions(record)?, final_ms, replaced })
+        let deliveries_end_ms = withdrawal.map_or(u64::MAX, |it| it.recorded_ms);
+        Ok(Erasures {
+            whole_record_declarations: ledger.destructions(record)?,
+            deliveries_end_ms,
+            replaced,
+        })
     }
 
     /// Returns the time at which a node declared that it no longer holds any version.
@@ -61,7 +65,8 @@ impl Erasures {
         ledger: &LedgerState,
         delivery: &DeliveryEntry,
     ) -> Result<Option<u64>, NodeError> {
-        let fully_erased_ms = declared_ms(&self.whole, delivery, self.final_ms);
+        let fully_erased_ms =
+            declared_ms(&self.whole_record_declarations, delivery, self.deliveries_end_ms);
         let Some((order, _)) = self.replaced.as_ref().filter(|_| fully_erased_ms.is_none()) else {
             return Ok(fully_erased_ms);
         };
@@ -82,9 +87,9 @@ impl Erasures {
             .iter()
             .find(|it| (&it.holder, it.node) == (&delivery.member, delivery.node));
         let destroyed_ms = declaration.map(|it| it.declared_ms).or(declared_ms(
-            &self.whole,
+            &self.whole_record_declarations,
             delivery,
-            self.final_ms,
+            self.deliveries_end_ms,
         ));
         Some(ReplacedErasure { before: order.before, ordered_ms: order.ordered_ms, destroyed_ms })
     }
@@ -99,39 +104,41 @@ impl Exchange {
         id: RecordId,
     ) -> Result<Vec<Holder>, NodeError> {
         let record = RecordRef { owner: self.member.clone(), record_type, id };
-        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
-        let erasures = Erasures::of(&agreed.ledger, &record)?;
+        let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
+        let erasures = Erasures::of(&agreement_view.ledger, &record)?;
         let read_by = |it: precinto_exchange::ReadBy| {
             let precinto_exchange::ReadBy { reads, until_ms, transaction } = it;
             ReadBy { reads, until_ms, transaction }
         };
-        let holder = |it: DeliveryEntry| {
-            let readers = self.vault.readers(record_type, &id, (&it.member, it.node));
+        let holder = |delivery: DeliveryEntry| {
+            let readers = self.vault.readers(record_type, &id, (&delivery.member, delivery.node));
             Ok(Holder {
                 readers: readers.map_err(vault_error)?.into_iter().map(read_by).collect(),
-                destroyed_ms: erasures.fully_erased_ms(&agreed.ledger, &it)?,
-                replaced: erasures.replaced(&it),
-                verified: it.is_verified(),
-                member: it.member,
-                node: it.node,
-                agreement: it.agreement,
-                given_ms: it.given_ms,
+                destroyed_ms: erasures.fully_erased_ms(&agreement_view.ledger, &delivery)?,
+                replaced: erasures.replaced(&delivery),
+                verified: delivery.is_verified(),
+                member: delivery.member,
+                node: delivery.node,
+                agreement: delivery.agreement,
+                given_ms: delivery.given_ms,
             })
         };
         let mut deliveries = self.vault.holders(record_type, &id).map_err(vault_error)?;
         // Reconstruct deliveries from the erasure declarations: a restored vault lacks the
         // deliveries of copies that were erased before the restore.
-        for it in erasures.whole.iter().filter(|it| it.holder != self.member) {
-            if let Some(agreement) = agreed.signed_with(&it.holder, record_type)
-                && deliveries.iter().all(|delivery| delivery.node != it.node)
+        for declaration in
+            erasures.whole_record_declarations.iter().filter(|it| it.holder != self.member)
+        {
+            if let Some(agreement) = agreement_view.signed_with(&declaration.holder, record_type)
+                && deliveries.iter().all(|delivery| delivery.node != declaration.node)
             {
                 deliveries.push(DeliveryEntry {
                     record: VersionRef { record_type, id, commitment: Hash::ZERO },
-                    member: it.holder.clone(),
-                    node: it.node,
+                    member: declaration.holder.clone(),
+                    node: declaration.node,
                     agreement: agreement.id.clone(),
-                    given_ms: it.declared_ms,
-                    answer: Some(ReceivedAck { fault: None, received_ms: it.declared_ms }),
+                    given_ms: declaration.declared_ms,
+                    answer: Some(ReceivedAck { fault: None, received_ms: declaration.declared_ms }),
                 });
             }
         }

@@ -110,9 +110,10 @@ impl IdStore {
         let temporary_path = file.with_added_extension("unfinished");
         let _ = fs::remove_file(&temporary_path);
         let encoded = self.secrets.encode(&Zeroizing::new(hex::encode(Zeroizing::new(copy))));
-        let written = encoded.and_then(|it| keyfile::write_new(&temporary_path, &it));
+        let write_result = encoded.and_then(|it| keyfile::write_new(&temporary_path, &it));
         // Only warn about a failure, because the key directory may be read-only.
-        if let Err(error) = written.and_then(|()| Ok(files::publish(&temporary_path, &file)?)) {
+        if let Err(error) = write_result.and_then(|()| Ok(files::publish(&temporary_path, &file)?))
+        {
             tracing::warn!(%error, "failed to write the copy of the id keys");
         }
         self.keys.send_replace(keys);
@@ -152,13 +153,13 @@ impl Exchange {
     pub(in crate::node) async fn share_id_keys(self: Arc<Self>) {
         let start = Instant::now();
         // The keys that each node was last offered, and when.
-        let mut offered: BTreeMap<NodeId, (IdKeys, Instant)> = BTreeMap::new();
+        let mut last_offers: BTreeMap<NodeId, (IdKeys, Instant)> = BTreeMap::new();
         // The time at which each node first refused the request. A node of an earlier release
         // always refuses, but a busy or lagging node refuses only briefly.
         let mut refusing_since: BTreeMap<NodeId, Instant> = BTreeMap::new();
         loop {
-            // Read this before the list of nodes: a node that has a recovery status has caught up,
-            // so it knows all nodes.
+            // Read the recovery status before the list of nodes. Once there is a status, this node
+            // has caught up with the ledger, so the list is complete.
             let mut may_create = self
                 .recovery
                 .borrow()
@@ -166,7 +167,7 @@ impl Exchange {
                 .is_some_and(|it| it.missing == 0 || start.elapsed() > MAX_RECOVERY_WAIT);
             for node in self.other_nodes_of(&self.member) {
                 let known_keys = self.ids.known();
-                if offered.get(&node).is_some_and(|(keys, offered_at)| {
+                if last_offers.get(&node).is_some_and(|(keys, offered_at)| {
                     *keys == known_keys && offered_at.elapsed() < REPEAT_AFTER
                 }) {
                     continue;
@@ -180,8 +181,9 @@ impl Exchange {
                     Err(_) => false,
                 };
                 if is_done {
-                    offered.insert(node, (known_keys, Instant::now()));
+                    last_offers.insert(node, (known_keys, Instant::now()));
                 }
+                // Wait only for older nodes, which have lower ids.
                 may_create &= is_done || node > self.node;
             }
             if may_create && self.ids.known().is_empty() {

@@ -40,12 +40,12 @@ pub fn each_expected(
 ) -> Result<(), NodeError> {
     let ledger = LedgerState::of(view)?;
     NOTARIZED.into_iter().try_for_each(|record_type| {
-        ledger.each(record_type, member, |it| match it.withdrawn {
+        ledger.each(record_type, member, |version| match version.withdrawn {
             Some(_) => Ok(()),
             None => visit(Expected {
-                record: RecordRef { owner: it.member, record_type, id: it.id },
-                commitment: it.commitment,
-                recorded_ms: it.recorded_ms,
+                record: RecordRef { owner: version.member, record_type, id: version.id },
+                commitment: version.commitment,
+                recorded_ms: version.recorded_ms,
             }),
         })
     })
@@ -61,10 +61,12 @@ impl Exchange {
         // alarm.
         let mut recovery = self.recovery.subscribe();
         let limit = Duration::from_millis(COPIED_WITHIN_MS);
-        let _ =
-            timeout(limit, recovery.wait_for(|it| it.as_ref().is_some_and(|it| it.missing == 0)))
-                .await
-                .is_ok();
+        let _ = timeout(
+            limit,
+            recovery.wait_for(|status| status.as_ref().is_some_and(|it| it.missing == 0)),
+        )
+        .await
+        .is_ok();
         loop {
             let this = self.clone();
             let start = Instant::now();
@@ -94,16 +96,20 @@ impl Exchange {
     }
 
     fn count_missing(&self) -> Result<i64, NodeError> {
-        let is_alone = self.other_nodes_of(&self.member).is_empty();
+        let is_only_node = self.other_nodes_of(&self.member).is_empty();
         let now_ms = wall_clock_ms();
         let mut missing_count = 0;
-        each_expected(self.ledger.view(), &self.member, |it| {
-            let should_be_here = is_alone || it.recorded_ms + COPIED_WITHIN_MS < now_ms;
+        each_expected(self.ledger.view(), &self.member, |expected| {
+            let should_be_here = is_only_node || expected.recorded_ms + COPIED_WITHIN_MS < now_ms;
             if should_be_here
-                && self.vault.withheld_if_stored(&it.commitment).map_err(vault_error)?.is_none()
+                && self
+                    .vault
+                    .withheld_if_stored(&expected.commitment)
+                    .map_err(vault_error)?
+                    .is_none()
             {
                 // The record may have been withdrawn and erased since the comparison began.
-                let newest = LedgerState::newest(&self.ledger)?.version(&it.record)?;
+                let newest = LedgerState::newest(&self.ledger)?.version(&expected.record)?;
                 missing_count += i64::from(newest.is_some_and(|it| it.withdrawn.is_none()));
             }
             Ok(())

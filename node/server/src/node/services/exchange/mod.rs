@@ -186,10 +186,13 @@ fn not_caught_up() -> NodeError {
 
 impl Exchange {
     /// Returns the exchange rules for one ledger state and the current time.
-    fn rules<'a>(&'a self, agreed: &'a AgreementView) -> ExchangeRules<'a, AgreementView, Vault> {
+    fn rules<'a>(
+        &'a self,
+        agreement_view: &'a AgreementView,
+    ) -> ExchangeRules<'a, AgreementView, Vault> {
         ExchangeRules {
             member: &self.member,
-            ledger: agreed,
+            ledger: agreement_view,
             store: &self.vault,
             now_ms: wall_clock_ms(),
         }
@@ -202,8 +205,8 @@ impl Exchange {
 
     /// Announces a change of these records' delivery status.
     fn notify_changed(&self, records: Vec<RecordRef>) {
-        // Sending fails until the counters subscribe. That is harmless, because their first pass
-        // sees the change.
+        // Sending fails until the delivery counters have subscribed. That is harmless: they start
+        // with a scan of all records, which sees the change.
         let _ = self.touched.send(records);
     }
 
@@ -245,9 +248,11 @@ impl Exchange {
     /// node can have erased that member's records. [`Exchange::check_owner`] then still refuses
     /// partners' records.
     pub(in crate::node) async fn check_own_records(&self) -> Result<(), NodeError> {
-        let is_alone =
+        let is_only_node =
             || self.member_of(self.node).is_some() && self.other_nodes_of(&self.member).is_empty();
-        self.check_caught_up().await.or_else(|error| if is_alone() { Ok(()) } else { Err(error) })
+        self.check_caught_up()
+            .await
+            .or_else(|error| if is_only_node() { Ok(()) } else { Err(error) })
     }
 
     /// Refuses a partner's record before this node has caught up once.

@@ -30,10 +30,10 @@ pub struct Quota {
 #[derive(Default)]
 struct QuotaUsage {
     /// Start of the member's current hour.
-    since: Option<Instant>,
+    hour_start: Option<Instant>,
     records: u64,
     bytes: u64,
-    turn: Arc<tokio::sync::Mutex<()>>,
+    request_lock: Arc<tokio::sync::Mutex<()>>,
 }
 
 /// The quota usage of all members. There is at most one entry per registered member.
@@ -49,33 +49,33 @@ impl Quotas {
 
     /// Waits until no other request of this member is being served.
     pub(super) async fn lock_member(&self, member: &MemberId) -> OwnedMutexGuard<()> {
-        let turn = self.with_usage(member, |usage| usage.turn.clone());
-        turn.lock_owned().await
+        let request_lock = self.with_usage(member, |usage| usage.request_lock.clone());
+        request_lock.lock_owned().await
     }
 
     /// Whether a member is still within its quota. The last allowed reply may exceed the quota.
     pub(super) fn allows(&self, member: &MemberId, now: Instant) -> bool {
         self.with_usage(member, |usage| {
-            if usage.since.is_none_or(|since| now.duration_since(since) >= HOUR) {
-                usage.since = Some(now);
+            if usage.hour_start.is_none_or(|hour_start| now.duration_since(hour_start) >= HOUR) {
+                usage.hour_start = Some(now);
                 usage.records = 0;
                 usage.bytes = 0;
             }
-            !self.is_over(usage)
+            !self.is_exhausted(usage)
         })
     }
 
     /// Adds a delivery to a member's usage. Returns whether this delivery exhausted the quota.
     pub(super) fn charge(&self, member: &MemberId, records: u64, bytes: u64) -> bool {
         self.with_usage(member, |usage| {
-            let was_over = self.is_over(usage);
+            let was_exhausted = self.is_exhausted(usage);
             usage.records += records;
             usage.bytes += bytes;
-            !was_over && self.is_over(usage)
+            !was_exhausted && self.is_exhausted(usage)
         })
     }
 
-    fn is_over(&self, usage: &QuotaUsage) -> bool {
+    fn is_exhausted(&self, usage: &QuotaUsage) -> bool {
         usage.records >= self.quota.records || usage.bytes >= self.quota.bytes
     }
 
@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_member_fetches_its_quota_once_an_hour_and_the_alarm_sounds_once() {
+    fn a_quota_resets_after_an_hour_and_its_exhaustion_is_reported_once() {
         let quotas = Quotas::new(Quota { records: 10, bytes: 1000 });
         let member = "br-rfb".to_owned();
         let other = "uy-dna".to_owned();
@@ -99,7 +99,7 @@ mod tests {
         assert!(!quotas.charge(&member, 9, 10));
         assert!(quotas.allows(&member, now) && quotas.charge(&member, 5, 10));
         assert!(!quotas.allows(&member, now) && !quotas.charge(&member, 1, 1));
-        assert!(quotas.allows(&other, now), "everybody has his own");
+        assert!(quotas.allows(&other, now), "each member has its own quota");
         assert!(quotas.charge(&other, 0, 1000), "bytes count, too");
         assert!(!quotas.allows(&member, now + HOUR / 2) && quotas.allows(&member, now + HOUR));
     }

@@ -25,14 +25,14 @@ impl Exchange {
     /// [`Basis::findings_only`] is set.
     pub(in crate::node) fn rate_basis<'a>(
         &self,
-        agreed: &'a AgreementView,
+        agreement_view: &'a AgreementView,
         version: &Version<Facts>,
         purpose: Option<Purpose>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        self.basis_by(agreed, (RecordType::ControlResult, version), |grants| {
-            let complete_grants =
+        self.basis_by(agreement_view, (RecordType::ControlResult, version), |grants| {
+            let all_category_grants =
                 Vec::from_iter(grants.iter().copied().filter(|it| it.share.categories.is_empty()));
-            let Some(basis) = Basis::among(&complete_grants, purpose) else {
+            let Some(basis) = Basis::among(&all_category_grants, purpose) else {
                 return Basis::among(grants, purpose);
             };
             let query = Asked {
@@ -42,12 +42,13 @@ impl Exchange {
                 facts: None,
             };
             let share = basis.grant?.share;
-            let mut shares = agreed.agreements.iter().flat_map(|it| &it.terms.shares);
-            let is_skewed =
-                |agreements| hides_from_findings(agreements, &query, &complete_grants, share);
-            let findings_only = shares.any(|it| !it.categories.is_empty())
-                && (is_skewed(&agreed.agreements[..])
-                    || is_skewed(agreed.agreements.with_photos()));
+            let mut shares = agreement_view.agreements.iter().flat_map(|it| &it.terms.shares);
+            let biases_rates = |agreements| {
+                hides_rated_field_in_findings(agreements, &query, &all_category_grants, share)
+            };
+            let findings_only = shares.any(|share| !share.categories.is_empty())
+                && (biases_rates(&agreement_view.agreements[..])
+                    || biases_rates(agreement_view.agreements.with_photos()));
             Some(Basis { findings_only, ..basis })
         })
     }
@@ -58,20 +59,22 @@ impl Exchange {
 ///
 /// A result is delivered under the agreement that withholds the fewest fields. For a result with a
 /// finding, that can be an agreement limited to certain categories of irregularity.
-/// `complete_grants` lists the agreements without that limit.
-fn hides_from_findings(
+/// `all_category_grants` lists the agreements without that limit.
+fn hides_rated_field_in_findings(
     agreements: &[Agreement],
     query: &Asked<'_>,
-    complete_grants: &[Grant<'_>],
+    all_category_grants: &[Grant<'_>],
     share: &Share,
 ) -> bool {
     let grants = covering(agreements, query, wall_clock_ms());
-    let is_complete =
-        |it: &&Grant<'_>| complete_grants.iter().any(|other| other.agreement.id == it.agreement.id);
-    let fewest_withheld = grants.iter().filter(is_complete).map(|it| it.share.withheld.len()).min();
+    let covers_all_categories = |grant: &&Grant<'_>| {
+        all_category_grants.iter().any(|other| other.agreement.id == grant.agreement.id)
+    };
+    let fewest_withheld =
+        grants.iter().filter(covers_all_categories).map(|it| it.share.withheld.len()).min();
     grants.iter().map(|it| it.share).any(|other| {
         !other.categories.is_empty()
             && Some(other.withheld.len()) <= fewest_withheld
-            && RATED_FIELDS.iter().any(|it| other.withholds(it) && !share.withholds(it))
+            && RATED_FIELDS.iter().any(|field| other.withholds(field) && !share.withholds(field))
     })
 }

@@ -70,7 +70,7 @@ const TICK: Duration = Duration::from_secs(1);
 
 /// After a scheduled change of an authorization, a record is requested a second time with this
 /// delay, in milliseconds. An owner whose clock is behind refuses the first request.
-const SECOND_REQUEST_MS: u64 = 5_000;
+const SECOND_REQUEST_DELAY_MS: u64 = 5_000;
 
 /// The partners' records that contain operator details. Their sharing can change without a new
 /// version.
@@ -78,7 +78,7 @@ const SECOND_REQUEST_MS: u64 = 5_000;
 struct WatchedDetails {
     details: DetailsIndex,
     /// Records to check again, each with the time of the check as Unix time in milliseconds.
-    due: BTreeSet<(u64, RecordRef)>,
+    scheduled_checks: BTreeSet<(u64, RecordRef)>,
 }
 
 /// Missing records by owner. After a full scan, there is an entry for every member from whose nodes
@@ -114,7 +114,7 @@ impl OwnerQueue {
 
     /// Periodically queues the postponed records again. The pause doubles while the owner still
     /// lacks them.
-    async fn resume(self: Arc<Self>) {
+    async fn retry_postponed(self: Arc<Self>) {
         let mut pause = TICK;
         loop {
             sleep(pause).await;
@@ -126,7 +126,7 @@ impl OwnerQueue {
         }
     }
 
-    fn done(&self, records: &[VersionRef]) {
+    fn mark_done(&self, records: &[VersionRef]) {
         if self.records.lock().done(records) {
             self.needs_refill.notify_one();
         }
@@ -146,7 +146,7 @@ pub(in crate::node) async fn fetch_missing(exchange: Arc<Exchange>) {
     let mut queues: BTreeMap<MemberId, Arc<OwnerQueue>> = BTreeMap::new();
     let mut next = Position { height: *heights.borrow() + 1, index: 0 };
     let mut full_scan_timer = interval(FULL_SCAN_INTERVAL);
-    let mut watched = WatchedDetails::default();
+    let mut watched_details = WatchedDetails::default();
     loop {
         let is_full_scan = tokio::select! {
             changed = heights.changed() => match changed {
@@ -154,37 +154,37 @@ pub(in crate::node) async fn fetch_missing(exchange: Arc<Exchange>) {
                 Err(_) => return,
             },
             _ = full_scan_timer.tick() => true,
-            () = sleep(TICK), if !watched.due.is_empty() => false,
+            () = sleep(TICK), if !watched_details.scheduled_checks.is_empty() => false,
             () = any_needs_refill(&queues) => false,
         };
         let refills = queues
             .iter()
-            .map(|(owner, it)| Some((owner.clone(), it.records.lock().take_refill_start()?)));
+            .map(|(owner, queue)| Some((owner.clone(), queue.records.lock().take_refill_start()?)));
         let refills: Vec<_> = refills.flatten().collect();
         let scanner = exchange.clone();
         let start = Instant::now();
-        let scanned;
-        (scanned, watched) = owner::blocking(move || {
-            (scanner.scan(next, is_full_scan, &refills, &mut watched), watched)
+        let scan_result;
+        (scan_result, watched_details) = owner::blocking(move || {
+            (scanner.scan(next, is_full_scan, &refills, &mut watched_details), watched_details)
         })
         .await;
         if is_full_scan {
             full_scan_timer.reset_after(FULL_SCAN_INTERVAL.max(start.elapsed() * PAUSE_FACTOR));
         }
-        match scanned {
-            Ok(scanned) => {
-                next = scanned.next;
-                for (owner, missing) in scanned.missing {
+        match scan_result {
+            Ok(scan_result) => {
+                next = scan_result.next;
+                for (owner, missing) in scan_result.missing {
                     let queue = queues.entry(owner).or_insert_with_key(|owner| {
                         let queue = Arc::new(OwnerQueue::default());
                         let fetch_task = exchange.clone().fetch(owner.clone(), queue.clone());
                         owner::spawn_task("records of others", fetch_task);
-                        owner::spawn_task("postponed records", queue.clone().resume());
+                        owner::spawn_task("postponed records", queue.clone().retry_postponed());
                         queue
                     });
-                    queue.add(missing, scanned.height);
+                    queue.add(missing, scan_result.height);
                 }
-                if scanned.is_busy {
+                if scan_result.is_busy {
                     sleep(BUSY_PAUSE).await;
                 }
             }
@@ -203,7 +203,7 @@ async fn any_needs_refill(queues: &BTreeMap<MemberId, Arc<OwnerQueue>>) {
 
 /// Calls `visit` with the newest version of each of an owner's records, in [`FetchQueue`] order.
 /// Starts at `first`, and stops when `visit` returns false.
-fn each_from(
+fn each_version_from(
     ledger: &LedgerState,
     owner: &MemberId,
     first: &VersionRef,
@@ -234,33 +234,40 @@ impl Exchange {
         mut next: Position,
         mut is_full_scan: bool,
         refills: &[(MemberId, VersionRef)],
-        watched: &mut WatchedDetails,
+        watched_details: &mut WatchedDetails,
     ) -> Result<ScanResult, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
         let mut changed = Vec::new();
         let view = ledger.view();
-        let head = view.head().map_err(|it| internal(&it.into()))?;
+        let head = view.head().map_err(|error| internal(&error.into()))?;
         let height = head.map_or(0, |head| head.block.height);
         // Scan everything if an installed snapshot has left a gap in the events. The snapshot's own
         // block has a summary but no events, so check the summary of the previous block.
         is_full_scan |= next.height <= height
             && view
                 .summary(next.height.saturating_sub(1))
-                .map_err(|it| internal(&it.into()))?
+                .map_err(|error| internal(&error.into()))?
                 .is_none();
         let mut event_count = 0;
-        while !is_full_scan && let Some(page) = self.events.read(view, next, &watched.details)? {
+        while !is_full_scan
+            && let Some(page) = self.events.read(view, next, &watched_details.details)?
+        {
             next = Position { height: page.last.height, index: page.last.index + 1 };
             is_full_scan |= page.agreements_changed;
             event_count += page.count;
             changed.extend(page.versions);
-            watched.due.extend(page.affected.into_iter().map(|record| (0, record)));
+            watched_details
+                .scheduled_checks
+                .extend(page.affected.into_iter().map(|record| (0, record)));
             if !page.has_more {
                 break;
             }
         }
-        while watched.due.first().is_some_and(|(due_ms, _)| *due_ms <= wall_clock_ms())
-            && let Some((_, record)) = watched.due.pop_first()
+        while watched_details
+            .scheduled_checks
+            .first()
+            .is_some_and(|(due_ms, _)| *due_ms <= wall_clock_ms())
+            && let Some((_, record)) = watched_details.scheduled_checks.pop_first()
         {
             // Skip a type whose contract is not installed: an erasure order can refer to any type.
             if ledger.records_prefix(record.record_type)?.is_some() {
@@ -272,7 +279,7 @@ impl Exchange {
             return Ok(ScanResult { missing: MissingRecords::new(), height, next, is_busy });
         }
         let agreements = ledger.agreements(&self.member)?;
-        let agreed = AgreementView { ledger, agreements };
+        let agreement_view = AgreementView { ledger, agreements };
         let nodes = self.nodes.borrow().clone();
         // Removed members are included: copies of their records must still be erased.
         let members: BTreeSet<MemberId> = nodes.iter().map(|it| it.member.clone()).collect();
@@ -280,32 +287,39 @@ impl Exchange {
         let mut missing: MissingRecords =
             members.iter().filter(has_other_nodes).map(|it| (it.clone(), Vec::new())).collect();
         let mut to_erase = Vec::new();
-        let mut consider = |record_type, version: Version<Facts>, missing: &mut MissingRecords| {
-            self.consider(&agreed, record_type, &version, watched, (missing, &mut to_erase))
-        };
+        let mut plan_fetch_or_erasure =
+            |record_type, version: Version<Facts>, missing: &mut MissingRecords| {
+                self.plan_fetch_or_erasure(
+                    &agreement_view,
+                    record_type,
+                    &version,
+                    watched_details,
+                    (missing, &mut to_erase),
+                )
+            };
         if is_full_scan {
             next = next.max(Position { height: height + 1, index: 0 });
             for (record_type, member) in
                 NOTARIZED.iter().flat_map(|it| members.iter().map(move |member| (*it, member)))
             {
-                agreed
-                    .ledger
-                    .each(record_type, member, |it| consider(record_type, it, &mut missing))?;
+                agreement_view.ledger.each(record_type, member, |it| {
+                    plan_fetch_or_erasure(record_type, it, &mut missing)
+                })?;
             }
         } else {
             for (owner, first) in refills {
-                each_from(&agreed.ledger, owner, first, |record_type, it| {
-                    consider(record_type, it, &mut missing)?;
+                each_version_from(&agreement_view.ledger, owner, first, |record_type, version| {
+                    plan_fetch_or_erasure(record_type, version, &mut missing)?;
                     // Collect one record more than the queue holds, so that it remembers where to
                     // resume.
                     Ok(missing.get(owner).is_some_and(|it| it.len() <= MAX_QUEUED))
                 })?;
             }
             changed.into_iter().try_for_each(|(record_type, version)| {
-                consider(record_type, version, &mut missing)
+                plan_fetch_or_erasure(record_type, version, &mut missing)
             })?;
         }
-        if let Err(error) = self.erase(&agreed.ledger, &to_erase) {
+        if let Err(error) = self.erase(&agreement_view.ledger, &to_erase) {
             // A later scan retries the erasure. Fetching must not wait for it.
             tracing::error!(%error, "failed to erase records");
         }
@@ -317,37 +331,39 @@ impl Exchange {
     /// next check.
     fn action_for_details(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         version: &Version<Facts>,
-        watched: &mut WatchedDetails,
+        watched_details: &mut WatchedDetails,
     ) -> Result<RequiredAction, NodeError> {
         let record = RecordKey::of(version).with(RecordType::Aeo);
-        if let Some(time_ms) = watched.details.watch(agreed, version)? {
-            let times = [time_ms, time_ms.saturating_add(SECOND_REQUEST_MS)];
-            watched.due.extend(times.map(|it| (it, record.clone())));
+        if let Some(time_ms) = watched_details.details.watch(agreement_view, version)? {
+            let times = [time_ms, time_ms.saturating_add(SECOND_REQUEST_DELAY_MS)];
+            watched_details.scheduled_checks.extend(times.map(|it| (it, record.clone())));
         }
         let next_check = (wall_clock_ms() + TICK.as_millis() as u64, record.clone());
         // Read the vault only if a complete copy is forbidden. Otherwise, any partial copy is
         // allowed too.
-        if agreed.forbids_copy(&self.member, version, &[])? {
+        if agreement_view.forbids_copy(&self.member, version, &[])? {
             for commitment in self.versions(&record)? {
                 let withheld = self.vault.withheld(&commitment).map_err(vault_error)?;
-                if agreed.forbids_copy(&self.member, version, &withheld)? {
+                if agreement_view.forbids_copy(&self.member, version, &withheld)? {
                     // Check again soon, because another agreement may share a part of the record.
-                    watched.due.insert(next_check);
+                    watched_details.scheduled_checks.insert(next_check);
                     return Ok(RequiredAction::Destroy);
                 }
             }
         }
-        self.rules(agreed).required_action(RecordType::Aeo, version).map_err(rules_error)
+        self.rules(agreement_view).required_action(RecordType::Aeo, version).map_err(rules_error)
     }
 
-    fn consider(
+    /// Adds a record to `missing` if it must be fetched, or to `to_erase` if it must be erased.
+    /// Immediately erases the replaced versions that this node may no longer hold.
+    fn plan_fetch_or_erasure(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         record_type: RecordType,
         version: &Version<Facts>,
-        watched: &mut WatchedDetails,
+        watched_details: &mut WatchedDetails,
         (missing, to_erase): (&mut MissingRecords, &mut Vec<RecordRef>),
     ) -> Result<(), NodeError> {
         self.review_loss(record_type, version);
@@ -358,13 +374,13 @@ impl Exchange {
             return Ok(());
         }
         let action = if record_type == RecordType::Aeo && !is_own {
-            self.action_for_details(agreed, version, watched)?
+            self.action_for_details(agreement_view, version, watched_details)?
         } else {
-            self.rules(agreed).required_action(record_type, version).map_err(rules_error)?
+            self.rules(agreement_view).required_action(record_type, version).map_err(rules_error)?
         };
         let record = || RecordKey::of(version).with(record_type);
         if action != RequiredAction::Destroy {
-            match self.erase_replaced(agreed, (record_type, version)) {
+            match self.erase_replaced(agreement_view, (record_type, version)) {
                 Ok(all_expired) => to_erase.extend(all_expired.then(record)),
                 // A later scan retries the erasure. Other records must not wait for it.
                 Err(error) => {
@@ -379,7 +395,9 @@ impl Exchange {
             RequiredAction::Fetch(_)
                 if self.vault.is_undeclared(&record()).map_err(vault_error)? =>
             {
-                watched.due.insert((wall_clock_ms() + TICK.as_millis() as u64, record()));
+                watched_details
+                    .scheduled_checks
+                    .insert((wall_clock_ms() + TICK.as_millis() as u64, record()));
             }
             // Request even a record that is marked as lost: the owner may have recovered it.
             RequiredAction::Fetch(wanted) => {
@@ -407,7 +425,7 @@ impl Exchange {
     async fn fetch(self: Arc<Self>, owner: MemberId, queue: Arc<OwnerQueue>) {
         let mut pause = FIRST_PAUSE;
         // Caches all pending acknowledgements for the owner, once they are known. Reading them from
-        // the vault means scanning past the recently confirmed ones.
+        // the vault is slow, because the scan must skip the recently confirmed acknowledgements.
         let mut pending_acks = None;
         loop {
             if self.check_space_for(&owner).is_err() {
@@ -472,12 +490,13 @@ impl Exchange {
     /// Sends a request to an owner's nodes, one after the other. Returns `None` if no node replied.
     async fn request_from(&self, owner: &MemberId, request: FetchRequest) -> Option<RoundResult> {
         let mut round = FetchRound::new(request);
-        let mut has_large = false;
+        let mut has_fetched_large_record = false;
         for node in self.other_nodes_of(owner) {
             let node_request = round.next_request();
             let body = cbor::encode(&PeerRequest::Records(node_request.clone()));
-            let answer = self.network.request(node, RequestLane::Request, body, REPLY_TIMEOUT);
-            let mut reply = match answer.await {
+            let pending_reply =
+                self.network.request(node, RequestLane::Request, body, REPLY_TIMEOUT);
+            let mut reply = match pending_reply.await {
                 Err(RequestError::NotConnected) => continue,
                 Err(_) => None,
                 Ok(bytes) => decode_reply(node, &node_request, &bytes),
@@ -486,7 +505,7 @@ impl Exchange {
                 if *reply == RecordReply::InChunks {
                     // Fetch one large record at a time, so that memory use stays bounded however
                     // many the owner has.
-                    *reply = match std::mem::replace(&mut has_large, true) {
+                    *reply = match std::mem::replace(&mut has_fetched_large_record, true) {
                         true => RecordReply::Nothing(LATER.into()),
                         false => self.fetch_in_chunks(node, *wanted).await,
                     };
@@ -504,11 +523,14 @@ impl Exchange {
         queue: &OwnerQueue,
         round_result: RoundResult,
     ) -> Result<ReceiveOutcome, NodeError> {
-        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
-        let rules = self.rules(&agreed);
+        let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
+        let rules = self.rules(&agreement_view);
         let [lost, not_held] = [LOST, NOT_HELD].map(|reason| {
             let replies = round_result.request.records.iter().zip(&round_result.replies);
-            replies.filter(|(_, it)| it.is(reason)).map(|(it, _)| *it).collect::<Vec<_>>()
+            replies
+                .filter(|(_, reply)| reply.is(reason))
+                .map(|(record, _)| *record)
+                .collect::<Vec<_>>()
         });
         self.mark_lost(owner, &lost)?;
         let outcome = rules.receive(owner, round_result, |wanted, version, verified| {
@@ -527,7 +549,7 @@ impl Exchange {
         if *owner == self.member && !outcome.checked.is_empty() {
             self.file_scan_needed.notify_one();
         }
-        queue.done(&outcome.done);
+        queue.mark_done(&outcome.done);
         queue.records.lock().postpone(not_held);
         Ok(outcome)
     }

@@ -45,11 +45,11 @@ const REPEAT_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Maximum time that a pass waits while indexes are loading. The indexes have priority, because
 /// requests wait for them and an intact vault needs no recovery.
-const MAX_YIELD: Duration = Duration::from_secs(180);
+const MAX_INDEX_WAIT: Duration = Duration::from_secs(180);
 
 /// Maximum number of earlier versions to recover per record. The same limit applies when a newly
 /// filed document is compared with earlier versions.
-const MAX_EARLIER: u32 = 1000;
+const MAX_EARLIER_VERSIONS: u32 = 1000;
 
 /// A node that may hold copies.
 #[derive(Clone)]
@@ -78,7 +78,7 @@ struct OwnRecord {
 }
 
 impl OwnRecord {
-    fn wanted(&self, index: usize) -> VersionRef {
+    fn version_ref(&self, index: usize) -> VersionRef {
         let Version { id, commitment, .. } = self.versions[index].version;
         VersionRef { record_type: self.record_type, id, commitment }
     }
@@ -106,21 +106,27 @@ struct Query {
 }
 
 impl Page {
+    /// Returns the queries for one source. They cover the absent versions and, for a survey, all
+    /// records that the source is not known to hold.
     fn queries(&self, node: NodeId, is_sibling: bool, is_surveyed: bool) -> Vec<Query> {
         let mut queries = Vec::new();
         for (index, record) in self.records.iter().enumerate() {
-            let is_unknown = !is_sibling && !is_surveyed && !record.known_holders.contains(&node);
+            let needs_survey = !is_sibling && !is_surveyed && !record.known_holders.contains(&node);
             let is_left_to_exchange = record.is_missing() && (is_sibling || record.is_at_sibling);
             // Query the oldest version first, so that the delivery that is recorded last refers to
             // the newest copy.
-            for (version, OwnVersion { is_absent, .. }) in record.versions.iter().enumerate().rev()
+            for (version_index, OwnVersion { is_absent, .. }) in
+                record.versions.iter().enumerate().rev()
             {
-                if *is_absent || is_unknown {
-                    let with_content = *is_absent && !(version == 0 && is_left_to_exchange);
+                if *is_absent || needs_survey {
+                    let with_content = *is_absent && !(version_index == 0 && is_left_to_exchange);
                     queries.push(Query {
                         record_index: index,
-                        version_index: version,
-                        reclaim: Reclaim { record: record.wanted(version), with_content },
+                        version_index,
+                        reclaim: Reclaim {
+                            record: record.version_ref(version_index),
+                            with_content,
+                        },
                     });
                 }
             }
@@ -139,9 +145,9 @@ impl Exchange {
         let mut pause = FIRST_PAUSE;
         loop {
             let start = Instant::now();
-            let connected = self.connected();
+            let connected = self.connected_nodes();
             let mut is_complete = false;
-            match self.pass(unsurveyed.as_deref()).await {
+            match self.run_pass(unsurveyed.as_deref()).await {
                 Ok(status) => {
                     is_complete = status == Recovery::default();
                     unsurveyed = Some(status.awaited.clone());
@@ -154,10 +160,13 @@ impl Exchange {
             pause = if is_complete { FIRST_PAUSE } else { MAX_PAUSE.min(pause * 2) };
             let end = Instant::now() + delay;
             let nodes = self.nodes.borrow().clone();
+            // Wait for the next pass. Start it early if more records are missing, or if this pass
+            // was incomplete and the connected or registered nodes have changed.
             while timeout(FIRST_PAUSE, self.own_missing.notified()).await.is_err()
                 && Instant::now() < end
             {
-                if !is_complete && (self.connected() != connected || *self.nodes.borrow() != nodes)
+                if !is_complete
+                    && (self.connected_nodes() != connected || *self.nodes.borrow() != nodes)
                 {
                     pause = FIRST_PAUSE;
                     break;
@@ -166,35 +175,40 @@ impl Exchange {
         }
     }
 
-    fn connected(&self) -> BTreeSet<NodeId> {
+    fn connected_nodes(&self) -> BTreeSet<NodeId> {
         self.network.peers().iter().filter(|it| it.connected).map(|it| it.node).collect()
     }
 
     /// Checks all of the member's records once. A record does not count as missing if it was filed
     /// at another node after this node started.
-    async fn pass(self: &Arc<Self>, unsurveyed: Option<&[NodeId]>) -> Result<Recovery, NodeError> {
+    async fn run_pass(
+        self: &Arc<Self>,
+        unsurveyed: Option<&[NodeId]>,
+    ) -> Result<Recovery, NodeError> {
         let mut status = Recovery::default();
-        let mut yield_until = Instant::now() + MAX_YIELD;
+        let mut index_wait_deadline = Instant::now() + MAX_INDEX_WAIT;
         for record_type in NOTARIZED {
             let mut after = None;
             loop {
                 let this = self.clone();
                 let start = Instant::now();
                 let mut page =
-                    owner::blocking(move || this.page(record_type, after.as_ref())).await?;
+                    owner::blocking(move || this.read_page(record_type, after.as_ref())).await?;
                 let Some(last) = page.records.last() else { break };
                 after = Some(RecordKey::of(&last.versions[0].version));
                 // Sleep for as long as the page took, so that the pass uses at most half of a core.
                 sleep(start.elapsed()).await;
                 if page.records.iter().any(OwnRecord::is_missing) {
-                    yield_until = start;
+                    // Records are missing, so stop waiting for the indexes.
+                    index_wait_deadline = start;
                 }
-                self.loading.yield_to_indexes(FIRST_PAUSE, yield_until).await;
+                self.loading.yield_to_indexes(FIRST_PAUSE, index_wait_deadline).await;
                 for source in page.sources.clone() {
+                    // `awaited` lists the nodes that have failed to reply in this pass. Skip them.
                     if !status.awaited.contains(&source.node) {
                         let is_surveyed = unsurveyed.is_some_and(|it| !it.contains(&source.node));
                         let has_replied;
-                        (page, has_replied) = self.query(&source, page, is_surveyed).await?;
+                        (page, has_replied) = self.query_source(&source, page, is_surveyed).await?;
                         status.awaited.extend((!has_replied).then_some(source.node));
                     }
                 }
@@ -202,16 +216,18 @@ impl Exchange {
                     page.sources.iter().all(|source| !status.awaited.contains(&source.node));
                 let mut lost = Vec::new();
                 for record in page.records.iter().filter(|it| it.is_missing()) {
-                    let wanted = record.wanted(0);
+                    let version_ref = record.version_ref(0);
                     if record.is_at_sibling {
                         status.missing +=
                             u64::from(record.versions[0].version.recorded_ms < self.started_ms);
                     } else if all_replied {
-                        lost.push(wanted);
+                        lost.push(version_ref);
                     } else {
-                        status.missing += u64::from(
-                            !self.vault.is_lost(&self.own_record_ref(&wanted), &wanted.commitment),
-                        );
+                        status.missing +=
+                            u64::from(!self.vault.is_lost(
+                                &self.own_record_ref(&version_ref),
+                                &version_ref.commitment,
+                            ));
                     }
                 }
                 let this = self.clone();
@@ -222,12 +238,16 @@ impl Exchange {
         Ok(status)
     }
 
-    fn page(&self, record_type: RecordType, after: Option<&RecordKey>) -> Result<Page, NodeError> {
-        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
+    fn read_page(
+        &self,
+        record_type: RecordType,
+        after: Option<&RecordKey>,
+    ) -> Result<Page, NodeError> {
+        let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
         let mut records = Vec::new();
         let mut version_count = 0;
-        agreed.ledger.each_after(record_type, Some(&self.member), after, |newest| {
-            let record = self.examine(&agreed, record_type, newest)?;
+        agreement_view.ledger.each_after(record_type, Some(&self.member), after, |newest| {
+            let record = self.examine_record(&agreement_view, record_type, newest)?;
             version_count += record.versions.len();
             records.push(record);
             Ok(version_count < MAX_REQUESTED)
@@ -238,19 +258,19 @@ impl Exchange {
             other_nodes.map(|node| Source { member: node.member.clone(), node: node.id }).collect();
         sources.retain(|source| {
             source.member == self.member
-                || agreed.signed_with(&source.member, record_type).is_some()
+                || agreement_view.signed_with(&source.member, record_type).is_some()
         });
         sources.sort_by_key(|source| source.member != self.member);
         Ok(Page { records, sources })
     }
 
-    fn examine(
+    fn examine_record(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         record_type: RecordType,
         newest: Version<Facts>,
     ) -> Result<OwnRecord, NodeError> {
-        let ledger = &agreed.ledger;
+        let ledger = &agreement_view.ledger;
         let record = RecordKey::of(&newest).with(record_type);
         let mut deliveries = self.vault.holders(record_type, &newest.id).map_err(vault_error)?;
         deliveries.retain(|it| it.record.commitment == newest.commitment && it.answer.is_some());
@@ -260,7 +280,7 @@ impl Exchange {
             let declarations = ledger.destructions(&record)?;
             deliveries.retain(|it| erased_ms(&declarations, it).is_none());
         }
-        let earlier = newest.number.saturating_sub(MAX_EARLIER).max(1)..newest.number;
+        let earlier = newest.number.saturating_sub(MAX_EARLIER_VERSIONS).max(1)..newest.number;
         let mut versions = vec![OwnVersion { version: newest.clone(), is_absent: false }];
         for number in earlier.rev() {
             versions.extend(
@@ -274,7 +294,7 @@ impl Exchange {
             let subject = Subject { record_type, version, newest: &newest };
             *is_absent =
                 self.vault.withheld_if_stored(&version.commitment).map_err(vault_error)?.is_none()
-                    && agreed.copy_terms(&self.member, subject, None)?.state.is_readable();
+                    && agreement_view.copy_terms(&self.member, subject, None)?.state.is_readable();
         }
         let known_holders = deliveries.iter().map(|it| it.node).collect();
         Ok(OwnRecord { record_type, versions, known_holders, is_at_sibling: false })
@@ -282,7 +302,7 @@ impl Exchange {
 
     /// Queries one source about a page, and stores the replies. Also returns whether the source
     /// replied to everything.
-    async fn query(
+    async fn query_source(
         self: &Arc<Self>,
         source: &Source,
         mut page: Page,
@@ -321,10 +341,10 @@ impl Exchange {
         replies: Vec<(Query, ReclaimReply)>,
         requested_ms: u64,
     ) -> Result<Page, NodeError> {
-        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
+        let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
         let mut entries = Vec::new();
         let mut deliveries = Vec::new();
-        let mut touched = Vec::new();
+        let mut affected_records = Vec::new();
         for (query, reply) in replies {
             let Reclaim { record, with_content } = query.reclaim;
             if reply == ReclaimReply::Absent {
@@ -336,13 +356,13 @@ impl Exchange {
                 own_record.is_at_sibling |= query.version_index == 0;
             } else if !own_record.known_holders.contains(node) {
                 deliveries.extend(self.delivery_for_copy(
-                    &agreed,
+                    &agreement_view,
                     (member, *node),
                     (record, version),
                     requested_ms,
                 )?);
             }
-            touched.push(self.own_record_ref(&record));
+            affected_records.push(self.own_record_ref(&record));
             if with_content && reply != ReclaimReply::Held {
                 let open =
                     |it| validation::open(&self.checker, (&record, version), it, requested_ms).ok();
@@ -362,19 +382,20 @@ impl Exchange {
             self.vault.put(&entries).map_err(vault_error)?;
             tracing::info!(node, versions = entries.len(), "recovered own records");
             // An erasure may have run before these versions were stored, so apply it again.
-            let agreed = AgreementView::newest(&self.ledger, &self.member)?;
-            for record in &touched {
-                let Some(newest) = agreed.version(record)? else { continue };
+            let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
+            for record in &affected_records {
+                let Some(newest) = agreement_view.version(record)? else { continue };
                 let newest = (record.record_type, &newest);
-                if agreed.copy_terms(&self.member, newest.into(), None)?.state.is_readable() {
-                    self.erase_replaced(&agreed, newest)?;
+                if agreement_view.copy_terms(&self.member, newest.into(), None)?.state.is_readable()
+                {
+                    self.erase_replaced(&agreement_view, newest)?;
                 } else {
-                    self.erase(&agreed.ledger, std::slice::from_ref(record))?;
+                    self.erase(&agreement_view.ledger, std::slice::from_ref(record))?;
                 }
             }
             self.arrived.send_replace(self.vault.newest_arrival());
         }
-        self.notify_changed(touched);
+        self.notify_changed(affected_records);
         Ok(page)
     }
 
@@ -382,7 +403,7 @@ impl Exchange {
     /// of a newer version.
     fn delivery_for_copy(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         (member, node): (&MemberId, NodeId),
         (record, version): (VersionRef, &Version<Facts>),
         requested_ms: u64,
@@ -390,27 +411,30 @@ impl Exchange {
         let record_ref = self.own_record_ref(&record);
         let record_type = record.record_type;
         let existing = self.vault.holders(record_type, &record.id).map_err(vault_error)?;
-        let declarations = agreed.ledger.destructions(&record_ref)?;
+        let declarations = agreement_view.ledger.destructions(&record_ref)?;
         let existing = existing
             .into_iter()
             .find(|it| it.node == node && erased_ms(&declarations, it).is_none());
         let answer = Some(ReceivedAck { fault: None, received_ms: requested_ms });
-        let is_newest =
-            agreed.version(&record_ref)?.is_some_and(|it| it.commitment == record.commitment);
+        let is_newest = agreement_view
+            .version(&record_ref)?
+            .is_some_and(|it| it.commitment == record.commitment);
         Ok(match existing {
             Some(existing) if existing.record == record => {
                 Some(DeliveryEntry { answer, ..existing })
             }
             Some(_) if !is_newest => None,
             _ => {
-                let grant = agreed.ledger.grant(
-                    agreed.combined_agreements(member, version)?,
+                let grant = agreement_view.ledger.grant(
+                    agreement_view.combined_agreements(member, version)?,
                     member,
                     record_type,
                     version,
                 )?;
-                let agreement =
-                    grant.ok().map(|it| it.agreement).or(agreed.signed_with(member, record_type));
+                let agreement = grant
+                    .ok()
+                    .map(|it| it.agreement)
+                    .or(agreement_view.signed_with(member, record_type));
                 let agreement = agreement.map(|it| it.id.clone()).unwrap_or_default();
                 Some(DeliveryEntry {
                     record,
@@ -431,31 +455,31 @@ impl Exchange {
         owner: &MemberId,
         versions: &[VersionRef],
     ) -> Result<(), NodeError> {
-        let marked = self.vault.mark_lost(owner, versions).map_err(vault_error)?;
-        if marked.is_empty() {
+        let newly_lost = self.vault.mark_lost(owner, versions).map_err(vault_error)?;
+        if newly_lost.is_empty() {
             return Ok(());
         }
         let ledger = LedgerState::newest(&self.ledger)?;
-        for record in &marked {
+        for record in &newly_lost {
             if let Some(newest) = ledger.version(record)? {
                 self.review_loss(record.record_type, &newest);
             }
         }
         tracing::warn!(
             owner,
-            records = marked.len(),
+            records = newly_lost.len(),
             "records are lost: `precinto exchange status` lists them"
         );
-        self.notify_changed(marked);
+        self.notify_changed(newly_lost);
         Ok(())
     }
 
     /// Removes the lost mark from a record that was filed again or withdrawn.
     pub(super) fn review_loss(&self, record_type: RecordType, newest: &Version<Facts>) {
         let record = RecordKey::of(newest).with(record_type);
-        let result = self
-            .vault
-            .unmark_lost(&record, |it| *it != newest.commitment || newest.withdrawn.is_some());
+        let result = self.vault.unmark_lost(&record, |lost_commitment| {
+            *lost_commitment != newest.commitment || newest.withdrawn.is_some()
+        });
         if let Err(error) = result {
             tracing::error!(%error, record = %record.id, "failed to remove the mark of a lost record");
         }

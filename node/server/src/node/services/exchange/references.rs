@@ -1,4 +1,5 @@
-//! Finds the member's records by their references, for the node and for `precinto fsck`.
+//! Finds the member's records by their references, for the node and for `precinto fsck`. A
+//! *reference* is the identifier that the member has written in the record's document.
 
 use precinto_api::NodeError;
 use precinto_exchange::{Entry, IdKeys, MAX_FOUND, Search, Vault};
@@ -35,17 +36,17 @@ impl Exchange {
         let mut ids = keys.ids(record_type, reference);
         let mut id = ids[0];
         let scope = (&self.member, record_type);
-        let mut matches = versions(ledger, scope, &ids)?;
+        let mut matches = newest_versions(ledger, scope, &ids)?;
         if matches.iter().all(|it| it.withdrawn.is_some()) {
             // The key from which a record's id was derived may be lost, so search the index too.
-            let indexed_ids = indexed(&self.vault, scope, reference)?;
+            let indexed_ids = find_ids_in_index(&self.vault, scope, reference)?;
             for other in &indexed_ids {
                 if self.vault.proposal(record_type, other).map_err(vault_error)?.is_some() {
                     id = *other;
                 }
             }
             ids = indexed_ids.into_iter().filter(|it| !ids.contains(it)).collect();
-            matches.extend(versions(ledger, scope, &ids)?);
+            matches.extend(newest_versions(ledger, scope, &ids)?);
         }
         matches.sort_by_key(|it| it.withdrawn.is_some());
         let duplicate = matches.get(1).filter(|it| it.withdrawn.is_none()).map(|it| it.id);
@@ -79,9 +80,9 @@ impl<'a> Duplicates<'a> {
         let Some(reference) = reference_of(entry) else { return Ok(None) };
         let scope = (&entry.member, record_type);
         let mut ids = self.keys.ids(record_type, &reference);
-        ids.extend(indexed(self.vault, scope, &reference)?);
+        ids.extend(find_ids_in_index(self.vault, scope, &reference)?);
         ids.retain(|it| *it != entry.id);
-        Ok(versions(&self.ledger, scope, &ids)?.into_iter().find_map(|other| {
+        Ok(newest_versions(&self.ledger, scope, &ids)?.into_iter().find_map(|other| {
             let state = match other.withdrawn {
                 None => "",
                 Some(WithdrawalReason::Rights) => ", which was erased",
@@ -92,7 +93,7 @@ impl<'a> Duplicates<'a> {
     }
 }
 
-fn versions(
+fn newest_versions(
     ledger: &LedgerState,
     (owner, record_type): (&MemberId, RecordType),
     ids: &[RecordId],
@@ -102,7 +103,7 @@ fn versions(
 }
 
 /// Searches the index for documents whose reference is `reference`, and returns their ids.
-fn indexed(
+fn find_ids_in_index(
     vault: &Vault,
     (owner, record_type): (&MemberId, RecordType),
     reference: &str,
@@ -126,10 +127,10 @@ fn indexed(
         for commitment in &matches.commitments {
             // Compare the reference itself, because the index also matches a document's `number`
             // field.
-            let is_new = |it: &Entry| {
-                it.member == *owner
-                    && !ids.contains(&it.id)
-                    && reference_of(it).as_deref() == Some(reference)
+            let is_new = |entry: &Entry| {
+                entry.member == *owner
+                    && !ids.contains(&entry.id)
+                    && reference_of(entry).as_deref() == Some(reference)
             };
             let entry = usable_entry(vault.get(commitment))?.filter(is_new);
             ids.extend(entry.map(|it| it.id));

@@ -32,7 +32,7 @@ pub(in crate::node) const IN_FLIGHT_MS: u64 = 6 * 60 * 1000;
 struct Correction {
     commitment: Hash,
     /// The version number that the correction replaces.
-    follows: u32,
+    replaces_version: u32,
     drafted_ms: u64,
 }
 
@@ -48,11 +48,11 @@ pub(in crate::node) struct ReplacedVersions {
 
 impl ReplacedVersions {
     /// Protects a correction from erasure. Call this before the vault stores its document.
-    pub(in crate::node) fn spare(&self, commitment: Hash, follows: u32) {
+    pub(in crate::node) fn spare(&self, commitment: Hash, replaces_version: u32) {
         let mut corrections = self.corrections.lock();
         let drafted_ms = wall_clock_ms();
         while corrections.pop_front_if(|it| it.drafted_ms + IN_FLIGHT_MS < drafted_ms).is_some() {}
-        corrections.push_back(Correction { commitment, follows, drafted_ms });
+        corrections.push_back(Correction { commitment, replaces_version, drafted_ms });
     }
 
     /// Returns up to `limit` records whose declaration is outstanding.
@@ -67,7 +67,7 @@ impl Exchange {
     /// whole record.
     pub(super) fn erase_replaced(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         (record_type, newest): (RecordType, &Version<Facts>),
     ) -> Result<bool, NodeError> {
         if newest.number == 1 {
@@ -75,21 +75,23 @@ impl Exchange {
         }
         let record = RecordKey::of(newest).with(record_type);
         let is_own = newest.member == self.member;
-        let order = agreed.ledger.replaced_order(&record)?;
-        let may_expire = !is_own && agreed.agreements.iter().any(|it| it.terms.keep_days.is_some());
+        let order = agreement_view.ledger.replaced_order(&record)?;
+        let may_expire =
+            !is_own && agreement_view.agreements.iter().any(|it| it.terms.keep_days.is_some());
         if order.is_none() && !may_expire {
             return Ok(false);
         }
         let stored_versions = self.versions(&record)?;
         let mut to_erase = Vec::new();
         for commitment in stored_versions.iter().filter(|it| **it != newest.commitment) {
-            let must_erase = match agreed.ledger.version_with((record_type, newest), commitment)? {
-                Some(version) => {
-                    let subject = Subject { record_type, version: &version, newest };
-                    !agreed.copy_terms(&self.member, subject, None)?.state.is_readable()
-                }
-                None => is_own && self.is_left_over(&record, commitment)?,
-            };
+            let must_erase =
+                match agreement_view.ledger.version_with((record_type, newest), commitment)? {
+                    Some(version) => {
+                        let subject = Subject { record_type, version: &version, newest };
+                        !agreement_view.copy_terms(&self.member, subject, None)?.state.is_readable()
+                    }
+                    None => is_own && self.is_abandoned_draft(&record, commitment)?,
+                };
             to_erase.extend(must_erase.then_some(*commitment));
         }
         if order.is_none() && !stored_versions.is_empty() && to_erase.len() == stored_versions.len()
@@ -101,8 +103,8 @@ impl Exchange {
             tracing::info!(owner = record.owner, record = %record.id, "erased replaced versions of a record");
         }
         if let Some(order) = order
-            && (is_own || agreed.signed_with(&record.owner, record_type).is_some())
-            && !self.has_declared(&agreed.ledger, &order)?
+            && (is_own || agreement_view.signed_with(&record.owner, record_type).is_some())
+            && !self.has_declared(&agreement_view.ledger, &order)?
         {
             self.replaced.undeclared.lock().insert(record);
         }
@@ -113,24 +115,25 @@ impl Exchange {
     pub(in crate::node) fn erase_left_over(&self, record: &RecordRef) -> Result<bool, NodeError> {
         let mut to_erase = Vec::new();
         for commitment in self.versions(record)? {
-            to_erase.extend(self.is_left_over(record, &commitment)?.then_some(commitment));
+            to_erase.extend(self.is_abandoned_draft(record, &commitment)?.then_some(commitment));
         }
         Ok(self.vault.destroy_all(&to_erase).map_err(vault_error)? > 0)
     }
 
     /// Whether a document of this member can never become a version. An example is the second copy
     /// of a document that was submitted twice.
-    fn is_left_over(&self, record: &RecordRef, commitment: &Hash) -> Result<bool, NodeError> {
+    fn is_abandoned_draft(&self, record: &RecordRef, commitment: &Hash) -> Result<bool, NodeError> {
         let proposal = self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?;
         let replaced_number = self
             .replaced
             .corrections
             .lock()
             .iter()
-            .find(|it| {
-                it.commitment == *commitment && wall_clock_ms() <= it.drafted_ms + IN_FLIGHT_MS
+            .find(|correction| {
+                correction.commitment == *commitment
+                    && wall_clock_ms() <= correction.drafted_ms + IN_FLIGHT_MS
             })
-            .map(|it| it.follows);
+            .map(|it| it.replaces_version);
         // Read the ledger last: a document that is no longer proposed or in flight may just have
         // been notarized.
         let ledger = LedgerState::newest(&self.ledger)?;
@@ -149,17 +152,19 @@ impl Exchange {
     /// declared yet.
     pub(super) fn follow_orders(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         records: Vec<RecordRef>,
     ) -> Result<Vec<EraseReplaced>, NodeError> {
         let mut orders = Vec::new();
         for record in records {
-            let order = agreed.ledger.replaced_order(&record)?;
-            let Some((order, newest)) = order.zip(agreed.version(&record)?) else { continue };
+            let order = agreement_view.ledger.replaced_order(&record)?;
+            let Some((order, newest)) = order.zip(agreement_view.version(&record)?) else {
+                continue;
+            };
             self.replaced.undeclared.lock().remove(&record);
             // This marks the record as undeclared again, unless its declaration is on the ledger.
-            self.erase_replaced(agreed, (record.record_type, &newest))?;
-            orders.extend((!self.has_declared(&agreed.ledger, &order)?).then_some(order));
+            self.erase_replaced(agreement_view, (record.record_type, &newest))?;
+            orders.extend((!self.has_declared(&agreement_view.ledger, &order)?).then_some(order));
         }
         Ok(orders)
     }

@@ -21,10 +21,10 @@ impl Exchange {
         from: NodeId,
         requested: Vec<Reclaim>,
     ) -> Option<Vec<ReclaimReply>> {
-        let reply = move |this: &Exchange, agreed: &AgreementView, owner: &MemberId| {
-            this.rules(agreed).return_copies(owner, &requested).map_err(rules_error)
+        let reply = move |this: &Exchange, agreement_view: &AgreementView, owner: &MemberId| {
+            this.rules(agreement_view).return_copies(owner, &requested).map_err(rules_error)
         };
-        self.for_owner(from, reply).await
+        self.reply_to_owner(from, reply).await
     }
 
     /// Returns a chunk of a file to the member that delivered the file. Returns `Some(None)` if
@@ -35,17 +35,17 @@ impl Exchange {
         ChunkRequest { record, file, index }: ChunkRequest,
     ) -> Option<Option<ChunkReply>> {
         let file = file?;
-        let reply = move |this: &Exchange, agreed: &AgreementView, owner: &MemberId| {
+        let reply = move |this: &Exchange, agreement_view: &AgreementView, owner: &MemberId| {
             let mut belongs_to_record = false;
             // Check every stored version, because the file may belong to an earlier one.
             let VersionRef { record_type, id, .. } = record;
             for commitment in this.versions(&RecordRef { owner: owner.clone(), record_type, id })? {
                 let copy = this
-                    .rules(agreed)
+                    .rules(agreement_view)
                     .copy_of(owner, &VersionRef { commitment, ..record })
                     .map_err(rules_error)?;
-                belongs_to_record |=
-                    copy.is_some_and(|(it, may_return)| may_return && it.files.contains(&file));
+                belongs_to_record |= copy
+                    .is_some_and(|(entry, may_return)| may_return && entry.files.contains(&file));
             }
             let came_from_owner = belongs_to_record
                 && (*owner == this.member
@@ -60,12 +60,12 @@ impl Exchange {
                 }
             }
         };
-        self.for_owner(from, reply).await
+        self.reply_to_owner(from, reply).await
     }
 
     /// Runs `reply` for the member of the active node `from`. First waits for that member's earlier
     /// requests, and confirms that the ledger is up to date.
-    async fn for_owner<T: Send + 'static>(
+    async fn reply_to_owner<T: Send + 'static>(
         self: &Arc<Self>,
         from: NodeId,
         reply: impl FnOnce(&Exchange, &AgreementView, &MemberId) -> Result<T, NodeError>

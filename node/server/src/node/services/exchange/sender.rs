@@ -41,8 +41,8 @@ impl Exchange {
             return None;
         }
         let _guard = self.quotas.lock_member(&member).await;
-        // Check this only after the member's earlier requests have finished, because a confirmation
-        // could become stale during that wait.
+        // Confirm that this node is up to date only after taking the lock. An earlier confirmation
+        // could become stale while the member's other requests are served.
         if !self.is_up_to_date().await {
             return None;
         }
@@ -72,13 +72,13 @@ impl Exchange {
         (member, node): (&MemberId, NodeId),
         request: FetchRequest,
     ) -> Result<Vec<RecordReply>, NodeError> {
-        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
+        let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
         let within_quota = self.within_quota(member);
         let affected_records =
             request.records.iter().chain(request.receipts.iter().map(|it| &it.record));
         let affected_records = affected_records.map(|it| self.own_record_ref(it)).collect();
         let requested = request.records.clone();
-        let delivery = self.rules(&agreed).deliver((member, node), request, within_quota);
+        let delivery = self.rules(&agreement_view).deliver((member, node), request, within_quota);
         self.notify_changed(affected_records);
         let Delivery { mut replies, records, bytes, unreadable } = delivery.map_err(rules_error)?;
         for (record, reply) in requested.iter().zip(&mut replies) {

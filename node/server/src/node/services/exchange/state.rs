@@ -51,6 +51,7 @@ impl AgreementView {
         facts.is_replaced = version.commitment != newest.commitment;
         if facts.is_replaced {
             let order = ledger.replaced_order(&RecordKey::of(newest).with(record_type))?;
+            // A copy is barred if its erasure was ordered, or if a required consent is missing.
             facts.is_barred = order.is_some_and(|it| version.number < it.before);
         }
         if newest.member == holder {
@@ -99,9 +100,12 @@ impl AgreementView {
         let Some(ordered_ms) = self.ledger.copies_ordered_ms(holder, owner, None)? else {
             return Ok(false);
         };
-        let is_signed_after_order = |it: &Agreement| {
-            let [holder_ms, owner_ms] = [holder, owner].map(|member| it.party(member)?.signed_ms);
-            it.terms.shares.iter().any(|it| it.record_type == record_type)
+        // An order for all of an owner's records stops applying to a record type once the two
+        // members sign a new agreement for that type.
+        let is_signed_after_order = |agreement: &Agreement| {
+            let [holder_ms, owner_ms] =
+                [holder, owner].map(|member| agreement.party(member)?.signed_ms);
+            agreement.terms.shares.iter().any(|share| share.record_type == record_type)
                 && holder_ms
                     .zip(owner_ms)
                     .is_some_and(|(holder_ms, owner_ms)| holder_ms.max(owner_ms) > ordered_ms)

@@ -27,7 +27,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(30);
 
 /// Maximum time that a request waits while all records are counted, after a start or a change of an
 /// agreement.
-const WAIT: Duration = Duration::from_secs(20);
+const MAX_COUNT_WAIT: Duration = Duration::from_secs(20);
 
 /// The delivery counters of one channel.
 pub(in crate::node) struct Status {
@@ -69,9 +69,9 @@ impl Status {
     }
 
     /// Returns the status with complete counts, or an error. Partial counts would mislead clients
-    /// that wait for `owed` to reach zero.
+    /// that wait for the number of outstanding deliveries (`owed`) to reach zero.
     pub(in crate::node) async fn current(&self) -> Result<ExchangeStatus, NodeError> {
-        let status = timeout(WAIT, self.read()).await.map_err(|_| {
+        let status = timeout(MAX_COUNT_WAIT, self.read()).await.map_err(|_| {
             let message = "the node is still counting its records";
             self.exchange.loading.error(Counters::NAME, codes::OVERLOADED, message)
         })??;
@@ -88,17 +88,21 @@ impl Status {
         owner::blocking(move || {
             let ledger = LedgerState::newest(&exchange.ledger)?;
             let nodes = exchange.nodes.borrow().clone();
-            let others = nodes.iter().filter(|it| it.is_active() && it.member != exchange.member);
-            let others: BTreeSet<&MemberId> = others.map(|it| &it.member).collect();
-            let mut partners: Vec<_> = others.into_iter().map(|it| counters.partner(it)).collect();
+            let other_members =
+                nodes.iter().filter(|it| it.is_active() && it.member != exchange.member);
+            let other_members: BTreeSet<&MemberId> = other_members.map(|it| &it.member).collect();
+            let mut partners: Vec<_> =
+                other_members.into_iter().map(|it| counters.partner(it)).collect();
             partners.iter_mut().try_for_each(|it| exchange.count_reports(&ledger, it))?;
             let recovery = exchange.recovery.borrow().clone();
+            // Report an empty recovery status until the first pass has ended. Omit the status once
+            // a pass has left nothing to recover.
             let recovery = recovery
                 .map_or(Some(Recovery::default()), |it| (it != Recovery::default()).then_some(it));
             Ok(ExchangeStatus {
                 partners,
                 erasures: counters.erasures(),
-                lost: exchange.losses(),
+                lost: exchange.lost_records(),
                 lost_files: None,
                 recovery,
             })
@@ -135,18 +139,20 @@ impl Exchange {
     }
 
     /// Returns the lost records of each owner that has any.
-    fn losses(&self) -> Vec<LostRecords> {
+    fn lost_records(&self) -> Vec<LostRecords> {
         let mut owners: Vec<LostRecords> = Vec::new();
-        self.vault.each_lost(|it| {
-            let record =
-                || LostRecord { record_type: it.record_type.name(), id: it.id.to_string() };
-            match owners.last_mut().filter(|last| last.member == it.owner) {
+        self.vault.each_lost(|lost_record| {
+            let record = || LostRecord {
+                record_type: lost_record.record_type.name(),
+                id: lost_record.id.to_string(),
+            };
+            match owners.last_mut().filter(|last| last.member == lost_record.owner) {
                 Some(owner) => {
                     owner.count += 1;
                     owner.records.extend((owner.records.len() < MAX_LISTED).then(record));
                 }
                 None => owners.push(LostRecords {
-                    member: it.owner.clone(),
+                    member: lost_record.owner.clone(),
                     count: 1,
                     records: vec![record()],
                 }),
@@ -155,8 +161,9 @@ impl Exchange {
         owners
     }
 
-    /// Adds to `partner` the number of access reports that its nodes have not delivered, and the
-    /// time up to which all of them have reported.
+    /// Sets two fields of `partner`. `untold` is the number of access reports that the partner's
+    /// nodes have not delivered. `told_ms` is the time up to which all of those nodes have
+    /// reported.
     fn count_reports(&self, ledger: &LedgerState, partner: &mut Partner) -> Result<(), NodeError> {
         let mut reported_ms = Vec::new();
         for node in self.other_nodes_of(&partner.member) {

@@ -84,36 +84,37 @@ impl Exchange {
         self.vault.file(file).ok().flatten().filter(|it| it.complete).map(|it| it.bytes)
     }
 
-    /// Requests the missing files of common tables and of this member's tables. If `only` is set,
-    /// requests just that file. A file that no node delivers stays missing.
+    /// Requests the missing files of common tables and of this member's tables. If `only_file` is
+    /// set, requests just that file. A file that no node delivers stays missing.
     pub(in crate::node) async fn fetch_tables(
         self: &Arc<Self>,
-        only: Option<Hash>,
+        only_file: Option<Hash>,
     ) -> Result<(), NodeError> {
         let this = self.clone();
         let missing = owner::blocking(move || {
-            this.publications(|it| {
-                only.is_none_or(|only| only == *it) && this.stored_bytes(it).is_none()
+            this.publications(|file| {
+                only_file.is_none_or(|only_file| only_file == *file)
+                    && this.stored_bytes(file).is_none()
             })
         });
         for (version, publisher) in missing.await? {
             let file = version.edition.digest;
-            let common = version.owner == COMMON;
+            let is_common = version.owner == COMMON;
             let mut nodes = self.other_nodes_of(&publisher);
-            if common {
+            if is_common {
                 let all_nodes = self.nodes.borrow().clone();
-                let others =
+                let other_nodes =
                     all_nodes.iter().filter(|it| it.member != publisher && it.id != self.node);
-                nodes.extend(others.filter(|it| it.is_active()).map(|it| it.id));
+                nodes.extend(other_nodes.filter(|it| it.is_active()).map(|it| it.id));
             }
             for node in nodes {
                 self.check_spare_space()?;
-                let request = |index| PeerRequest::Table { file, common, index };
+                let request = |index| PeerRequest::Table { file, common: is_common, index };
                 let Some(content) = self.download(node, MAX_TABLE_BYTES, request).await else {
                     continue;
                 };
                 let this = self.clone();
-                if owner::blocking(move || this.store_table(&file, common, &content)).await? {
+                if owner::blocking(move || this.store_table(&file, is_common, &content)).await? {
                     break;
                 }
                 self.metrics.alarm("record");
@@ -125,11 +126,11 @@ impl Exchange {
 
     /// Stores a received file. Returns false, and stores nothing, if the content does not match the
     /// digest `file`.
-    fn store_table(&self, file: &Hash, common: bool, content: &[u8]) -> Result<bool, NodeError> {
+    fn store_table(&self, file: &Hash, is_common: bool, content: &[u8]) -> Result<bool, NodeError> {
         if sha256(&[content]) != *file {
             return Ok(false);
         }
-        if common {
+        if is_common {
             self.vault.mark_common(file).map_err(vault_error)?;
         }
         for (index, chunk) in (0..).zip(content.chunks(CHUNK_BYTES)) {
@@ -143,10 +144,10 @@ impl Exchange {
     pub(in crate::node) async fn serve_table(
         self: &Arc<Self>,
         from: NodeId,
-        (file, common): (Hash, bool),
+        (file, is_common): (Hash, bool),
         index: u32,
     ) -> Option<ChunkReply> {
-        let member = self.member_of(from).filter(|it| common || *it == self.member)?;
+        let member = self.member_of(from).filter(|it| is_common || *it == self.member)?;
         let _guard = self.quotas.lock_member(&member).await;
         if !self.is_up_to_date().await {
             return None;
@@ -156,7 +157,7 @@ impl Exchange {
         let this = self.clone();
         owner::blocking(move || {
             let bytes = this.stored_bytes(&file)?;
-            if !this.serves_table(&file, common).ok()? {
+            if !this.serves_table(&file, is_common).ok()? {
                 return None;
             }
             Some(ChunkReply { bytes, content: this.vault.chunk(&file, index).ok()?? })
@@ -164,10 +165,10 @@ impl Exchange {
         .await
     }
 
-    fn serves_table(&self, file: &Hash, common: bool) -> Result<bool, NodeError> {
+    fn serves_table(&self, file: &Hash, is_common: bool) -> Result<bool, NodeError> {
         let mut published = self.publications(|it| it == file)?;
-        published.retain(|(it, _)| (it.owner == COMMON) == common);
-        if !common {
+        published.retain(|(version, _)| (version.owner == COMMON) == is_common);
+        if !is_common {
             // Do not serve a file that belongs to a record: it is copied and erased together with
             // that record.
             return Ok(
@@ -196,21 +197,29 @@ impl Exchange {
     /// Whether a file is here only as part of a partner's record, so that the agreements apply to
     /// it.
     pub(in crate::node) fn is_partners_table(&self, file: &Hash) -> Result<bool, NodeError> {
-        let is_table_record = |it: Result<Hash, VaultError>| {
-            it.and_then(|it| self.vault.get(&it))
-                .is_ok_and(|it| it.is_some_and(|it| it.kind == RecordType::ReferenceTable.name()))
+        let is_table_record = |lookup: Result<Hash, VaultError>| {
+            lookup.and_then(|commitment| self.vault.get(&commitment)).is_ok_and(|entry| {
+                entry.is_some_and(|it| it.kind == RecordType::ReferenceTable.name())
+            })
         };
         Ok(self.vault.records_referring_to(file).any(is_table_record)
             && self.is_private(file, true)?
-            && !self.publications(|it| it == file)?.iter().any(|(it, _)| it.owner == self.member))
+            && !self
+                .publications(|it| it == file)?
+                .iter()
+                .any(|(version, _)| version.owner == self.member))
     }
 
     /// Whether a file must not be served as a table. That is the case if it belongs to a record
     /// that is not a reference table.
     ///
-    /// If `common` is set, the file of a partner's table is private too, with two exceptions: this
+    /// With `is_common`, the file of a partner's table is private too, with two exceptions: this
     /// member has the same table, or the file was published before the partner's record was filed.
-    pub(in crate::node) fn is_private(&self, file: &Hash, common: bool) -> Result<bool, NodeError> {
+    pub(in crate::node) fn is_private(
+        &self,
+        file: &Hash,
+        is_common: bool,
+    ) -> Result<bool, NodeError> {
         if self.vault.is_common(file).map_err(vault_error)? {
             return Ok(false);
         }
@@ -219,23 +228,28 @@ impl Exchange {
         for commitment in self.vault.records_referring_to(file) {
             match self.vault.get(&commitment.map_err(vault_error)?) {
                 Ok(None) => {}
-                Ok(Some(it)) if it.kind == record_type.name() => {
-                    table_records.push(RecordRef { owner: it.member, record_type, id: it.id });
+                Ok(Some(entry)) if entry.kind == record_type.name() => {
+                    table_records.push(RecordRef {
+                        owner: entry.member,
+                        record_type,
+                        id: entry.id,
+                    });
                 }
                 Ok(Some(_)) | Err(VaultError::Damaged(_)) => return Ok(true),
                 Err(error) => return Err(vault_error(error)),
             }
         }
-        if !common || table_records.iter().any(|it| it.owner == self.member) {
+        if !is_common || table_records.iter().any(|it| it.owner == self.member) {
             return Ok(false);
         }
         let published = self.publications(|it| it == file)?;
-        let first_ms = published.iter().map(|(it, _)| it.published_ms).min().unwrap_or(u64::MAX);
+        let first_ms =
+            published.iter().map(|(version, _)| version.published_ms).min().unwrap_or(u64::MAX);
         let ledger = LedgerState::newest(&self.ledger)?;
         for record in table_records {
             if ledger
                 .version_by_number(&record, 1)?
-                .is_some_and(|(it, _)| it.recorded_ms < first_ms)
+                .is_some_and(|(version, _)| version.recorded_ms < first_ms)
             {
                 return Ok(true);
             }

@@ -11,7 +11,7 @@ use super::{Exchange, vault_error};
 use crate::node::{health::clock::wall_clock_ms, owner, services::ledger_state::LedgerState};
 
 /// Retention period of an unfiled upload, in milliseconds.
-const RETAINED_MS: u64 = 7 * DAY_MS;
+const RETENTION_MS: u64 = 7 * DAY_MS;
 
 /// Interval at which expired uploads are erased.
 const SWEEP_INTERVAL_MS: u64 = 60 * 60 * 1000;
@@ -38,7 +38,7 @@ impl Exchange {
                 && let Some(state) = self.vault.file(&sha256).map_err(vault_error)?
             {
                 let uploaded_ms = self.vault.uploaded_ms(&sha256);
-                let expires_ms = uploaded_ms.max(since_ms) + RETAINED_MS;
+                let expires_ms = uploaded_ms.max(since_ms) + RETENTION_MS;
                 uploads.push(Upload {
                     sha256,
                     bytes: state.bytes,
@@ -84,14 +84,14 @@ impl Exchange {
             {
                 last_sweep_ms = wall_clock_ms();
                 let this = self.clone();
-                if let Err(error) = owner::blocking(move || this.sweep()).await {
+                if let Err(error) = owner::blocking(move || this.erase_expired_uploads()).await {
                     tracing::error!(%error, "failed to erase expired uploads");
                 }
             }
         }
     }
 
-    fn sweep(&self) -> Result<(), NodeError> {
+    fn erase_expired_uploads(&self) -> Result<(), NodeError> {
         let mut after = None;
         loop {
             let page = self.uploads(after, PAGE_SIZE)?;

@@ -53,8 +53,8 @@ impl<'a> Basis<'a> {
     /// Selects the agreement that withholds the fewest fields. If `purpose` is set, considers only
     /// agreements with that purpose, and prefers one that also shares results without findings.
     pub(super) fn among(grants: &[Grant<'a>], purpose: Option<Purpose>) -> Option<Basis<'a>> {
-        let has_purpose = |it: &&Grant<'a>| {
-            purpose.is_none_or(|wanted| it.agreement.terms.purposes.contains(&wanted))
+        let has_purpose = |grant: &&Grant<'a>| {
+            purpose.is_none_or(|wanted| grant.agreement.terms.purposes.contains(&wanted))
         };
         let bases = grants.iter().filter(has_purpose).map(|grant| Basis::under(*grant));
         bases.min_by_key(|it| (purpose.is_some() && it.findings_only(), it.withheld().len()))
@@ -78,8 +78,12 @@ impl<'a> Basis<'a> {
 
     /// Returns the end of the agreement's retention period for a version.
     pub(in crate::node) fn keep_until_ms(self, version: &Version<Facts>) -> Option<u64> {
-        let agreement_end_ms =
-            self.grant?.agreement.terms.kept_ms().map(|it| version.recorded_ms + it);
+        let agreement_end_ms = self
+            .grant?
+            .agreement
+            .terms
+            .kept_ms()
+            .map(|retention_ms| version.recorded_ms + retention_ms);
         agreement_end_ms.into_iter().chain(self.ends_ms).min()
     }
 
@@ -92,7 +96,7 @@ impl<'a> Basis<'a> {
     ) -> Cow<'d, Value> {
         let mut document = Cow::Borrowed(document);
         for pattern in self.withheld().iter().filter(|it| !already_absent.contains(it)) {
-            remove(document.to_mut(), &pattern.split('/').skip(1).collect::<Vec<_>>());
+            remove_path(document.to_mut(), &pattern.split('/').skip(1).collect::<Vec<_>>());
         }
         document
     }
@@ -117,24 +121,28 @@ impl<'a> Basis<'a> {
 }
 
 /// Removes the values at a path; `*` matches every field or array entry.
-fn remove(value: &mut Value, path: &[&str]) {
+fn remove_path(value: &mut Value, path: &[&str]) {
     let Some((name, rest)) = path.split_first() else { return *value = Value::Null };
     let matches = |key: &str| *name == "*" || *name == key;
     match value {
         Value::Object(fields) if rest.is_empty() => fields.retain(|key, _| !matches(key)),
         Value::Object(fields) => {
-            fields.iter_mut().filter(|(key, _)| matches(key)).for_each(|(_, it)| remove(it, rest));
+            fields
+                .iter_mut()
+                .filter(|(key, _)| matches(key))
+                .for_each(|(_, it)| remove_path(it, rest));
         }
         Value::Array(entries) => {
             let matching =
                 entries.iter_mut().enumerate().filter(|(index, _)| matches(&index.to_string()));
-            matching.for_each(|(_, it)| remove(it, rest));
+            matching.for_each(|(_, it)| remove_path(it, rest));
         }
         _ => {}
     }
 }
 
-/// Applies the rules of [`Exchange::readable`] to the result of a read from the vault.
+/// Converts the result of a read from the vault. An entry counts as missing if it is damaged, or if
+/// its retention period has ended.
 pub(in crate::node) fn usable_entry(
     result: Result<Option<Entry>, VaultError>,
 ) -> Result<Option<Entry>, NodeError> {
@@ -150,13 +158,13 @@ pub(in crate::node) fn usable_entry(
 
 /// Counts how many records the vault holds and lacks, in batches.
 #[derive(Default)]
-struct Presence {
+struct PresenceCounter {
     uncounted: Vec<Hash>,
     held: u64,
     missing: u64,
 }
 
-impl Presence {
+impl PresenceCounter {
     fn add(&mut self, commitment: Hash, vault: &Vault) -> Result<(), NodeError> {
         self.uncounted.push(commitment);
         if self.uncounted.len() == COUNT_BATCH { self.count(vault) } else { Ok(()) }
@@ -176,22 +184,24 @@ impl Exchange {
     /// If `purpose` is `None`, any purpose is accepted.
     pub(in crate::node) fn basis<'a>(
         &self,
-        agreed: &'a AgreementView,
+        agreement_view: &'a AgreementView,
         (record_type, version): (RecordType, &Version<Facts>),
         purpose: Option<Purpose>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        self.basis_by(agreed, (record_type, version), |grants| Basis::among(grants, purpose))
+        self.basis_by(agreement_view, (record_type, version), |grants| {
+            Basis::among(grants, purpose)
+        })
     }
 
     /// Returns the basis for using a record's newest version now. `choose` selects among a
     /// partner's agreements.
     pub(super) fn basis_by<'a>(
         &self,
-        agreed: &'a AgreementView,
+        agreement_view: &'a AgreementView,
         (record_type, version): (RecordType, &Version<Facts>),
         choose: impl FnOnce(&[Grant<'a>]) -> Option<Basis<'a>>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        let terms = agreed.copy_terms(&self.member, (record_type, version).into(), None)?;
+        let terms = agreement_view.copy_terms(&self.member, (record_type, version).into(), None)?;
         Ok(match terms.state.is_usable() {
             false => None,
             true if version.member == self.member => Some(Basis::default()),
@@ -206,8 +216,9 @@ impl Exchange {
         usable_entry(self.vault.get(commitment))
     }
 
-    /// Returns the readable copy of a version, provided that both have the same owner. The check is
-    /// needed because any member can notarize the commitment of another member's record.
+    /// Returns the readable copy of a version, provided that the copy belongs to the version's
+    /// owner. The check is needed because any member can notarize the commitment of another
+    /// member's record.
     pub(in crate::node) fn copy_of(
         &self,
         version: &Version<Facts>,
@@ -218,7 +229,7 @@ impl Exchange {
     /// Counts the records of `owner` that have at least one version in the vault.
     pub(in crate::node) fn count_copies(&self, owner: &str) -> Result<u64, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
-        let mut presence = Presence::default();
+        let mut presence = PresenceCounter::default();
         for record_type in NOTARIZED {
             ledger.each(record_type, owner, |version| {
                 if version.number > 1 {
@@ -240,15 +251,18 @@ impl Exchange {
         record_type: RecordType,
         purpose: Option<Purpose>,
     ) -> Result<Coverage, NodeError> {
-        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
+        let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
         // Grouped by owner and agreement. The key `None` holds the records that no agreement
         // covers.
-        let mut groups: BTreeMap<Option<(String, Option<String>)>, Presence> = BTreeMap::new();
+        let mut groups: BTreeMap<Option<(String, Option<String>)>, PresenceCounter> =
+            BTreeMap::new();
         let mut coverage = Coverage::default();
-        agreed.ledger.each_after(record_type, None, None, |version| {
-            let basis = self.basis(&agreed, (record_type, &version), purpose)?;
-            let state = || agreed.copy_terms(&self.member, (record_type, &version).into(), None);
-            if basis.is_none() && !state()?.state.stands() {
+        agreement_view.ledger.each_after(record_type, None, None, |version| {
+            let basis = self.basis(&agreement_view, (record_type, &version), purpose)?;
+            let terms =
+                || agreement_view.copy_terms(&self.member, (record_type, &version).into(), None);
+            // Skip an unusable record whose document the owner no longer asserts.
+            if basis.is_none() && !terms()?.state.stands() {
                 return Ok(true);
             }
             if basis.is_some() && self.is_lost(record_type, &version) {
@@ -261,7 +275,7 @@ impl Exchange {
         })?;
         for (source, mut group) in groups {
             group.count(&self.vault)?;
-            let Presence { held, missing, .. } = group;
+            let PresenceCounter { held, missing, .. } = group;
             match source {
                 Some((member, agreement)) => {
                     coverage.sources.push(CoveredRecords { member, agreement, held, missing });
@@ -286,7 +300,7 @@ mod tests {
             "lines": [{"hs": "08", "value": {"amount": "1"}}, {"hs": "09"}],
         });
         for path in [&["author"][..], &["lines", "*", "value"], &["via", "*"], &["absent", "x"]] {
-            remove(&mut document, path);
+            remove_path(&mut document, path);
         }
         let lines = json!([{"hs": "08"}, {"hs": "09"}]);
         assert_eq!(document, json!({"result": "A1", "via": [null, null], "lines": lines}));

@@ -121,7 +121,7 @@ mod tests {
         let disk_bytes: u64 = tables.map(|it| it.metadata().unwrap().len()).sum();
         assert!(
             (document_bytes / 2..disk_budget(document_bytes)).contains(&disk_bytes),
-            "{disk_bytes} for {document_bytes}"
+            "the vault uses {disk_bytes} bytes for {document_bytes} bytes of documents"
         );
     }
 }

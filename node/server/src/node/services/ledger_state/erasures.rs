@@ -20,7 +20,7 @@ impl LedgerState {
     pub(in crate::node) fn check_erasure(&self, method: &str) -> Result<(), NodeError> {
         self.contract(agreements::CONTRACT)?;
         let contract = read(Registry::new(&self.state).contract(agreements::CONTRACT))?;
-        if contract.is_some_and(|it| it.policies.iter().any(|it| it.method == method)) {
+        if contract.is_some_and(|contract| contract.policies.iter().any(|it| it.method == method)) {
             return Ok(());
         }
         let message = format!(
@@ -113,7 +113,7 @@ impl LedgerState {
         }
         let record = RecordKey::of(newest).with(record_type);
         for number in (1..newest.number).rev() {
-            let version = self.version_by_number(&record, number)?.map(|it| it.0);
+            let version = self.version_by_number(&record, number)?.map(|(version, _)| version);
             if version.as_ref().is_some_and(|it| it.commitment == *commitment) {
                 return Ok(version);
             }

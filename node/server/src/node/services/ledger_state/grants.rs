@@ -41,11 +41,13 @@ impl LedgerState {
         record_type: RecordType,
         version: &Version<Facts>,
     ) -> Result<Result<Grant<'a>, Obstacle>, NodeError> {
-        let rule = |it: &Asked<'_>| granted(agreements, it, wall_clock_ms());
-        let grant = self.decide(agreements, receiver, record_type, version, rule)?;
+        let rule = |query: &Asked<'_>| granted(agreements, query, wall_clock_ms());
+        let grant = self.apply_rule(agreements, receiver, record_type, version, rule)?;
         if !grant.is_ok_and(|it| is_for_recognition(it.agreement)) {
             return Ok(grant);
         }
+        // The selected agreement may need the operator's consent. Select again, among the
+        // agreements that remain after the consent rule.
         let grants = self.grants(agreements, receiver, record_type, version)?.into_iter();
         Ok(grants.min_by_key(|it| it.share.withheld.len()).ok_or(Obstacle::OutOfScope))
     }
@@ -58,8 +60,8 @@ impl LedgerState {
         record_type: RecordType,
         version: &Version<Facts>,
     ) -> Result<Vec<Grant<'a>>, NodeError> {
-        let rule = |it: &Asked<'_>| covering(agreements, it, wall_clock_ms());
-        let mut grants = self.decide(agreements, receiver, record_type, version, rule)?;
+        let rule = |query: &Asked<'_>| covering(agreements, query, wall_clock_ms());
+        let mut grants = self.apply_rule(agreements, receiver, record_type, version, rule)?;
         if self.lacks_consent_since(agreements, receiver, version)?.is_some() {
             grants.retain(|it| !is_for_recognition(it.agreement));
         }
@@ -79,8 +81,14 @@ impl LedgerState {
         if agreements.iter().all(|it| it.terms.keep_days.is_none()) {
             return Ok(None);
         }
-        let rule = |it: &Asked<'_>| retention_end(agreements, it, wall_clock_ms());
-        self.decide(agreements, receiver, record_type, &self.filing_of(record_type, version)?, rule)
+        let rule = |query: &Asked<'_>| retention_end(agreements, query, wall_clock_ms());
+        self.apply_rule(
+            agreements,
+            receiver,
+            record_type,
+            &self.filing_of(record_type, version)?,
+            rule,
+        )
     }
 
     /// If sharing an operator's details with `receiver` needs a consent that is missing, returns
@@ -96,8 +104,8 @@ impl LedgerState {
         if !matches!(version.facts, Facts::Details(_)) || version.member == receiver {
             return Ok(None);
         }
-        let both_signed_ms = |it: &Agreement| {
-            let [one, other] = pair.map(|member| it.party(member)?.signed_ms);
+        let both_signed_ms = |agreement: &Agreement| {
+            let [one, other] = pair.map(|member| agreement.party(member)?.signed_ms);
             Some(one?.max(other?))
         };
         let signing_times =
@@ -108,9 +116,9 @@ impl LedgerState {
             return Ok(None);
         };
         let needed_since_ms = needed_since_ms.max(both_signed_ms);
-        Ok(match self.current(version)?.authorization {
-            Some(it) if it.terms.consent => None,
-            Some(it) => Some(needed_since_ms.max(it.terms_ms.min(now_ms))),
+        Ok(match self.current_authorization(version)?.authorization {
+            Some(authorization) if authorization.terms.consent => None,
+            Some(authorization) => Some(needed_since_ms.max(authorization.terms_ms.min(now_ms))),
             None => Some(needed_since_ms),
         })
     }
@@ -125,19 +133,25 @@ impl LedgerState {
         let now_ms = wall_clock_ms();
         let departures = self.arrangements()?.iter().flat_map(|it| &it.departures);
         // Arrangements also begin and end at midnight.
-        let midnight = Date::of_ms(now_ms).end_ms();
-        let changes_at_midnight = |it: &Mra| {
-            let starts = it.terms.activations.iter().map(|it| it.from).chain([it.terms.valid_from]);
+        let midnight_ms = Date::of_ms(now_ms).end_ms();
+        let changes_at_midnight = |arrangement: &Mra| {
+            let starts = arrangement
+                .terms
+                .activations
+                .iter()
+                .map(|it| it.from)
+                .chain([arrangement.terms.valid_from]);
             let mut boundaries =
-                starts.map(Date::start_ms).chain(it.terms.valid_until.map(Date::end_ms));
-            boundaries.any(|it| it == midnight)
+                starts.map(Date::start_ms).chain(arrangement.terms.valid_until.map(Date::end_ms));
+            boundaries.any(|it| it == midnight_ms)
         };
-        let boundary = self.arrangements()?.iter().any(changes_at_midnight).then_some(midnight);
+        let boundary = self.arrangements()?.iter().any(changes_at_midnight).then_some(midnight_ms);
         let ends = departures.map(|it| it.effective_ms).filter(|it| *it > now_ms).chain(boundary);
-        Ok(ends.chain(self.current(version)?.next_ms).min())
+        Ok(ends.chain(self.current_authorization(version)?.next_ms).min())
     }
 
-    fn decide<T>(
+    /// Builds the query that describes sharing `version` with `receiver`, and passes it to `rule`.
+    fn apply_rule<T>(
         &self,
         agreements: &[Agreement],
         receiver: &str,
@@ -146,7 +160,7 @@ impl LedgerState {
         rule: impl FnOnce(&Asked<'_>) -> T,
     ) -> Result<T, NodeError> {
         let authorization = match agreements.iter().any(is_limited_by_authorization) {
-            true => self.current(version)?.authorization,
+            true => self.current_authorization(version)?.authorization,
             false => None,
         };
         let mut facts = version.facts.scope(version.recorded_ms);
@@ -158,7 +172,10 @@ impl LedgerState {
         Ok(rule(&query))
     }
 
-    fn current(&self, version: &Version<Facts>) -> Result<CurrentAuthorization, NodeError> {
+    fn current_authorization(
+        &self,
+        version: &Version<Facts>,
+    ) -> Result<CurrentAuthorization, NodeError> {
         let Facts::Details(details) = &version.facts else {
             return Ok(CurrentAuthorization::default());
         };
@@ -205,12 +222,12 @@ impl LedgerState {
 /// purposes too.
 pub(in crate::node) fn is_for_recognition(Agreement { terms, .. }: &Agreement) -> bool {
     terms.purposes.contains(&Purpose::Recognition)
-        && terms.shares.iter().any(|it| it.record_type == RecordType::Aeo)
+        && terms.shares.iter().any(|share| share.record_type == RecordType::Aeo)
 }
 
 /// Whether an agreement shares operators' details only for some AEO types or roles.
 pub(in crate::node) fn is_limited_by_authorization(Agreement { terms, .. }: &Agreement) -> bool {
-    terms.shares.iter().any(|it| !it.aeo_types.is_empty() || !it.aeo_roles.is_empty())
+    terms.shares.iter().any(|share| !share.aeo_types.is_empty() || !share.aeo_roles.is_empty())
 }
 
 /// Returns the time since which sharing between two members has needed consent, or `None` if
@@ -218,12 +235,13 @@ pub(in crate::node) fn is_limited_by_authorization(Agreement { terms, .. }: &Agr
 /// effect while another of their arrangements requires consent and has not ended.
 fn needs_consent_since(arrangements: &[Mra], mut pair: [&str; 2], now_ms: u64) -> Option<u64> {
     pair.sort_unstable();
-    let mut required_ms = None::<u64>;
+    let mut required_since_ms = None::<u64>;
     let mut is_waived = false;
     let mut waived_until_ms = 0;
     for mra in arrangements {
         let [one, other] = pair.map(|member| mra.acceptances.iter().find(|it| it.member == member));
-        let Some(accepted_ms) = one.zip(other).map(|it| it.0.accepted_ms.max(it.1.accepted_ms))
+        let Some(accepted_ms) =
+            one.zip(other).map(|(one, other)| one.accepted_ms.max(other.accepted_ms))
         else {
             continue;
         };
@@ -235,14 +253,15 @@ fn needs_consent_since(arrangements: &[Mra], mut pair: [&str; 2], now_ms: u64) -
             departures.map(|it| it.effective_ms).chain(mra.terms.valid_until.map(Date::end_ms));
         match (ends.min().filter(|it| *it <= now_ms), mra.terms.needs_consent) {
             (None, true) => {
-                required_ms = Some(required_ms.map_or(accepted_ms, |it| it.min(accepted_ms)))
+                required_since_ms =
+                    Some(required_since_ms.map_or(accepted_ms, |it| it.min(accepted_ms)))
             }
             (None, false) => is_waived |= first_day.start_ms() <= now_ms,
             (Some(ended_ms), false) => waived_until_ms = waived_until_ms.max(ended_ms),
             (Some(_), true) => {}
         }
     }
-    if is_waived { required_ms } else { Some(waived_until_ms) }
+    if is_waived { required_since_ms } else { Some(waived_until_ms) }
 }
 
 #[cfg(test)]
@@ -252,7 +271,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_arrangement_in_force_that_needs_no_consent_waives_it() {
+    fn a_waiver_of_consent_applies_only_while_its_arrangement_is_in_force() {
         let arrangement = |needs_consent, parties: &[&str]| Mra {
             id: "south".into(),
             terms: MraTerms {
@@ -277,7 +296,11 @@ mod tests {
         };
         let both = [arrangement(false, &["br", "uy"]), arrangement(true, &["br", "uy"])];
         assert_eq!(since(&[], 15), Some(0));
-        assert_eq!(since(&[arrangement(false, &["uy"])], 15), Some(0), "not accepted");
+        assert_eq!(
+            since(&[arrangement(false, &["uy"])], 15),
+            Some(0),
+            "one party has not accepted the arrangement"
+        );
         assert_eq!(
             [9, 10, 20, 21].map(|day| since(&both[..1], day)),
             [Some(0), None, None, Some(Date(20).end_ms())]

@@ -23,7 +23,7 @@ pub(in crate::node) struct SignedAgreements {
     all: Vec<Agreement>,
     /// Whether each agreement shares photos.
     shares_photos: Vec<bool>,
-    for_photos: OnceLock<Vec<Agreement>>,
+    with_unshared_photos_withheld: OnceLock<Vec<Agreement>>,
     with_photos: OnceLock<Vec<Agreement>>,
 }
 
@@ -56,7 +56,7 @@ impl SignedAgreements {
 
     /// Returns the agreements, each with the fields that it withholds from `version`.
     pub(in crate::node) fn of(&self, version: &Version<Facts>) -> &[Agreement] {
-        if can_have_photos(version) { self.for_photos() } else { &self.all }
+        if can_have_photos(version) { self.with_unshared_photos_withheld() } else { &self.all }
     }
 
     /// Returns a copy of the agreements in which none withholds photos. Use it for a result if any
@@ -72,8 +72,8 @@ impl SignedAgreements {
     }
 
     /// Returns the agreements as they apply to a control result that can have photos.
-    fn for_photos(&self) -> &[Agreement] {
-        self.for_photos.get_or_init(|| {
+    fn with_unshared_photos_withheld(&self) -> &[Agreement] {
+        self.with_unshared_photos_withheld.get_or_init(|| {
             let mut agreements = self.all.clone();
             let without_photos =
                 agreements.iter_mut().zip(&self.shares_photos).filter(|(_, shares)| !**shares);

@@ -51,15 +51,15 @@ impl Projection for Scans {
 
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a AgreementView,
+        agreement_view: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        let basis = exchange.basis(agreed, (Self::TYPE, version), None)?;
+        let basis = exchange.basis(agreement_view, (Self::TYPE, version), None)?;
         if version.endorsed_by.is_empty() {
             return Ok(basis);
         }
         // A partner's endorsement is a later version of the same document, so use the filing time.
-        let filed_ms = agreed.ledger.filing_of(Self::TYPE, version)?.recorded_ms;
+        let filed_ms = agreement_view.ledger.filing_of(Self::TYPE, version)?.recorded_ms;
         Ok(basis.map(|it| it.filed_at(filed_ms)))
     }
 
@@ -96,13 +96,13 @@ impl Library {
         let scans = Live::new(exchange.clone());
         let renders = Arc::new(Semaphore::new(MAX_RENDERS));
         let library = Arc::new(Library { exchange, scans, renders });
-        owner::spawn_task("library", library.clone().follow());
+        owner::spawn_task("library", library.clone().update_catalogue());
         owner::spawn_task("labels", tables::follow(library.exchange.clone()));
         owner::spawn_task("thumbnails", library.clone().prepare());
         library
     }
 
-    async fn follow(self: Arc<Self>) {
+    async fn update_catalogue(self: Arc<Self>) {
         loop {
             sleep(UPDATE_INTERVAL).await;
             if self.scans.is_in_use().await
@@ -133,17 +133,24 @@ impl LibraryPort for Library {
         })
     }
 
-    fn report(&self, tables: Arc<LabelTables>, few: u64) -> PortFuture<'_, LibraryReport> {
+    fn report(
+        &self,
+        tables: Arc<LabelTables>,
+        gap_threshold: u64,
+    ) -> PortFuture<'_, LibraryReport> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let (scans, is_current) = self.scans.latest().await?;
             let exchange = self.exchange.clone();
             owner::blocking(move || {
-                let report = scans.catalogue.report(&tables, &exchange.member, few);
+                let report = scans.catalogue.report(&tables, &exchange.member, gap_threshold);
                 // Count unshared images only if the catalogue is complete. Otherwise shared scans
                 // would look unshared.
-                let unshared =
-                    if is_current { unshared(&exchange, &scans.catalogue)? } else { Vec::new() };
+                let unshared = if is_current {
+                    count_unshared_images(&exchange, &scans.catalogue)?
+                } else {
+                    Vec::new()
+                };
                 Ok(LibraryReport { indexing: !is_current, unshared, ..report })
             })
             .await
@@ -156,7 +163,10 @@ impl LibraryPort for Library {
 }
 
 /// Counts the partners' images that are on the ledger and not in the catalogue.
-fn unshared(exchange: &Exchange, catalogue: &Catalogue) -> Result<Vec<UnsharedImages>, NodeError> {
+fn count_unshared_images(
+    exchange: &Exchange,
+    catalogue: &Catalogue,
+) -> Result<Vec<UnsharedImages>, NodeError> {
     let mut counts: BTreeMap<(String, &'static str), u64> = BTreeMap::new();
     LedgerState::newest(&exchange.ledger)?.each_after(Scans::TYPE, None, None, |version| {
         if let Facts::Reference(facts) = &version.facts

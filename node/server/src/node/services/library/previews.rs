@@ -36,24 +36,29 @@ const GALLERY_SIZE: PreviewSize = PreviewSize { width: 320, deep: false };
 const PRERENDERED_SCANS: usize = 100;
 
 /// Interval at which the node looks for thumbnails to render in advance.
-const PREPARE_EVERY: Duration = Duration::from_secs(5);
+const PRERENDER_INTERVAL: Duration = Duration::from_secs(5);
 
-type Key = (RecordRef, Hash, PreviewSize);
+#[derive(PartialEq)]
+struct ThumbnailKey {
+    record: RecordRef,
+    file: Hash,
+    size: PreviewSize,
+}
 
 /// A cache of small previews, the most recently rendered first. They are never written to disk. An
 /// empty preview marks a failed background render, so that the background task does not retry it.
 #[derive(Default)]
-pub(super) struct Thumbnails(Mutex<VecDeque<(Key, Vec<u8>)>>);
+pub(super) struct Thumbnails(Mutex<VecDeque<(ThumbnailKey, Vec<u8>)>>);
 
 impl Thumbnails {
-    fn get(&self, key: &Key) -> Option<Vec<u8>> {
-        self.0.lock().iter().find(|it| it.0 == *key).map(|it| it.1.clone())
+    fn get(&self, key: &ThumbnailKey) -> Option<Vec<u8>> {
+        self.0.lock().iter().find(|(cached_key, _)| cached_key == key).map(|(_, png)| png.clone())
     }
 
-    fn insert(&self, key: Key, png: Vec<u8>) {
+    fn insert(&self, key: ThumbnailKey, png: Vec<u8>) {
         let mut cached = self.0.lock();
         let mut bytes = 0;
-        cached.retain(|it| it.0 != key);
+        cached.retain(|(cached_key, _)| *cached_key != key);
         cached.push_front((key, png));
         cached.truncate(MAX_THUMBNAILS);
         cached.retain(|(_, png)| {
@@ -64,7 +69,7 @@ impl Thumbnails {
 
     /// Drops the thumbnails of a record.
     pub(super) fn forget(&self, member: &str, id: RecordId) {
-        self.0.lock().retain(|((record, ..), _)| record.id != id || record.owner != member);
+        self.0.lock().retain(|(key, _)| key.record.id != id || key.record.owner != member);
     }
 }
 
@@ -81,21 +86,21 @@ impl Library {
         if size.width > MAX_THUMBNAIL_WIDTH {
             return self.render(&record, file, size).await;
         }
-        let key = (record, file, size);
+        let key = ThumbnailKey { record, file, size };
         // Read the first chunk as an access check: it has the same access rules as the preview.
-        self.exchange.chunk(key.0.clone(), file, 0).await?;
+        self.exchange.chunk(key.record.clone(), file, 0).await?;
         let cached = self.scans.latest().await?.0.thumbnails.get(&key);
         if let Some(png) = cached.filter(|it| !it.is_empty()) {
             return Ok(png);
         }
-        let png = self.render(&key.0, file, size).await?;
-        self.cache(key, png.clone()).await?;
+        let png = self.render(&key.record, file, size).await?;
+        self.cache_thumbnail(key, png.clone()).await?;
         Ok(png)
     }
 
-    async fn cache(&self, key: Key, png: Vec<u8>) -> Result<(), NodeError> {
+    async fn cache_thumbnail(&self, key: ThumbnailKey, png: Vec<u8>) -> Result<(), NodeError> {
         let (scans, _) = self.scans.latest().await?;
-        if scans.catalogue.has(&key.0.owner, key.0.id) {
+        if scans.catalogue.has(&key.record.owner, key.record.id) {
             scans.thumbnails.insert(key, png);
         }
         Ok(())
@@ -105,9 +110,9 @@ impl Library {
     /// use.
     pub(super) async fn prepare(self: Arc<Self>) {
         loop {
-            sleep(PREPARE_EVERY).await;
+            sleep(PRERENDER_INTERVAL).await;
             if self.scans.is_in_use().await
-                && let Err(error) = self.prepare_newest().await
+                && let Err(error) = self.prerender_newest().await
             {
                 tracing::debug!(%error, "failed to render thumbnails in advance");
             }
@@ -116,7 +121,7 @@ impl Library {
 
     /// Renders the missing thumbnails of the newest scans. Uses only files that the node already
     /// has, because a partner would interpret a request as a user's interest in the scan.
-    async fn prepare_newest(&self) -> Result<(), NodeError> {
+    async fn prerender_newest(&self) -> Result<(), NodeError> {
         let (scans, _) = self.scans.latest().await?;
         let exchange = self.exchange.clone();
         let missing = owner::blocking(move || {
@@ -129,25 +134,27 @@ impl Library {
                         .sha256
                         .parse()
                         .ok()?;
-                    Some((
-                        RecordRef {
+                    Some(ThumbnailKey {
+                        record: RecordRef {
                             owner: scan.member.clone(),
                             record_type: ReferenceData,
                             id: scan.id,
                         },
                         file,
-                        GALLERY_SIZE,
-                    ))
+                        size: GALLERY_SIZE,
+                    })
                 });
             let is_stored = |file: &Hash| {
-                exchange.vault.file(file).is_ok_and(|it| it.is_some_and(|it| it.complete))
+                exchange.vault.file(file).is_ok_and(|state| state.is_some_and(|it| it.complete))
             };
-            Vec::from_iter(keys.filter(|it| scans.thumbnails.get(it).is_none() && is_stored(&it.1)))
+            Vec::from_iter(
+                keys.filter(|key| scans.thumbnails.get(key).is_none() && is_stored(&key.file)),
+            )
         });
         for key in missing.await {
             // Ignore a failure here. A reader who requests the preview gets the error.
-            let png = self.render(&key.0, key.1, GALLERY_SIZE).await.unwrap_or_default();
-            self.cache(key, png).await?;
+            let png = self.render(&key.record, key.file, GALLERY_SIZE).await.unwrap_or_default();
+            self.cache_thumbnail(key, png).await?;
         }
         Ok(())
     }
@@ -158,7 +165,7 @@ impl Library {
         file: Hash,
         size: PreviewSize,
     ) -> Result<Vec<u8>, NodeError> {
-        let chunk_count = self.fetch(record, file).await?;
+        let chunk_count = self.fetch_file(record, file).await?;
         let Ok(Ok(_permit)) = timeout(RENDER_WAIT, self.renders.clone().acquire_owned()).await
         else {
             return Err(
@@ -189,7 +196,7 @@ impl Library {
 
     /// Fetches the rest of the file into the vault before a render starts, so that a slow partner
     /// does not hold up other renders. Returns the number of chunks.
-    async fn fetch(&self, record: &RecordRef, file: Hash) -> Result<u32, NodeError> {
+    async fn fetch_file(&self, record: &RecordRef, file: Hash) -> Result<u32, NodeError> {
         self.exchange.chunk(record.clone(), file, 0).await?;
         let exchange = self.exchange.clone();
         let state =

@@ -31,7 +31,8 @@ use crate::node::{
 };
 
 impl Inner {
-    /// Drafts a withdrawal, or stores it as a proposal if the record type needs approval.
+    /// Drafts a withdrawal, or stores it as a proposal if the record type needs approval. `follows`
+    /// is the version that the client expects to be the newest.
     pub(super) fn withdraw(
         &self,
         officer: OnBehalf,
@@ -41,7 +42,7 @@ impl Inner {
     ) -> Result<Draft, NodeError> {
         let &RecordRef { record_type, id, .. } = record;
         let ledger = self.ledger()?;
-        let current = ledger.record(record)?.ok_or_else(|| unknown_record(id))?.0;
+        let (current, _) = ledger.record(record)?.ok_or_else(|| unknown_record(id))?;
         // A record that was withdrawn for another reason can still be withdrawn for `Rights`, which
         // erases it.
         let rights = Some(WithdrawalReason::Rights);
@@ -70,8 +71,8 @@ impl Inner {
     }
 
     /// Builds the contract call for a withdrawal. `follows` is the version that the client expects
-    /// to be the newest. If the installed contract is too old to check it, the call omits it: a
-    /// member must be able to erase a record without a contract upgrade.
+    /// to be the newest. The call omits `follows` if the installed contract is too old to check it,
+    /// because a member must be able to erase a record without a contract upgrade.
     fn withdrawal_call(
         &self,
         record_type: RecordType,
@@ -124,11 +125,11 @@ impl Inner {
         id: &RecordId,
     ) -> Result<(), NodeError> {
         let stored_proposal = self.proposal(record_type, id)?;
-        let is_in_flight = |it: &Proposal| {
-            it.approved_ms.is_some_and(|at_ms| wall_clock_ms() < at_ms + IN_FLIGHT_MS)
+        let is_in_flight = |proposal: &Proposal| {
+            proposal.approved_ms.is_some_and(|at_ms| wall_clock_ms() < at_ms + IN_FLIGHT_MS)
         };
         let Some(stored_proposal) = stored_proposal.filter(is_in_flight) else { return Ok(()) };
-        if self.is_done(ledger, &stored_proposal)? {
+        if self.is_applied_or_obsolete(ledger, &stored_proposal)? {
             return Ok(());
         }
         let message = "the proposal is already approved, and its transaction may be pending";
@@ -144,16 +145,18 @@ impl Inner {
         id: &RecordId,
         officer: Option<OnBehalf>,
     ) -> Result<(), NodeError> {
-        let is_erasure = |it: &Proposal| {
-            it.erases_before.is_some() || it.withdrawal == Some(WithdrawalReason::Rights)
+        let is_erasure = |proposal: &Proposal| {
+            proposal.erases_before.is_some()
+                || proposal.withdrawal == Some(WithdrawalReason::Rights)
         };
-        let is_protected = |it: &Proposal| {
-            is_erasure(it) || officer.is_some_and(|caller| it.by.pseudonym != caller.pseudonym)
+        let is_protected = |proposal: &Proposal| {
+            is_erasure(proposal)
+                || officer.is_some_and(|caller| proposal.by.pseudonym != caller.pseudonym)
         };
         match self.proposal(record_type, id)?.filter(is_protected) {
-            Some(it) if !self.is_done(ledger, &it)? => {
+            Some(proposal) if !self.is_applied_or_obsolete(ledger, &proposal)? => {
                 let description =
-                    if is_erasure(&it) { "an erasure" } else { "another person's change" };
+                    if is_erasure(&proposal) { "an erasure" } else { "another person's change" };
                 let hint = "Ask a supervisor to approve or decline that change, then save again.";
                 Err(NodeError {
                     hint: Some(hint.into()),
@@ -173,7 +176,7 @@ impl Inner {
         let mut replaced_drafts = Vec::new();
         for Proposal { record, .. } in proposals {
             // Keep an approved document: it is notarized, or its transaction may be pending.
-            let is_draft = |it: &Proposal| it.files() && it.approved_ms.is_none();
+            let is_draft = |proposal: &Proposal| proposal.files() && proposal.approved_ms.is_none();
             replaced_drafts.extend(
                 self.proposal(record.record_type, &record.id)?
                     .filter(is_draft)
@@ -215,14 +218,16 @@ impl Inner {
         for proposal in proposals {
             let Proposal { record, withdrawal, by, proposed_ms, erases_before, .. } = proposal;
             let record_ref = self.own_record_ref(record_type, record.id);
-            let last = erases_before
+            // For an erasure of replaced versions, show the last version that would be erased.
+            let last_replaced = erases_before
                 .map(|it| ledger.version_by_number(&record_ref, it - 1))
                 .transpose()?
                 .flatten();
-            let shown_commitment = last.map_or(record.commitment, |it| it.0.commitment);
+            let shown_commitment =
+                last_replaced.map_or(record.commitment, |(version, _)| version.commitment);
             let document = self.exchange.readable(&shown_commitment)?.map(|entry| entry.text);
             let is_lost = proposal.files() && document.is_none();
-            if is_lost || self.is_done(&ledger, &proposal)? {
+            if is_lost || self.is_applied_or_obsolete(&ledger, &proposal)? {
                 let result = vault.forget_proposal(record_type, &record.id);
                 result.map_err(|error| internal(&error.into()))?;
                 continue;
@@ -242,7 +247,7 @@ impl Inner {
     }
 
     /// Whether the ledger already has the proposed change, or the proposal is obsolete.
-    fn is_done(
+    fn is_applied_or_obsolete(
         &self,
         ledger: &LedgerState,
         &Proposal { record, withdrawal, erases_before, .. }: &Proposal,
@@ -271,9 +276,9 @@ impl Inner {
         proposed: &ProposalRef,
     ) -> Result<(OnBehalf, Draft), FilingError> {
         let _guard = self.proposal_lock.lock();
-        let proposal = self.proposed(record_type, proposed)?;
-        let Proposal { record, withdrawal, by, .. } = proposal.clone();
-        if by.pseudonym == approver.pseudonym {
+        let proposal = self.matching_proposal(record_type, proposed)?;
+        let Proposal { record, withdrawal, by: author, .. } = proposal.clone();
+        if author.pseudonym == approver.pseudonym {
             let message = "the person who made a proposal cannot approve it; another person of the member must approve";
             return Err(NodeError::new("same-person", message).into());
         }
@@ -301,7 +306,7 @@ impl Inner {
         let approved = Proposal { approved_ms: Some(wall_clock_ms()), ..proposal };
         self.exchange.vault.propose(&[approved]).map_err(|error| internal(&error.into()))?;
         let version = number.unwrap_or(0) + u32::from(proposal.erases_before.is_none());
-        Ok((by, Draft { id: record.id, version, step: Step::Call(call) }))
+        Ok((author, Draft { id: record.id, version, step: Step::Call(call) }))
     }
 
     /// Removes a proposal, and erases the record's documents that never reached the ledger.
@@ -311,7 +316,7 @@ impl Inner {
         proposed: &ProposalRef,
     ) -> Result<(), NodeError> {
         let _guard = self.proposal_lock.lock();
-        let id = self.proposed(record_type, proposed)?.record.id;
+        let id = self.matching_proposal(record_type, proposed)?.record.id;
         self.check_undecided(&self.ledger()?, record_type, &id)?;
         self.destroy_drafts(&self.own_record_ref(record_type, id))?;
         let result = self.exchange.vault.forget_proposal(record_type, &id);
@@ -320,7 +325,7 @@ impl Inner {
 
     /// Returns the proposal with this id and commitment. Fails if it was replaced, or already
     /// approved or declined.
-    fn proposed(
+    fn matching_proposal(
         &self,
         record_type: RecordType,
         &ProposalRef { id, commitment }: &ProposalRef,

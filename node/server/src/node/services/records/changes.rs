@@ -24,7 +24,9 @@ use crate::node::{
 
 /// The change journal of all records whose document is or was visible at this node.
 #[derive(Default)]
-pub(super) struct Changes(Mutex<Journal<RecordRef>>);
+pub(super) struct Changes {
+    journal: Mutex<Journal<RecordRef>>,
+}
 
 /// The visible state of a record's newest version.
 struct VisibleState {
@@ -37,7 +39,7 @@ struct VisibleState {
 }
 
 /// Returns a digest of the fields that a reader gets.
-fn digest(version: &Version<Facts>, access: &Access) -> Hash {
+fn visible_fields_digest(version: &Version<Facts>, access: &Access) -> Hash {
     let mut withheld = Vec::from_iter(&access.entry.withheld);
     withheld.sort_unstable();
     sha256(&[version.commitment.as_bytes(), format!("{withheld:?}").as_bytes()])
@@ -47,28 +49,28 @@ impl Exchange {
     /// Returns the readable part of a record's newest version.
     fn read_newest(
         &self,
-        agreed: &AgreementView,
-        newest: (RecordType, &Version<Facts>),
+        agreement_view: &AgreementView,
+        newest @ (_, version): (RecordType, &Version<Facts>),
         purpose: Option<Purpose>,
     ) -> Result<Option<Access>, NodeError> {
-        let Some(entry) = self.copy_of(newest.1)? else { return Ok(None) };
-        self.access(agreed, newest.into(), entry, purpose)
+        let Some(entry) = self.copy_of(version)? else { return Ok(None) };
+        self.access(agreement_view, newest.into(), entry, purpose)
     }
 
-    fn visible(
+    fn visible_state(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         newest @ (record_type, version): (RecordType, &Version<Facts>),
     ) -> Result<Option<VisibleState>, NodeError> {
-        let Some(access) = self.read_newest(agreed, newest, None)? else { return Ok(None) };
-        let terms = agreed.copy_terms(&self.member, newest.into(), Some(&access.entry))?;
+        let Some(access) = self.read_newest(agreement_view, newest, None)? else { return Ok(None) };
+        let terms = agreement_view.copy_terms(&self.member, newest.into(), Some(&access.entry))?;
         let agreements = Vec::from_iter(terms.grants.iter().map(|it| &it.agreement.id));
         let mut end_times = Vec::from_iter(terms.ends_ms);
         for retention_ms in terms.grants.iter().filter_map(|it| it.agreement.terms.kept_ms()) {
-            let filed_ms = agreed.ledger.filing_of(record_type, version)?.recorded_ms;
+            let filed_ms = agreement_view.ledger.filing_of(record_type, version)?.recorded_ms;
             end_times.extend([filed_ms + retention_ms, version.recorded_ms + retention_ms]);
         }
-        let fields_digest = digest(version, &access).0;
+        let fields_digest = visible_fields_digest(version, &access).0;
         let content = fingerprint(&(
             version.number,
             fields_digest,
@@ -90,12 +92,12 @@ impl Tracker for Changes {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         (record_type, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
         for (index, version) in versions.iter().enumerate() {
-            let visible = exchange.visible(agreed, (record_type, version))?;
+            let visible = exchange.visible_state(agreement_view, (record_type, version))?;
             let recheck = match &visible {
                 Some(visible) => visible.ends_ms.map(Recheck::At),
                 None => (version.member == exchange.member && version.withdrawn.is_none())
@@ -103,7 +105,7 @@ impl Tracker for Changes {
             };
             schedule.extend(recheck.map(|it| (index, it)));
             let record = RecordKey::of(version).with(record_type);
-            self.0.lock().set(record, visible.map(|it| it.content));
+            self.journal.lock().set(record, visible.map(|it| it.content));
         }
         Ok(schedule)
     }
@@ -126,7 +128,7 @@ impl Inner {
     ) -> Result<RecordChanges, NodeError> {
         let mut page = RecordChanges { until: query.after, is_current, changes: Vec::new() };
         let mut records = Vec::new();
-        for (number, record) in changes.0.lock().after(query.after) {
+        for (number, record) in changes.journal.lock().after(query.after) {
             if query.types.contains(&record.record_type) {
                 if records.len() == query.limit {
                     page.is_current = false;
@@ -137,20 +139,24 @@ impl Inner {
             page.until = number;
         }
         let exchange = &self.exchange;
-        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         for record in records {
-            let Some(recorded) = agreed.ledger.record(&record)? else { continue };
-            let visible = exchange.visible(&agreed, (record.record_type, &recorded.0))?;
+            let Some(recorded) = agreement_view.ledger.record(&record)? else { continue };
+            let (version, _) = &recorded;
+            let visible = exchange.visible_state(&agreement_view, (record.record_type, version))?;
             // Write this state to the journal, because the tracker may not have seen it. If the
             // record later reverts to its earlier state, that then counts as a change.
-            changes.0.lock().set(record.clone(), visible.as_ref().map(|it| it.content));
+            changes.journal.lock().set(record.clone(), visible.as_ref().map(|it| it.content));
             let shown = match visible {
-                Some(it) => {
-                    Ok(self.shown(&agreed, (record.record_type, recorded), it, query.purpose)?)
-                }
+                Some(state) => Ok(self.feed_record(
+                    &agreement_view,
+                    (record.record_type, recorded),
+                    state,
+                    query.purpose,
+                )?),
                 None => {
-                    let newest = (record.record_type, &recorded.0).into();
-                    Err(match agreed.copy_terms(&exchange.member, newest, None)?.state {
+                    let newest = (record.record_type, version).into();
+                    Err(match agreement_view.copy_terms(&exchange.member, newest, None)?.state {
                         state @ (CopyState::Erased | CopyState::Expired) => state.name(),
                         _ => "not-held",
                     })
@@ -161,22 +167,27 @@ impl Inner {
         Ok(page)
     }
 
-    fn shown(
+    fn feed_record(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         (record_type, recorded): (RecordType, RecordedVersion),
         VisibleState { access, .. }: VisibleState,
         purpose: Option<Purpose>,
     ) -> Result<ShownRecord, NodeError> {
-        let newest = (record_type, &recorded.0.clone());
+        let version = &recorded.0.clone();
+        let newest = (record_type, version);
         let access_for_purpose =
-            purpose.map(|_| self.exchange.read_newest(agreed, newest, purpose));
+            purpose.map(|_| self.exchange.read_newest(agreement_view, newest, purpose));
         let usable = access_for_purpose.transpose()?.flatten();
-        let usable =
-            usable.map(|it| (digest(newest.1, &it), it.sharing.and_then(|it| it.keep_until_ms)));
-        let digest = digest(newest.1, &access);
+        let usable = usable.map(|access| {
+            (
+                visible_fields_digest(version, &access),
+                access.sharing.and_then(|it| it.keep_until_ms),
+            )
+        });
+        let digest = visible_fields_digest(version, &access);
         Ok(ShownRecord {
-            kept: self.record_view(agreed, newest, recorded, Some(access))?,
+            kept: self.record_view(agreement_view, newest, recorded, Some(access))?,
             digest,
             usable,
         })
@@ -188,10 +199,10 @@ impl Inner {
         record: &RecordRef,
         purpose: Purpose,
     ) -> Result<Option<StoredRecord>, NodeError> {
-        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
-        let Some(recorded) = agreed.ledger.record(record)? else { return Ok(None) };
+        let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let Some(recorded) = agreement_view.ledger.record(record)? else { return Ok(None) };
         let newest = (record.record_type, &recorded.0.clone());
-        let access = self.exchange.read_newest(&agreed, newest, Some(purpose))?;
-        access.map(|it| self.record_view(&agreed, newest, recorded, Some(it))).transpose()
+        let access = self.exchange.read_newest(&agreement_view, newest, Some(purpose))?;
+        access.map(|it| self.record_view(&agreement_view, newest, recorded, Some(it))).transpose()
     }
 }

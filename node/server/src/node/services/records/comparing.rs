@@ -16,8 +16,8 @@ use crate::node::{
 };
 
 /// Maximum number of earlier versions with which a document is compared. To correct a record with
-/// more versions, the client must set `follows`.
-const MAX_COMPARED: u32 = 1000;
+/// more versions, the client must set `follows`: the version that it expects to be the newest.
+const MAX_COMPARED_VERSIONS: u32 = 1000;
 
 /// Time that a version may take to arrive from another node of the same member, in milliseconds.
 const ARRIVES_WITHIN_MS: u64 = 5 * 60 * 1000;
@@ -59,8 +59,9 @@ impl Inner {
         ledger_and_keys: (&LedgerState, &IdKeys),
         record: &Record,
     ) -> Result<(RecordRef, Option<Version<Facts>>), NodeError> {
-        let reference =
-            record.reference().expect("schemas of notarized records demand a reference");
+        let reference = record
+            .reference()
+            .expect("the schema of every notarized record type requires a reference");
         match self.exchange.locate(ledger_and_keys, record.schema().record_type, reference)? {
             ReferenceMatch { record, version, duplicate: None } => Ok((record, version)),
             ReferenceMatch { record, duplicate: Some(other), .. } => {
@@ -138,7 +139,8 @@ impl Inner {
             || (version.recorded_ms >= since_ms && !self.exchange.is_lost(record_type, version))
     }
 
-    /// Looks for the newest replaced version that matches. A version that this node lacks counts as
+    /// Looks for the newest replaced version whose document satisfies `matches`. Returns the
+    /// verdict, and that version's number if one is found. A version that this node lacks counts as
     /// a possible match.
     fn search_history(
         &self,
@@ -147,7 +149,7 @@ impl Inner {
         current: &Version<Facts>,
         matches: impl Fn(&Value) -> bool,
     ) -> Result<(RecordVerdict, Option<u32>), NodeError> {
-        let first = current.number.saturating_sub(MAX_COMPARED).max(1);
+        let first = current.number.saturating_sub(MAX_COMPARED_VERSIONS).max(1);
         let mut has_gaps = first > 1;
         for number in (first..current.number).rev() {
             let stored = match ledger.version_by_number(record, number)? {

@@ -38,10 +38,10 @@ impl Inner {
         follows: Option<u32>,
     ) -> Result<Draft, NodeError> {
         let RecordRef { record_type, id, .. } = record;
-        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
-        let ledger = &agreed.ledger;
+        let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let ledger = &agreement_view.ledger;
         let newest = ledger.version(&record)?.ok_or_else(|| unknown_record(id))?;
-        if !agreed
+        if !agreement_view
             .copy_terms(&record.owner, (record_type, &newest).into(), None)?
             .state
             .is_readable()
@@ -49,6 +49,7 @@ impl Inner {
             check_not_withdrawn(&newest)?;
         }
         check_follows(follows, newest.number)?;
+        // The versions before the one that filed the current document are the replaced versions.
         let before = ledger.filing_of(record_type, &newest)?.number;
         if before == 1 && self.exchange.erase_left_over(&record)? {
             return Ok(Draft { id, version: newest.number, step: Step::Nothing });
@@ -83,22 +84,25 @@ impl Inner {
     pub(super) fn copies_erasure(&self, order: &EraseCopies) -> Result<OfficerCall, NodeError> {
         let member = &self.exchange.member;
         let owner = &order.owner;
-        let agreed = AgreementView::newest(&self.exchange.ledger, member)?;
+        let agreement_view = AgreementView::newest(&self.exchange.ledger, member)?;
         if let Some((record_type, id)) = order.record {
-            if agreed.version(&RecordRef { owner: owner.clone(), record_type, id })?.is_none() {
+            if agreement_view
+                .version(&RecordRef { owner: owner.clone(), record_type, id })?
+                .is_none()
+            {
                 let message = format!("{owner} has no record {id} of this type");
                 return Err(NodeError::new(codes::UNKNOWN_RECORD, message));
             }
-        } else if let Some(it) =
-            agreed.agreements.iter().find(|it| self.may_deliver(&agreed, it, owner))
+        } else if let Some(agreement) =
+            agreement_view.agreements.iter().find(|it| self.may_deliver(&agreement_view, it, owner))
         {
             let message = format!(
                 "the agreement {} with {owner} has not ended, and would deliver further records",
-                it.id
+                agreement.id
             );
             return Err(NodeError::new(codes::AGREEMENT_IN_FORCE, message));
         }
-        agreed.ledger.check_erasure(EraseCopies::METHOD)?;
+        agreement_view.ledger.check_erasure(EraseCopies::METHOD)?;
         let contract = agreements::CONTRACT.into();
         let method = EraseCopies::METHOD.into();
         Ok(OfficerCall { contract, method, args: cbor::encode(order) })
@@ -106,12 +110,21 @@ impl Inner {
 
     /// Whether an agreement between this member and `owner` is in force, or can still come into
     /// force.
-    fn may_deliver(&self, agreed: &AgreementView, agreement: &Agreement, owner: &str) -> bool {
-        let state = |it: &Agreement| it.is_in_force(&self.exchange.member, owner, wall_clock_ms());
+    fn may_deliver(
+        &self,
+        agreement_view: &AgreementView,
+        agreement: &Agreement,
+        owner: &str,
+    ) -> bool {
+        let state = |agreement: &Agreement| {
+            agreement.is_in_force(&self.exchange.member, owner, wall_clock_ms())
+        };
         let has_begun =
             |it| matches!(state(it), Ok(()) | Err(Obstacle::Suspended | Obstacle::Ended));
-        let mut successors =
-            agreed.agreements.iter().filter(|it| it.terms.replaces.as_ref() == Some(&agreement.id));
+        let mut successors = agreement_view
+            .agreements
+            .iter()
+            .filter(|it| it.terms.replaces.as_ref() == Some(&agreement.id));
         matches!(state(agreement), Ok(()) | Err(Obstacle::Suspended | Obstacle::NotYetValid))
             && !successors.any(has_begun)
     }

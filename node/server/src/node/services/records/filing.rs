@@ -41,22 +41,22 @@ pub(super) fn check_new(
 ) -> Result<Record, Vec<Problem>> {
     let check = |schema| checker.check(schema, document.as_bytes(), now_ms);
     let newest = Schema::newest(record_type);
-    let is_older = |it: &&Schema| {
-        in_force.is_none() && it.record_type == record_type && it.version < newest.version
+    let is_older = |schema: &&Schema| {
+        in_force.is_none() && schema.record_type == record_type && schema.version < newest.version
     };
-    let fitting = Schema::ALL.iter().filter(is_older).find_map(|it| check(it).ok());
-    fitting.map_or_else(|| check(in_force.unwrap_or(newest)), Ok)
+    let record_in_older_schema = Schema::ALL.iter().filter(is_older).find_map(|it| check(it).ok());
+    record_in_older_schema.map_or_else(|| check(in_force.unwrap_or(newest)), Ok)
 }
 
 /// Marks documents of one request as invalid if they have the same reference but different content.
 fn refuse_conflicts(
     record_type: RecordType,
     documents: &[Submission],
-    checked: &mut [Result<Record, FilingError>],
+    validation_results: &mut [Result<Record, FilingError>],
 ) {
     let mut counts = BTreeMap::<&str, usize>::new();
     let references: Vec<Option<&str>> =
-        checked.iter().map(|it| it.as_ref().ok()?.reference()).collect();
+        validation_results.iter().map(|it| it.as_ref().ok()?.reference()).collect();
     references.iter().flatten().for_each(|it| *counts.entry(it).or_default() += 1);
     let repeated =
         (0..documents.len()).filter(|index| references[*index].is_some_and(|it| counts[it] > 1));
@@ -68,7 +68,7 @@ fn refuse_conflicts(
             other + 1
         );
         let problem = Problem { pointer: String::new(), code: Fault::Contradiction, hint };
-        checked[index] = Err(FilingError::Invalid(vec![problem]));
+        validation_results[index] = Err(FilingError::Invalid(vec![problem]));
     }
 }
 
@@ -145,17 +145,17 @@ impl Inner {
             (Ok(ledger), Ok(schema)) => (ledger, schema),
             (Err(error), _) | (_, Err(error)) => return refuse_all(error),
         };
-        let checked = self.validate((record_type, schema), documents);
-        if options.strict && checked.iter().any(Result::is_err) {
+        let validation_results = self.validate((record_type, schema), documents);
+        if options.strict && validation_results.iter().any(Result::is_err) {
             let refused = |it: Result<Record, FilingError>| {
                 Err(it.err().unwrap_or(FilingError::OthersInvalid))
             };
-            return checked.into_iter().map(refused).collect();
+            return validation_results.into_iter().map(refused).collect();
         }
         let _guard = self.approval.contains(&record_type).then(|| self.proposal_lock.lock());
         let mut writes = PendingWrites::default();
-        let drafts =
-            checked.into_iter().zip(documents).zip(pending).map(|((record, document), pending)| {
+        let drafts = validation_results.into_iter().zip(documents).zip(pending).map(
+            |((record, document), pending)| {
                 let record = record?;
                 if let Some(accepted) = pending {
                     return Ok(Draft::repeat_of(accepted));
@@ -163,7 +163,8 @@ impl Inner {
                 let draft =
                     self.draft_one((&record, document), options, (&ledger, keys), &mut writes);
                 draft.map_err(FilingError::Refused)
-            });
+            },
+        );
         let drafts = drafts.collect();
         match self.store(&writes) {
             Ok(()) => drafts,
@@ -174,7 +175,7 @@ impl Inner {
     /// Validates the documents of one request, for a check and for filing alike.
     pub(super) fn validate(
         &self,
-        schema: (RecordType, Option<&'static Schema>),
+        schema @ (record_type, _): (RecordType, Option<&'static Schema>),
         documents: &[Submission],
     ) -> Vec<Result<Record, FilingError>> {
         let checker = self.checker();
@@ -182,21 +183,21 @@ impl Inner {
         let check = |submission: &Submission| {
             let record = check_new(&checker, schema, &submission.document, now_ms)
                 .map_err(FilingError::Invalid)?;
-            if schema.0 == RecordType::Aeo {
+            if record_type == RecordType::Aeo {
                 check_names(&submission.document)?;
             }
-            self.check_prompt(&record)?;
+            self.check_prompted_by(&record)?;
             self.check_control_result(&record)?;
             self.check_operator(&record).map(|()| record)
         };
-        let mut checked: Vec<_> = documents.iter().map(check).collect();
-        refuse_conflicts(schema.0, documents, &mut checked);
-        checked
+        let mut validation_results: Vec<_> = documents.iter().map(check).collect();
+        refuse_conflicts(record_type, documents, &mut validation_results);
+        validation_results
     }
 
     /// Refuses a control result unless its `prompted_by`, if present, refers to a partner's result.
     /// Otherwise no partner would ever receive the feedback.
-    fn check_prompt(&self, record: &Record) -> Result<(), FilingError> {
+    fn check_prompted_by(&self, record: &Record) -> Result<(), FilingError> {
         let Some((owner, id)) = prompted_by(record.value()) else { return Ok(()) };
         let prompting_result = RecordRef { owner, record_type: RecordType::ControlResult, id };
         let hint = if prompting_result.owner == self.node.member() {
@@ -224,9 +225,9 @@ impl Inner {
             return Ok(());
         };
         let mut identifiers = record.operator_identifiers().into_iter();
-        if identifiers
-            .any(|(scheme, it)| lookup_tag(&self.lookup_key, scheme, &it) == authorization.operator)
-        {
+        if identifiers.any(|(scheme, identifier)| {
+            lookup_tag(&self.lookup_key, scheme, &identifier) == authorization.operator
+        }) {
             return Ok(());
         }
         let published =
@@ -275,7 +276,7 @@ impl Inner {
             self.check_undecided(ledger, record_type, &id)?;
             self.check_replaceable(ledger, record_type, &id, submitted.follows.map(|_| officer))?;
         }
-        let entry = self.entry_of(record, id, &submitted.document)?;
+        let entry = self.build_entry(record, id, &submitted.document)?;
         let version_ref = VersionRef { record_type, id, commitment: entry.commitment };
         if current.is_some() {
             self.exchange.replaced.spare(version_ref.commitment, newest);
@@ -299,7 +300,7 @@ impl Inner {
         approved_by: Option<[u8; 16]>,
     ) -> OfficerCall {
         let schema = record.schema().hash();
-        let tags = self.tags(record);
+        let tags = self.lookup_tags(record);
         let header = VersionHeader { id, commitment, schema, tags, supersedes, approved_by };
         let facts = record.facts().expect("records of notarized types have facts");
         let (method, args) = facts.call(header);
@@ -314,7 +315,9 @@ impl Inner {
         newest: u32,
         submitted: &Submission,
     ) -> Result<Option<Hash>, NodeError> {
-        let is_current = |it: &Proposal| it.files() && it.follows.is_none_or(|it| it == newest);
+        let is_current = |proposal: &Proposal| {
+            proposal.files() && proposal.follows.is_none_or(|it| it == newest)
+        };
         let stored_proposal =
             self.proposal(record_ref.record_type, &record_ref.id)?.filter(is_current);
         let Some(Proposal { record, .. }) = stored_proposal else { return Ok(None) };
@@ -322,7 +325,12 @@ impl Inner {
         Ok(stored.filter(|it| submitted.changes_from(it).is_empty()).map(|_| record.commitment))
     }
 
-    fn entry_of(&self, record: &Record, id: RecordId, document: &str) -> Result<Entry, NodeError> {
+    fn build_entry(
+        &self,
+        record: &Record,
+        id: RecordId,
+        document: &str,
+    ) -> Result<Entry, NodeError> {
         let schema = record.schema();
         let kind = schema.record_type;
         let secret = Secret::new(keyfile::random());
@@ -333,7 +341,7 @@ impl Inner {
         Ok(exchange::entry(&self.node.member(), &version_ref, record, opening, document.into()))
     }
 
-    fn tags(&self, record: &Record) -> Vec<Hash> {
+    fn lookup_tags(&self, record: &Record) -> Vec<Hash> {
         let identifiers = record.identifiers();
         let tag =
             |(scheme, identifier): &(precinto_protocol::records::ConsignmentScheme, String)| {

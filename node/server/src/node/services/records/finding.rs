@@ -31,23 +31,24 @@ const MAX_EXAMINED: usize = 5_000;
 
 /// A page with at least this many records is read by two threads. Starting a thread takes as long
 /// as reading a few records.
-const MIN_PARALLEL: usize = 64;
+const MIN_PARALLEL_RECORDS: usize = 64;
 
 /// A search assumes that a shared correction is still on its way for this many milliseconds after
 /// it was recorded.
 const ARRIVES_WITHIN_MS: u64 = 30_000;
 
 /// A page that is being filled.
-struct Page<'a> {
+struct PageBuilder<'a> {
     inner: &'a Inner,
-    agreed: AgreementView,
+    agreement_view: AgreementView,
     search: Search,
-    wanted: Terms,
+    query_terms: Terms,
     record_type: RecordType,
     purpose: Option<Purpose>,
     /// Whether a search lists withdrawn records. A list of changes always includes them.
-    withdrawn: bool,
+    includes_withdrawn: bool,
     records: Vec<StoredRecord>,
+    /// Number of records that match, but are not shared for the search's purpose.
     excluded: u64,
 }
 
@@ -76,29 +77,29 @@ impl Inner {
         // Read the arrival number first, so that every record that this listing misses has that
         // number or a higher one.
         let arrival = Some(self.exchange.vault.newest_arrival() + 1);
-        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
-        let resume = ChangedSince { time_ms: agreed.ledger.time_ms()? + 1, arrival };
-        let wanted = terms.clone();
+        let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let resume = ChangedSince { time_ms: agreement_view.ledger.time_ms()? + 1, arrival };
+        let query_terms = terms.clone();
         let kind = record_type.name().into();
         let terms = terms.into_sorted();
         let limit = limit.min(MAX_FOUND);
         let search = Search { kind, terms, from_ms, until_ms, after: None, limit, oldest_first };
         let records = Vec::new();
         let excluded = 0;
-        let mut page = Page {
+        let mut page = PageBuilder {
             inner: self,
-            agreed,
+            agreement_view,
             search,
-            wanted,
+            query_terms,
             record_type,
             purpose,
-            withdrawn,
+            includes_withdrawn: withdrawn,
             records,
             excluded,
         };
         let next = match changed_since {
-            None => page.search(after.as_deref())?,
-            Some(since) => page.changes(since, after.as_deref())?,
+            None => page.fill_from_index(after.as_deref())?,
+            Some(since) => page.fill_with_changes(since, after.as_deref())?,
         };
         let resume = after.is_none().then_some(resume);
         Ok(RecordPage { records: page.records, next, excluded: page.excluded, resume })
@@ -107,7 +108,7 @@ impl Inner {
     /// Combines a version with the readable part of its document.
     pub(super) fn record_view(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         (record_type, newest): (RecordType, &Version<Facts>),
         (version, transaction): RecordedVersion,
         access: Option<Access>,
@@ -115,18 +116,21 @@ impl Inner {
         let subject = Subject { record_type, version: &version, newest };
         let state = match &access {
             Some(access) => access.state,
-            None => agreed.copy_terms(&self.exchange.member, subject, None)?.state,
+            None => agreement_view.copy_terms(&self.exchange.member, subject, None)?.state,
         };
         let (entry, sharing) = access.map(|it| (it.entry, it.sharing)).unzip();
         let is_partial =
-            |it: &Entry| matches!(it.opening, Opening::Part(_)) || !it.withheld.is_empty();
+            |entry: &Entry| matches!(entry.opening, Opening::Part(_)) || !entry.withheld.is_empty();
         let is_unshared = entry.is_none()
             && version.number == newest.number
             && version.member != self.exchange.member;
-        let earlier =
-            if is_unshared { self.earlier_copy(agreed, (record_type, newest))? } else { None };
+        let earlier = if is_unshared {
+            self.earlier_copy(agreement_view, (record_type, newest))?
+        } else {
+            None
+        };
         Ok(StoredRecord {
-            filed_ms: agreed.ledger.filing_of(record_type, &version)?.recorded_ms,
+            filed_ms: agreement_view.ledger.filing_of(record_type, &version)?.recorded_ms,
             state,
             earlier,
             withheld: entry.as_ref().map(|it| it.withheld.clone()).unwrap_or_default(),
@@ -142,14 +146,15 @@ impl Inner {
     /// Returns the last replaced version of a record that this node may read.
     fn earlier_copy(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         (record_type, newest): (RecordType, &Version<Facts>),
     ) -> Result<Option<EarlierCopy>, NodeError> {
-        for version in agreed.ledger.earlier(record_type, newest) {
+        for version in agreement_view.ledger.earlier(record_type, newest) {
             let version = version?;
             let Some(copy) = self.exchange.copy_of(&version)? else { continue };
             let subject = Subject { record_type, version: &version, newest };
-            let Some(Access { entry, .. }) = self.exchange.access(agreed, subject, copy, None)?
+            let Some(Access { entry, .. }) =
+                self.exchange.access(agreement_view, subject, copy, None)?
             else {
                 continue;
             };
@@ -165,26 +170,27 @@ impl Inner {
     }
 }
 
-impl Page<'_> {
+impl PageBuilder<'_> {
     /// Fills the page from the vault's index, in the order of the search. Returns the next cursor.
-    fn search(&mut self, cursor: Option<&str>) -> Result<Option<String>, NodeError> {
+    fn fill_from_index(&mut self, cursor: Option<&str>) -> Result<Option<String>, NodeError> {
         let mut search =
             Search { after: cursor.map(parse_cursor).transpose()?, ..self.search.clone() };
         let vault = &self.inner.exchange.vault;
-        let lookups = self.wanted.lookups();
+        let lookups = self.query_terms.lookups();
         for _ in 0..MAX_VAULT_PAGES {
             let (positions, next) =
                 vault.positions_of_any(&search, &lookups).map_err(vault_error)?;
-            let [first, second] = in_halves(&positions, |half| self.newest_at(half));
+            let [first, second] = in_halves(&positions, |half| self.read_matches(half));
             for (recorded, entry) in first?.into_iter().chain(second?) {
-                if recorded.0.commitment != entry.commitment {
+                let (newest, _) = &recorded;
+                if newest.commitment != entry.commitment {
                     self.add_corrected(recorded, &entry)?;
-                } else if self.withdrawn || recorded.0.withdrawn.is_none() {
+                } else if self.includes_withdrawn || newest.withdrawn.is_none() {
                     self.add(recorded, Some(entry))?;
                 }
             }
             search.after = next;
-            search.limit = self.remaining();
+            search.limit = self.remaining_capacity();
             if search.after.is_none() || search.limit == 0 {
                 break;
             }
@@ -195,7 +201,7 @@ impl Page<'_> {
     /// Reads the entries at `positions` that match the search, each with its record's newest
     /// version. A replaced document is included only if the search is by reference and also lists
     /// withdrawn records.
-    fn newest_at(
+    fn read_matches(
         &self,
         positions: &[IndexPosition],
     ) -> Result<Vec<(RecordedVersion, Entry)>, NodeError> {
@@ -204,10 +210,10 @@ impl Page<'_> {
             let entry = usable_entry(entry.map(Some))?;
             let Some(entry) = entry.filter(|it| self.is_match(it)) else { continue };
             let record = RecordKey { owner: entry.member.clone(), id: entry.id };
-            let newest = self.agreed.ledger.record(&record.with(self.record_type))?;
-            let may_be_replaced = self.withdrawn && self.wanted.is_by_reference();
-            if let Some(recorded) =
-                newest.filter(|it| may_be_replaced || it.0.commitment == entry.commitment)
+            let newest = self.agreement_view.ledger.record(&record.with(self.record_type))?;
+            let may_be_replaced = self.includes_withdrawn && self.query_terms.is_by_reference();
+            if let Some(recorded) = newest
+                .filter(|(version, _)| may_be_replaced || version.commitment == entry.commitment)
             {
                 matches.push((recorded, entry));
             }
@@ -220,13 +226,14 @@ impl Page<'_> {
     /// reader learns that the copy is outdated.
     fn add_corrected(&mut self, recorded: RecordedVersion, copy: &Entry) -> Result<(), NodeError> {
         let exchange = &self.inner.exchange;
-        let newest = (self.record_type, &recorded.0.clone());
-        let is_arriving = wall_clock_ms() < newest.1.recorded_ms + ARRIVES_WITHIN_MS
-            && exchange.basis(&self.agreed, newest, None)?.is_some();
-        if is_arriving || exchange.copy_of(newest.1)?.is_some() {
+        let correction = &recorded.0.clone();
+        let newest = (self.record_type, correction);
+        let is_arriving = wall_clock_ms() < correction.recorded_ms + ARRIVES_WITHIN_MS
+            && exchange.basis(&self.agreement_view, newest, None)?.is_some();
+        if is_arriving || exchange.copy_of(correction)?.is_some() {
             return Ok(());
         }
-        let view = self.inner.record_view(&self.agreed, newest, recorded, None)?;
+        let view = self.inner.record_view(&self.agreement_view, newest, recorded, None)?;
         // List the record only if its reference is still readable: an agreement may now withhold
         // it.
         if view
@@ -242,29 +249,34 @@ impl Page<'_> {
     /// Fills the page with changes, in two phases. First come the versions that the ledger recorded
     /// after `since`. Then come older versions whose documents reached this node after `since`. In
     /// the second phase, the cursor is an arrival number.
-    fn changes(
+    fn fill_with_changes(
         &mut self,
         since: ChangedSince,
         cursor: Option<&str>,
     ) -> Result<Option<String>, NodeError> {
         if let Some(number) = cursor.and_then(|it| it.parse().ok()) {
-            return self.arrived(since, number);
+            return self.fill_from_arrivals(since, number);
         }
         let after: Option<RecordKey> = cursor.map(str::parse).transpose()?;
         let mut changed = Vec::new();
         let mut examined = 0;
         let mut next = None;
-        self.agreed.ledger.each_after(self.record_type, None, after.as_ref(), |version| {
-            examined += 1;
-            if examined == MAX_EXAMINED {
-                next = Some(RecordKey::of(&version));
-            }
-            changed.extend((version.recorded_ms >= since.time_ms).then_some(version));
-            Ok(next.is_none())
-        })?;
+        self.agreement_view.ledger.each_after(
+            self.record_type,
+            None,
+            after.as_ref(),
+            |version| {
+                examined += 1;
+                if examined == MAX_EXAMINED {
+                    next = Some(RecordKey::of(&version));
+                }
+                changed.extend((version.recorded_ms >= since.time_ms).then_some(version));
+                Ok(next.is_none())
+            },
+        )?;
         for version in changed {
             self.add_changed(&version)?;
-            if self.remaining() == 0 {
+            if self.remaining_capacity() == 0 {
                 return Ok(Some(RecordKey::of(&version).to_string()));
             }
         }
@@ -274,12 +286,19 @@ impl Page<'_> {
                 // A number beyond the next arrival comes from a vault that was lost, so all
                 // arrivals are new.
                 let next_arrival = self.inner.exchange.vault.newest_arrival() + 1;
-                self.arrived(since, since.arrival.filter(|it| *it <= next_arrival).unwrap_or(0))
+                self.fill_from_arrivals(
+                    since,
+                    since.arrival.filter(|it| *it <= next_arrival).unwrap_or(0),
+                )
             }
         }
     }
 
-    fn arrived(&mut self, since: ChangedSince, from: u64) -> Result<Option<String>, NodeError> {
+    fn fill_from_arrivals(
+        &mut self,
+        since: ChangedSince,
+        from: u64,
+    ) -> Result<Option<String>, NodeError> {
         let arrivals =
             self.inner.exchange.vault.arrivals(from, MAX_EXAMINED).map_err(vault_error)?;
         for (index, arrival) in arrivals.into_iter().enumerate() {
@@ -289,7 +308,7 @@ impl Page<'_> {
             if is_new && arrived_version.record_type == record_type {
                 let record =
                     RecordRef { owner: arrival.owner, record_type, id: arrived_version.id };
-                let newest = self.agreed.ledger.version(&record)?;
+                let newest = self.agreement_view.ledger.version(&record)?;
                 let is_old = |it: &Version<Facts>| it.recorded_ms < since.time_ms;
                 if let Some(version) =
                     newest.filter(|it| it.commitment == arrived_version.commitment && is_old(it))
@@ -297,7 +316,7 @@ impl Page<'_> {
                     self.add_changed(&version)?;
                 }
             }
-            if self.remaining() == 0 || index + 1 == MAX_EXAMINED {
+            if self.remaining_capacity() == 0 || index + 1 == MAX_EXAMINED {
                 return Ok(Some((arrival.number + 1).to_string()));
             }
         }
@@ -309,15 +328,16 @@ impl Page<'_> {
     fn add_changed(&mut self, version: &Version<Facts>) -> Result<(), NodeError> {
         let exchange = &self.inner.exchange;
         let record = RecordKey::of(version).with(self.record_type);
-        let Some(recorded) = self.agreed.ledger.record(&record)? else { return Ok(()) };
+        let Some(recorded) = self.agreement_view.ledger.record(&record)? else { return Ok(()) };
         let entry = exchange.readable(&version.commitment)?;
-        let is_covered =
-            exchange.basis(&self.agreed, (self.record_type, version), self.purpose)?.is_some();
+        let is_covered = exchange
+            .basis(&self.agreement_view, (self.record_type, version), self.purpose)?
+            .is_some();
         if entry.is_none() && is_covered {
             // The document has not arrived yet. It is listed when it arrives.
             return Ok(());
         }
-        let entry = self.matching(version, entry.clone(), None)?.and(entry);
+        let entry = self.matching_part(version, entry.clone(), None)?.and(entry);
         let is_shown = entry.is_some() && (is_covered || self.purpose.is_none());
         if !is_shown && self.matched_earlier(version)? {
             self.add(recorded, None)
@@ -330,7 +350,8 @@ impl Page<'_> {
 
     fn is_match(&self, entry: &Entry) -> bool {
         (self.search.from_ms..=self.search.until_ms).contains(&entry.time_ms)
-            && (self.wanted.matches_stored(&entry.terms) || self.wanted.matches(&terms_of(entry)))
+            && (self.query_terms.matches_stored(&entry.terms)
+                || self.query_terms.matches(&terms_of(entry)))
     }
 
     /// Whether an earlier version of a record may have been returned for this search.
@@ -340,11 +361,12 @@ impl Page<'_> {
         }
         let exchange = &self.inner.exchange;
         let newest = (self.record_type, version);
-        let is_erased = self.agreed.copy_terms(&exchange.member, newest.into(), None)?.state
-            == CopyState::Erased;
+        let is_erased =
+            self.agreement_view.copy_terms(&exchange.member, newest.into(), None)?.state
+                == CopyState::Erased;
         if is_erased
             || self
-                .agreed
+                .agreement_view
                 .ledger
                 .replaced_order(&RecordKey::of(version).with(self.record_type))?
                 .is_some()
@@ -355,7 +377,7 @@ impl Page<'_> {
         }
         let commitments = exchange.vault.versions(&self.search.kind, &version.member, &version.id);
         for commitment in commitments.map_err(vault_error)? {
-            if self.matching(version, exchange.readable(&commitment)?, None)?.is_some() {
+            if self.matching_part(version, exchange.readable(&commitment)?, None)?.is_some() {
                 return Ok(true);
             }
         }
@@ -364,7 +386,7 @@ impl Page<'_> {
 
     /// Returns the readable part of a copy, if that part matches the search. A match in a withheld
     /// field would disclose the field.
-    fn matching(
+    fn matching_part(
         &self,
         version: &Version<Facts>,
         entry: Option<Entry>,
@@ -372,7 +394,7 @@ impl Page<'_> {
     ) -> Result<Option<Access>, NodeError> {
         let Some(entry) = entry else { return Ok(None) };
         let access = self.inner.exchange.access(
-            &self.agreed,
+            &self.agreement_view,
             (self.record_type, version).into(),
             entry,
             purpose,
@@ -383,19 +405,25 @@ impl Page<'_> {
     /// Adds a record with the fields that are shared for the search's purpose. Counts the record as
     /// excluded if it matches only without that purpose.
     fn add(&mut self, recorded: RecordedVersion, entry: Option<Entry>) -> Result<(), NodeError> {
+        let (version, _) = &recorded;
         let has_document = entry.is_some();
         let copy = self.purpose.and_then(|_| entry.clone());
-        let access = self.matching(&recorded.0, entry, self.purpose)?;
+        let access = self.matching_part(version, entry, self.purpose)?;
         if has_document && access.is_none() {
-            self.excluded += u64::from(self.matching(&recorded.0, copy, None)?.is_some());
+            self.excluded += u64::from(self.matching_part(version, copy, None)?.is_some());
         } else {
-            let newest = (self.record_type, &recorded.0.clone());
-            self.records.push(self.inner.record_view(&self.agreed, newest, recorded, access)?);
+            let newest = (self.record_type, &version.clone());
+            self.records.push(self.inner.record_view(
+                &self.agreement_view,
+                newest,
+                recorded,
+                access,
+            )?);
         }
         Ok(())
     }
 
-    fn remaining(&self) -> usize {
+    fn remaining_capacity(&self) -> usize {
         self.search.limit.saturating_sub(self.records.len())
     }
 }
@@ -404,7 +432,7 @@ impl Page<'_> {
 fn in_halves<T: Sync, R: Send>(items: &[T], work: impl Fn(&[T]) -> R + Sync) -> [R; 2] {
     let (first, second) = items.split_at(items.len() / 2);
     thread::scope(|scope| {
-        let helper = match items.len() >= MIN_PARALLEL {
+        let helper = match items.len() >= MIN_PARALLEL_RECORDS {
             true => thread::Builder::new().spawn_scoped(scope, || work(second)).ok(),
             false => None,
         };
@@ -434,7 +462,7 @@ mod tests {
 
     #[test]
     fn in_halves_preserves_item_order() {
-        for length in [0, 1, MIN_PARALLEL - 1, MIN_PARALLEL + 1] {
+        for length in [0, 1, MIN_PARALLEL_RECORDS - 1, MIN_PARALLEL_RECORDS + 1] {
             let items: Vec<usize> = (0..length).collect();
             assert_eq!(in_halves(&items, |half| half.to_vec()).concat(), items);
         }

@@ -24,7 +24,8 @@ const MAX_FOUND: usize = 100;
 /// A page ends once its documents exceed this many bytes.
 const MAX_PAGE_BYTES: usize = 4 * 1024 * 1024;
 
-fn places(query: &Mention, entry: &Entry) -> Vec<String> {
+/// Returns the JSON pointers of the document's fields that contain the mention.
+fn matching_pointers(query: &Mention, entry: &Entry) -> Vec<String> {
     serde_json::from_str(&entry.text).map(|it| query.places(&it)).unwrap_or_default()
 }
 
@@ -34,7 +35,7 @@ impl Inner {
         // Read the vault first, so that the ledger view includes every partner's version that the
         // vault holds.
         let commitments = self.exchange.vault.commitments_from(from);
-        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         let mut page = Mentions::default();
         let mut bytes = 0;
         let started = Instant::now();
@@ -48,9 +49,9 @@ impl Inner {
                 break;
             }
             match self.exchange.vault.get(&commitment) {
-                Ok(Some(entry)) if !places(query, &entry).is_empty() => {
+                Ok(Some(entry)) if !matching_pointers(query, &entry).is_empty() => {
                     bytes += entry.text.len();
-                    page.found.extend(self.mentioning(&agreed, query, entry)?);
+                    page.found.extend(self.describe_match(&agreement_view, query, entry)?);
                 }
                 Ok(_) => {}
                 Err(VaultError::Damaged(_)) => page.damaged += 1,
@@ -61,42 +62,45 @@ impl Inner {
     }
 
     /// Describes a document, if its readable part contains the mention.
-    fn mentioning(
+    fn describe_match(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         query: &Mention,
         mut entry: Entry,
     ) -> Result<Option<MentioningDocument>, NodeError> {
         let Ok(record_type) = entry.kind.parse() else { return Ok(None) };
         let record = RecordRef { owner: entry.member.clone(), record_type, id: entry.id };
-        let newest = agreed.version(&record)?;
+        let newest = agreement_view.version(&record)?;
         let mut notarized = None;
         if let Some(newest) = &newest {
-            let version = agreed.ledger.version_with((record_type, newest), &entry.commitment)?;
+            let version =
+                agreement_view.ledger.version_with((record_type, newest), &entry.commitment)?;
             let subject =
                 Subject { record_type, version: version.as_ref().unwrap_or(newest), newest };
-            let Some(access) = self.exchange.access(agreed, subject, entry, None)? else {
+            let Some(access) = self.exchange.access(agreement_view, subject, entry, None)? else {
                 return Ok(None);
             };
             entry = access.entry;
-            let filing = version.map(|it| agreed.ledger.filing_of(record_type, &it)).transpose()?;
+            let filing =
+                version.map(|it| agreement_view.ledger.filing_of(record_type, &it)).transpose()?;
             notarized = filing.map(|it| (it, access.state, access.sharing));
         }
-        let places = places(query, &entry);
+        let places = matching_pointers(query, &entry);
         let is_own = record.owner == self.exchange.member;
         if places.is_empty() || (notarized.is_none() && !is_own) {
             return Ok(None);
         }
         let holders = match (&notarized, &newest) {
             (Some((filing, ..)), Some(newest)) if is_own => {
-                self.recipients(agreed, &record, (filing, newest), &places)?
+                self.recipients(agreement_view, &record, (filing, newest), &places)?
             }
             _ => Vec::new(),
         };
-        let agreement_ids = notarized.iter().flat_map(|it| &it.2).flat_map(|it| &it.agreements);
-        let covering =
-            agreement_ids.flat_map(|id| agreed.agreements.iter().find(|it| it.id == *id));
-        let onward = covering.map(|it| it.terms.onward).collect();
+        let agreement_ids =
+            notarized.iter().flat_map(|(_, _, sharing)| sharing).flat_map(|it| &it.agreements);
+        let covering_agreements =
+            agreement_ids.flat_map(|id| agreement_view.agreements.iter().find(|it| it.id == *id));
+        let onward = covering_agreements.map(|it| it.terms.onward).collect();
         Ok(Some(MentioningDocument {
             record,
             newest,
@@ -112,17 +116,21 @@ impl Inner {
     /// holder is paired with `true` if it certainly received one.
     fn recipients(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         record: &RecordRef,
         (filing, newest): (&Version<Facts>, &Version<Facts>),
         places: &[String],
     ) -> Result<Vec<(Holder, bool)>, NodeError> {
-        let version_with =
-            |commitment| agreed.ledger.version_with((record.record_type, newest), commitment);
+        let version_with = |commitment| {
+            agreement_view.ledger.version_with((record.record_type, newest), commitment)
+        };
         let version = version_with(&filing.commitment)?.map_or(filing.number, |it| it.number);
-        let next =
-            (version < newest.number).then(|| agreed.ledger.version_by_number(record, version + 1));
-        let replaced_ms = next.transpose()?.flatten().map_or(u64::MAX, |it| it.0.recorded_ms);
+        let next_version = (version < newest.number)
+            .then(|| agreement_view.ledger.version_by_number(record, version + 1));
+        let replaced_ms = next_version
+            .transpose()?
+            .flatten()
+            .map_or(u64::MAX, |(version, _)| version.recorded_ms);
         let fields =
             Fields { record, version, current_ms: filing.recorded_ms..replaced_ms, places };
         let deliveries =
@@ -130,12 +138,12 @@ impl Inner {
         let mut recipients = Vec::new();
         for holder in self.exchange.holders(record.record_type, record.id)? {
             let delivery = deliveries.iter().find(|it| it.node == holder.node);
-            let delivered =
+            let delivered_version =
                 delivery.map(|it| version_with(&it.record.commitment)).transpose()?.flatten();
             match fields.received(
-                agreed.agreements.of(filing),
+                agreement_view.agreements.of(filing),
                 &holder,
-                delivered.map(|it| it.number),
+                delivered_version.map(|it| it.number),
             ) {
                 Received::No => {}
                 received => recipients.push((holder, received == Received::Yes)),

@@ -145,7 +145,7 @@ impl RecordService {
     }
 
     /// Runs a read of private records, once the node knows which records were erased.
-    async fn read<T: Send + 'static>(
+    async fn read_private<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Inner) -> Result<T, NodeError> + Send + 'static,
     ) -> Result<T, NodeError> {
@@ -162,7 +162,7 @@ impl RecordsPort for RecordService {
     ) -> PortFuture<'_, Vec<CheckResult>> {
         Box::pin(async move {
             let keys = self.0.exchange.id_keys().await?;
-            self.read(move |inner| inner.check(&keys, record_type, &documents)).await
+            self.read_private(move |inner| inner.check(&keys, record_type, &documents)).await
         })
     }
 
@@ -179,8 +179,13 @@ impl RecordsPort for RecordService {
                 Err(error) => return vec![Err(error.into()); documents.len()],
             };
             let options = FilingOptions { officer, strict };
-            let identify = |it: &Submission| {
-                digest("file", record_type, it.follows, &[it.as_written().as_bytes()])
+            let identify = |submission: &Submission| {
+                digest(
+                    "file",
+                    record_type,
+                    submission.follows,
+                    &[submission.as_written().as_bytes()],
+                )
             };
             let digests = documents.iter().map(identify).collect();
             self.change(digests, move |inner, pending| {
@@ -221,7 +226,7 @@ impl RecordsPort for RecordService {
         after: Option<RecordId>,
         limit: usize,
     ) -> PortFuture<'_, PendingPage> {
-        Box::pin(self.read(move |inner| inner.pending(record_type, after.as_ref(), limit)))
+        Box::pin(self.read_private(move |inner| inner.pending(record_type, after.as_ref(), limit)))
     }
 
     fn approve(
@@ -246,7 +251,7 @@ impl RecordsPort for RecordService {
     }
 
     fn find(&self, record_type: RecordType, query: RecordSearch) -> PortFuture<'_, RecordPage> {
-        Box::pin(self.read(move |inner| inner.find(record_type, query)))
+        Box::pin(self.read_private(move |inner| inner.find(record_type, query)))
     }
 
     fn disclose(
@@ -255,7 +260,7 @@ impl RecordsPort for RecordService {
         version: Option<u32>,
         fields: Vec<String>,
     ) -> PortFuture<'_, Disclosure> {
-        Box::pin(self.read(move |inner| inner.disclose(&record, version, &fields)))
+        Box::pin(self.read_private(move |inner| inner.disclose(&record, version, &fields)))
     }
 
     fn opening(
@@ -264,9 +269,9 @@ impl RecordsPort for RecordService {
         id: RecordId,
         version: Option<u32>,
     ) -> PortFuture<'_, RecordOpening> {
-        Box::pin(
-            self.read(move |inner| inner.opening(&inner.own_record_ref(record_type, id), version)),
-        )
+        Box::pin(self.read_private(move |inner| {
+            inner.opening(&inner.own_record_ref(record_type, id), version)
+        }))
     }
 
     fn show(
@@ -274,13 +279,18 @@ impl RecordsPort for RecordService {
         record: RecordRef,
         version: Option<u32>,
     ) -> PortFuture<'_, Option<StoredRecord>> {
-        Box::pin(self.read(move |inner| {
+        Box::pin(self.read_private(move |inner| {
             inner.exchange.check_owner(&record.owner)?;
-            let agreed = AgreementView::newest(&inner.exchange.ledger, &inner.exchange.member)?;
-            let Some((newest, recorded, access)) = inner.version(&agreed, &record, version)? else {
+            let agreement_view =
+                AgreementView::newest(&inner.exchange.ledger, &inner.exchange.member)?;
+            let Some((newest, recorded, access)) =
+                inner.version(&agreement_view, &record, version)?
+            else {
                 return Ok(None);
             };
-            inner.record_view(&agreed, (record.record_type, &newest), recorded, access).map(Some)
+            inner
+                .record_view(&agreement_view, (record.record_type, &newest), recorded, access)
+                .map(Some)
         }))
     }
 
@@ -289,7 +299,7 @@ impl RecordsPort for RecordService {
         record: RecordRef,
         purpose: Purpose,
     ) -> PortFuture<'_, Option<StoredRecord>> {
-        Box::pin(self.read(move |inner| inner.show_for(&record, purpose)))
+        Box::pin(self.read_private(move |inner| inner.show_for(&record, purpose)))
     }
 
     fn changes(&self, query: ChangesQuery) -> PortFuture<'_, RecordChanges> {
@@ -297,7 +307,7 @@ impl RecordsPort for RecordService {
     }
 
     fn mentions(&self, query: Mention, from: Hash) -> PortFuture<'_, Mentions> {
-        Box::pin(self.read(move |inner| inner.mentions(&query, &from)))
+        Box::pin(self.read_private(move |inner| inner.mentions(&query, &from)))
     }
 
     fn erase_replaced(
@@ -329,8 +339,8 @@ impl RecordsPort for RecordService {
             // Postpone the upload's expiry, because a client that finds its file here does not
             // upload it again.
             inner.exchange.vault.renew_upload(&digest);
-            let found = inner.exchange.vault.file(&digest);
-            found.map(|it| it.map(state)).map_err(|error| internal(&error.into()))
+            let lookup = inner.exchange.vault.file(&digest);
+            lookup.map(|it| it.map(api_file_state)).map_err(|error| internal(&error.into()))
         }))
     }
 
@@ -345,7 +355,7 @@ impl RecordsPort for RecordService {
             inner.exchange.check_space()?;
             inner.exchange.vault.renew_upload(&digest);
             let result = inner.exchange.vault.add_chunk(&digest, bytes, index, &content);
-            result.map(state).map_err(|error| inner.exchange.refused(error))
+            result.map(api_file_state).map_err(|error| inner.exchange.refused(error))
         }))
     }
 
@@ -381,6 +391,7 @@ impl RecordsPort for RecordService {
                 let chunk = chunk.map_err(|error| internal(&error.into()))?;
                 return Ok(chunk.unwrap_or_default());
             }
+            // Otherwise, read the file through a reference-table record that shares it.
             let mut terms = Terms::default();
             terms.reference(&file.to_hex());
             let query = RecordSearch {
@@ -448,7 +459,7 @@ impl RecordsPort for RecordService {
             self.file(officer, record_type, vec![submission], true)
                 .await
                 .pop()
-                .expect("one answer for each")
+                .expect("filing returns one result for each document")
         })
     }
 
@@ -462,11 +473,11 @@ impl RecordsPort for RecordService {
     }
 
     fn uploads(&self, after: Option<Hash>, limit: usize) -> PortFuture<'_, Vec<Upload>> {
-        Box::pin(self.read(move |inner| inner.exchange.uploads(after, limit)))
+        Box::pin(self.read_private(move |inner| inner.exchange.uploads(after, limit)))
     }
 
     fn remove_upload(&self, file: Hash) -> PortFuture<'_, ()> {
-        Box::pin(self.read(move |inner| inner.exchange.remove_upload(&file)))
+        Box::pin(self.read_private(move |inner| inner.exchange.remove_upload(&file)))
     }
 
     fn coverage(
@@ -474,7 +485,7 @@ impl RecordsPort for RecordService {
         record_type: RecordType,
         purpose: Option<Purpose>,
     ) -> PortFuture<'_, Coverage> {
-        Box::pin(self.read(move |inner| inner.exchange.coverage(record_type, purpose)))
+        Box::pin(self.read_private(move |inner| inner.exchange.coverage(record_type, purpose)))
     }
 
     fn partners(&self) -> PortFuture<'_, ExchangeStatus> {
@@ -500,7 +511,7 @@ impl RecordsPort for RecordService {
     fn encrypt_note(&self, record: RecordId, text: String) -> PortFuture<'_, Vec<u8>> {
         Box::pin(async move {
             let note = self.0.exchange.id_keys().await?.encrypt_note(record, &text);
-            Ok(note.expect("the node has waited for a key"))
+            Ok(note.expect("`id_keys` returns at least one key"))
         })
     }
 
@@ -560,26 +571,26 @@ impl Inner {
     /// Looks up version `number` of a record, or the newest version if `number` is `None`.
     fn version(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         record: &RecordRef,
         number: Option<u32>,
     ) -> Result<Option<VersionLookup>, NodeError> {
-        let Some(newest) = agreed.ledger.record(record)? else { return Ok(None) };
+        let Some(newest) = agreement_view.ledger.record(record)? else { return Ok(None) };
         let recorded = match number {
             None => Some(newest.clone()),
-            Some(number) => agreed.ledger.version_by_number(record, number)?,
+            Some(number) => agreement_view.ledger.version_by_number(record, number)?,
         };
         let Some(recorded) = recorded else { return Ok(None) };
         let subject =
             Subject { record_type: record.record_type, version: &recorded.0, newest: &newest.0 };
         let entry = self.exchange.readable(&recorded.0.commitment)?;
-        let access = entry.map(|it| self.exchange.access(agreed, subject, it, None));
+        let access = entry.map(|it| self.exchange.access(agreement_view, subject, it, None));
         let access = access.transpose()?.flatten();
         Ok(Some((newest.0, recorded, access)))
     }
 }
 
-fn state(state: precinto_exchange::FileState) -> FileState {
+fn api_file_state(state: precinto_exchange::FileState) -> FileState {
     let precinto_exchange::FileState { bytes, chunks, complete } = state;
     FileState { bytes, chunks, complete }
 }

@@ -23,7 +23,7 @@ impl Inner {
             (version, Entry { schema, text, opening: Opening::Secret(secret), .. }) => {
                 Ok(RecordOpening { version, schema, document: text, secret })
             }
-            _ => Err(not_held(record)),
+            _ => Err(not_held_error(record)),
         }
     }
 
@@ -35,31 +35,35 @@ impl Inner {
         version: Option<u32>,
         pointers: &[String],
     ) -> Result<Disclosure, NodeError> {
-        let (_, readable) = self.readable_copy(record, version)?;
+        let (_, readable_entry) = self.readable_copy(record, version)?;
         // Build the disclosure from the copy as it was delivered. Only that copy matches the
         // commitment, even if an agreement now withholds more fields.
-        let copy = self.exchange.readable(&readable.commitment)?.ok_or_else(|| not_held(record))?;
-        let invalid = |cause| NodeError::new(codes::INVALID_PARAMETER, format!("fields: {cause}"));
-        let delivered = match copy.opening {
+        let copy = self
+            .exchange
+            .readable(&readable_entry.commitment)?
+            .ok_or_else(|| not_held_error(record))?;
+        let invalid_fields_error =
+            |cause| NodeError::new(codes::INVALID_PARAMETER, format!("fields: {cause}"));
+        let disclosure = match copy.opening {
             Opening::Part(part) => part,
             Opening::Secret(secret) => {
                 let full_record = Record::read(record.record_type, copy.schema, &copy.text);
                 let full_record = full_record.map_err(|error| internal(&error.into()))?;
                 let pointers = Vec::from_iter(pointers.iter().map(String::as_str));
                 let disclosed = full_record.disclose(&Secret::new(secret), &pointers);
-                disclosed.map_err(|error| invalid(error.to_string()))?
+                disclosed.map_err(|error| invalid_fields_error(error.to_string()))?
             }
         };
-        let visible: Value =
-            serde_json::from_str(&readable.text).map_err(|error| internal(&error.into()))?;
+        let visible_document: Value =
+            serde_json::from_str(&readable_entry.text).map_err(|error| internal(&error.into()))?;
         let is_chosen = |field: &Field| {
             let path = format!("{}/", field.pointer);
             pointers.iter().any(|it| path.starts_with(&format!("{it}/")))
-                && visible.pointer(&field.pointer).is_some_and(|it| !it.is_null())
+                && visible_document.pointer(&field.pointer).is_some_and(|it| !it.is_null())
         };
-        delivered
+        disclosure
             .narrowed(is_chosen)
-            .ok_or_else(|| invalid("the owner withholds these fields".into()))
+            .ok_or_else(|| invalid_fields_error("the owner withholds these fields".into()))
     }
 
     /// Returns the version number and the readable part of `version`, or of the newest version if
@@ -69,15 +73,15 @@ impl Inner {
         record: &RecordRef,
         version: Option<u32>,
     ) -> Result<(u32, Entry), NodeError> {
-        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
-        let lookup = self.version(&agreed, record, version)?;
+        let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let lookup = self.version(&agreement_view, record, version)?;
         let copy =
             lookup.and_then(|(_, (version, _), access)| Some((version.number, access?.entry)));
-        copy.ok_or_else(|| not_held(record))
+        copy.ok_or_else(|| not_held_error(record))
     }
 }
 
-fn not_held(record: &RecordRef) -> NodeError {
+fn not_held_error(record: &RecordRef) -> NodeError {
     let RecordRef { owner, id, .. } = record;
     let message = format!("this node does not have the document of record {id} of {owner}");
     let hint = "`precinto record history` shows whether that version exists, or was erased.";

@@ -22,16 +22,16 @@ use crate::{
 const MAX_READ_BYTES: u64 = 32 << 20;
 
 impl Inner {
-    /// Returns the other members that can fetch a table's file. `common` says whether the table is
-    /// a common one, or belongs to this member.
+    /// Returns the other members that can fetch a table's file. `is_common` is true for a table
+    /// that is common to all members, and false for a table of this member.
     pub(super) fn table_receivers(
         &self,
         keys: &IdKeys,
         file: &Hash,
-        common: bool,
+        is_common: bool,
     ) -> Result<TableReceivers, NodeError> {
         let exchange = &self.exchange;
-        if exchange.is_private(file, common)? {
+        if exchange.is_private(file, is_common)? {
             return Ok(Err(TableObstacle::PrivateFile));
         }
         if exchange.stored_bytes(file).is_none() {
@@ -40,14 +40,14 @@ impl Inner {
         let nodes = exchange.nodes.borrow().clone();
         let partners = nodes.iter().filter(|it| it.is_active() && it.member != exchange.member);
         let partners: BTreeSet<MemberId> = partners.map(|it| it.member.clone()).collect();
-        if common {
+        if is_common {
             return Ok(Ok(partners.into_iter().collect()));
         }
         let AgreementView { ledger, agreements } =
             AgreementView::newest(&exchange.ledger, &exchange.member)?;
         let record_type = RecordType::ReferenceTable;
-        let located = exchange.locate((&ledger, keys), record_type, &file.to_hex());
-        let version = match located.map(|it| (it.version, it.record.id)) {
+        let lookup = exchange.locate((&ledger, keys), record_type, &file.to_hex());
+        let version = match lookup.map(|it| (it.version, it.record.id)) {
             Ok((Some(version), _)) if version.withdrawn.is_none() => version,
             Ok((Some(_), _)) => return Ok(Err(TableObstacle::RecordWithdrawn)),
             Ok((None, id)) if self.proposal(record_type, &id)?.is_some() => {
@@ -79,6 +79,6 @@ impl Inner {
             return Ok(tables::describe(publish, bytes, None).to_string());
         }
         let content = owner::blocking(move || super::tables::read(&exchange.vault, &file)).await;
-        decoding::describe(publish, content.map_err(|it| internal(&it))?).await
+        decoding::describe(publish, content.map_err(|error| internal(&error))?).await
     }
 }

@@ -26,32 +26,35 @@ pub(super) enum Received {
 }
 
 impl Fields<'_> {
-    /// Determines whether `holder` received any of the fields. `delivered` is the number of the
-    /// version that the holder last received, if that is known.
+    /// Determines whether `holder` received any of the fields. `delivered_version` is the number of
+    /// the version that the holder last received, if that is known.
     pub(super) fn received(
         &self,
         agreements: &[Agreement],
         holder: &Holder,
-        delivered: Option<u32>,
+        delivered_version: Option<u32>,
     ) -> Received {
-        let shares = |it: &&Agreement| {
-            let mut shares =
-                it.terms.shares.iter().filter(|it| it.record_type == self.record.record_type);
-            shares.any(|share| self.places.iter().any(|it| !share.withholds(it)))
+        let shares_any_field = |agreement: &&Agreement| {
+            let mut shares = agreement
+                .terms
+                .shares
+                .iter()
+                .filter(|share| share.record_type == self.record.record_type);
+            shares.any(|share| self.places.iter().any(|pointer| !share.withholds(pointer)))
         };
-        let mut sharing_agreements = agreements.iter().filter(shares);
-        if delivered == Some(self.version)
+        let mut sharing_agreements = agreements.iter().filter(shares_any_field);
+        if delivered_version == Some(self.version)
             && sharing_agreements.clone().any(|it| it.id == holder.agreement)
         {
             return Received::Yes;
         }
         // If the replaced versions were ordered erased, consider all earlier deliveries: those
         // versions may have had the same fields.
-        let has_erased = holder.replaced.is_some();
-        if !has_erased && delivered.is_some_and(|it| it < self.version) {
+        let has_erasure_order = holder.replaced.is_some();
+        if !has_erasure_order && delivered_version.is_some_and(|it| it < self.version) {
             return Received::No;
         }
-        let from_ms = if has_erased { 0 } else { self.current_ms.start };
+        let from_ms = if has_erasure_order { 0 } else { self.current_ms.start };
         let pair = [&*self.record.owner, &holder.member];
         match sharing_agreements
             .any(|it| overlaps_period(agreements, it, pair, from_ms..self.current_ms.end))
@@ -70,9 +73,9 @@ fn overlaps_period(
     pair: [&str; 2],
     period: Range<u64>,
 ) -> bool {
-    let began_ms = |it: &Agreement| {
-        let [one, other] = pair.map(|member| it.party(member)?.signed_ms);
-        Some(one?.max(other?).max(it.terms.valid_from.start_ms()))
+    let began_ms = |agreement: &Agreement| {
+        let [one, other] = pair.map(|member| agreement.party(member)?.signed_ms);
+        Some(one?.max(other?).max(agreement.terms.valid_from.start_ms()))
     };
     let successors =
         agreements.iter().filter(|it| it.terms.replaces.as_ref() == Some(&agreement.id));
@@ -120,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn a_holder_is_ruled_out_only_by_the_versions_and_the_agreements() {
+    fn received_fields_are_inferred_from_the_last_delivery_and_the_agreements() {
         let agreements = [
             agreement("whole", 10, &[], None),
             agreement("part", 20, &["/operators"], Some("whole")),

@@ -1,4 +1,4 @@
-//! Checks a scan against the ledger before the scan is filed.
+//! Checks an X-ray scan against the ledger before the scan is filed.
 
 use precinto_api::{FilingError, NodeError, codes};
 use precinto_library::Labelling;
@@ -34,12 +34,14 @@ impl Inner {
     ) -> Result<(), NodeError> {
         let document = record.value();
         let Some(annotations) = document["annotations"].as_array() else { return Ok(()) };
-        let stored = self.stored(&current.commitment)?;
-        let Some(stored) = stored.filter(|it| it["taxonomy"] == document["taxonomy"]) else {
+        let stored_document = self.stored(&current.commitment)?;
+        let Some(stored_document) =
+            stored_document.filter(|it| it["taxonomy"] == document["taxonomy"])
+        else {
             return Ok(());
         };
         let filed_ms = ledger.filing_of(RecordType::ReferenceData, current)?.recorded_ms;
-        let old_labelling = Labelling::of(&current.member, &stored, filed_ms);
+        let old_labelling = Labelling::of(&current.member, &stored_document, filed_ms);
         let new_labelling = Labelling::of(&current.member, document, u64::MAX);
         let labels = annotations.iter().filter_map(|it| it["label"].as_str());
         self.codes.labels().check_move(&old_labelling, &new_labelling, labels).map_err(|cause| {
