@@ -106,7 +106,7 @@ pub const OVERLOADED: &str = "overloaded";
 pub const INTERNAL: &str = "internal";
 /// No leader is known.
 pub const NO_LEADER: &str = "no-leader";
-/// The node has been cut off for longer than the request accepts.
+/// The node has been cut off from a quorum for longer than the request accepts.
 pub const CUT_OFF: &str = "cut-off";
 /// The node's clock differs from those of most voters.
 pub const CLOCK_WRONG: &str = "clock-wrong";
@@ -158,7 +158,7 @@ pub const NO_PREVIEW: &str = "no-preview";
 pub const FILE_MISSING: &str = "file-missing";
 /// Neither the owner nor a partner has the file of a record.
 pub const FILE_LOST: &str = "file-lost";
-/// Data in the vault is not what was written.
+/// Data in the vault, the node's encrypted store of records, is corrupt.
 pub const VAULT_DAMAGED: &str = "vault-damaged";
 /// This node has not received an access report for this transaction from another member.
 pub const UNKNOWN_READING: &str = "unknown-reading";
@@ -168,7 +168,7 @@ pub const WRONG_CHUNK: &str = "wrong-chunk";
 pub const WRONG_DIGEST: &str = "wrong-digest";
 /// The vault key cannot be rotated now.
 pub const KEY_NOT_ROTATED: &str = "key-not-rotated";
-/// A document that nobody issued.
+/// No member has issued the document.
 pub const UNKNOWN_DOCUMENT: &str = "unknown-document";
 /// A reference table without a version in force.
 pub const UNKNOWN_TABLE: &str = "unknown-table";
@@ -184,7 +184,8 @@ pub const INVALID_MODEL: &str = "invalid-model";
 pub const TRAINING_RUNNING: &str = "training-running";
 /// The node is still testing a model.
 pub const EVALUATION_RUNNING: &str = "evaluation-running";
-/// The node is still computing the rates for scoring.
+/// The node is still reading its control results, to compute the historical rates that risk scoring
+/// uses.
 pub const RATES_LOADING: &str = "rates-loading";
 /// The node is still indexing the records that an earlier release stored.
 pub const INDEX_INCOMPLETE: &str = "index-incomplete";
@@ -198,8 +199,8 @@ pub const NODES_NOT_READY: &str = "nodes-not-ready";
 pub const WOULD_LOSE_HISTORY: &str = "would-lose-history";
 /// The request needs a newer version of a contract than the channel has.
 pub const CONTRACT_OUTDATED: &str = "contract-outdated";
-/// The node withholds an operator's benefits because of a linked operator, but the ledger does not
-/// record that. A proof would wrongly show that the operator is entitled to the benefits.
+/// The node has extended a withholding of benefits to a linked operator, but the extension is not
+/// on the ledger. A proof would wrongly show that the operator is entitled to the benefits.
 pub const WITHHOLDING_NOT_RECORDED: &str = "withholding-not-recorded";
 /// The change is based on a version that is no longer the newest.
 pub const NOT_NEWEST: &str = "not-newest";

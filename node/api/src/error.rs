@@ -86,8 +86,8 @@ impl ApiError {
 
     /// Creates the error for an invalid field of the request body.
     pub(crate) fn field(name: &str, rule: impl std::fmt::Display) -> ApiError {
-        let plain = ApiError::new(codes::INVALID_FIELD, format!("{name}: {rule}"));
-        ApiError { field: Some(name.into()), ..plain }
+        let base_error = ApiError::new(codes::INVALID_FIELD, format!("{name}: {rule}"));
+        ApiError { field: Some(name.into()), ..base_error }
     }
 
     /// Creates the error for an invalid path or query parameter.
@@ -202,9 +202,14 @@ impl ApiError {
 
 impl From<NodeError> for ApiError {
     fn from(error: NodeError) -> ApiError {
-        let plain = ApiError::new(error.code, error.message);
-        let retryable = error.retryable || plain.retryable;
-        ApiError { hint: error.hint.map(Into::into), retryable, loading: error.loading, ..plain }
+        let base_error = ApiError::new(error.code, error.message);
+        let retryable = error.retryable || base_error.retryable;
+        ApiError {
+            hint: error.hint.map(Into::into),
+            retryable,
+            loading: error.loading,
+            ..base_error
+        }
     }
 }
 
@@ -248,7 +253,8 @@ impl From<Unavailable> for ApiError {
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
         let status = self.status();
-        let body = serde_json::to_string(&self.problem()).expect("a problem has only plain fields");
+        let body =
+            serde_json::to_string(&self.problem()).expect("a problem document serializes to JSON");
         let mut response = (status, [(header::CONTENT_TYPE, PROBLEM_JSON)], body).into_response();
         let headers = response.headers_mut();
         if status == StatusCode::UNAUTHORIZED {

@@ -2,10 +2,12 @@
 //! records these extensions on the ledger in a background task. All handlers get their [`Removals`]
 //! from this module.
 //!
-//! An extension affects results as soon as the node knows that two operators are linked. If the
-//! extension is missing from the ledger, a request first tries to record it, so that the result can
-//! be proven. Recording is impossible while the node is cut off, or if the channel's `aeo` contract
-//! is too old.
+//! A withholding is a member's decision to stop an operator's benefits. An extension applies that
+//! decision to a linked operator too. [`Removals`] combines the withholdings with the members that
+//! were removed from the channel. An extension affects results as soon as the node knows that two
+//! operators are linked. If the extension is missing from the ledger, a request first tries to
+//! record it, so that the result can be proven. Recording is impossible while the node is cut off,
+//! or if the channel's `aeo` contract is too old.
 
 use std::{
     sync::{
@@ -72,6 +74,7 @@ pub(crate) struct Snapshot {
     pub(crate) names: Option<IndexGuard<NameIndex>>,
     pub(crate) register: IndexGuard<Register>,
     pub(crate) removals: Removals,
+    /// The withholdings after extension, and the extensions that the ledger still lacks.
     pub(crate) extended: Arc<Extended>,
 }
 
@@ -81,11 +84,17 @@ pub(crate) struct Extender {
     search: Arc<dyn SearchPort>,
     grounds: Arc<Grounds>,
     /// Whether the member has ever withheld benefits. If not, there is nothing to extend.
-    has_decided: AtomicBool,
+    has_withheld: AtomicBool,
     extensions: Arc<Mutex<Extensions>>,
     /// The calls submitted within the last [`RETRY_PAUSE`], with their times. The lock is held
     /// while extensions are being recorded.
-    submitted: Mutex<Vec<(ExtendWithholding, Instant)>>,
+    recent_calls: Mutex<Vec<SubmittedCall>>,
+}
+
+/// An `extend` call that this node has submitted.
+struct SubmittedCall {
+    args: ExtendWithholding,
+    submitted_at: Instant,
 }
 
 impl Extender {
@@ -100,19 +109,20 @@ impl Extender {
             node,
             search,
             grounds,
-            has_decided: AtomicBool::new(false),
+            has_withheld: AtomicBool::new(false),
             extensions: Arc::default(),
-            submitted: Mutex::default(),
+            recent_calls: Mutex::default(),
         });
         let weak = Arc::downgrade(&extender);
         tokio::spawn(async move {
             loop {
                 sleep(POLL_INTERVAL).await;
+                // `has_changed` returns an error once the node has stopped.
                 let Some(extender) = weak.upgrade().filter(|_| heights.has_changed().is_ok())
                 else {
                     return;
                 };
-                if let Err(error) = extender.record().await
+                if let Err(error) = extender.record_missing().await
                     && !error.problem().retryable
                 {
                     let detail = error.problem().detail;
@@ -127,11 +137,12 @@ impl Extender {
     /// Returns the removed members and the withholdings, including this member's grounds and
     /// extensions.
     ///
-    /// Call this after reading the data that they apply to, so that none is missed. The caller must
-    /// not hold a lock on the register or the name index.
+    /// Read the authorizations first and call this method afterwards, so that the removals are at
+    /// least as recent as the authorizations. The caller must not hold a lock on the register or
+    /// the name index.
     pub(crate) async fn removals(&self) -> Result<Removals, ApiError> {
         let recorded = self.recorded().await?;
-        match self.has_decided.load(Ordering::Relaxed) {
+        match self.has_withheld.load(Ordering::Relaxed) {
             true => Ok(self.snapshot(Naming::Unneeded).await?.removals),
             false => Ok(recorded),
         }
@@ -143,10 +154,10 @@ impl Extender {
         let member = self.node.member();
         let former_members = self.node.former_members().await?;
         let withholdings = self.grounds.restore(self.node.withholdings().await?, &member);
-        if !self.has_decided.load(Ordering::Relaxed)
+        if !self.has_withheld.load(Ordering::Relaxed)
             && withholdings.logs().any(|log| log[0].decision.party == member)
         {
-            self.has_decided.store(true, Ordering::Relaxed);
+            self.has_withheld.store(true, Ordering::Relaxed);
         }
         Ok(Removals::new(former_members).with_withholdings(withholdings))
     }
@@ -154,40 +165,40 @@ impl Extender {
     /// Returns the register with its removals, after a short attempt to record the missing
     /// extensions.
     pub(crate) async fn snapshot(&self, naming: Naming) -> Result<Snapshot, ApiError> {
-        let snapshot = self.read(naming).await?;
+        let snapshot = self.read_snapshot(naming).await?;
         if !self.can_record(&snapshot.extended).await? {
             return Ok(snapshot);
         }
         drop(snapshot);
         self.settle().await;
-        self.read(naming).await
+        self.read_snapshot(naming).await
     }
 
     /// Tries for a short time to record the missing extensions. After a failure, the background
     /// task retries and logs the error.
     pub(crate) async fn settle(&self) {
-        timeout(RECORD_WAIT, self.record()).await.ok();
+        timeout(RECORD_WAIT, self.record_missing()).await.ok();
     }
 
     /// Runs `learn`, which passes the operator links found by a query to [`Extensions::learn`].
     /// Returns whether a new link may change the query's result.
     pub(crate) async fn learn(&self, learn: impl FnOnce(&mut Extensions) -> bool) -> bool {
-        learn(&mut *self.extensions.lock().await) && self.has_decided.load(Ordering::Relaxed)
+        learn(&mut *self.extensions.lock().await) && self.has_withheld.load(Ordering::Relaxed)
     }
 
-    async fn read(&self, naming: Naming) -> Result<Snapshot, ApiError> {
+    async fn read_snapshot(&self, naming: Naming) -> Result<Snapshot, ApiError> {
         loop {
-            let has_decided = self.has_decided.load(Ordering::Relaxed);
-            let names = self.names(if has_decided { Naming::Required } else { naming }).await?;
+            let has_withheld = self.has_withheld.load(Ordering::Relaxed);
+            let names = self.names(if has_withheld { Naming::Required } else { naming }).await?;
             let register = self.search.register().await?;
             let removals = self.recorded().await?;
             let snapshot = Snapshot { names, register, removals, extended: Arc::default() };
-            if has_decided {
+            if has_withheld {
                 return self.extend(snapshot).await;
             }
             // Start again if the member's first withholding has just appeared. Extending it needs
             // the name index, which must be locked before the register.
-            if !self.has_decided.load(Ordering::Relaxed) {
+            if !self.has_withheld.load(Ordering::Relaxed) {
                 return Ok(snapshot);
             }
         }
@@ -198,7 +209,9 @@ impl Extender {
             Naming::Required => match self.search.names(INDEX_WAIT).await {
                 // The name index is unavailable after a restart without a quorum. Continue without
                 // it, so that lookups by identifier or authorization number still work.
-                Err(it) if it.code == codes::NOT_CAUGHT_UP && self.node.cut_off().is_some() => {
+                Err(error)
+                    if error.code == codes::NOT_CAUGHT_UP && self.node.cut_off().is_some() =>
+                {
                     Ok(None)
                 }
                 names => Ok(Some(names?)),
@@ -212,14 +225,16 @@ impl Extender {
     async fn extend(&self, snapshot: Snapshot) -> Result<Snapshot, ApiError> {
         let mut extensions = self.extensions.clone().lock_owned().await;
         let Snapshot { register, removals, .. } = &snapshot;
-        if let Some(it) = extensions.current(register, snapshot.index(), removals.withholdings()) {
-            return Ok(snapshot.with(it));
+        if let Some(cached) =
+            extensions.current(register, snapshot.name_index(), removals.withholdings())
+        {
+            return Ok(snapshot.with_extensions(cached));
         }
         let node = self.node.clone();
         let update_extensions = move || {
             let checker = Checker {
                 register: &snapshot.register,
-                names: snapshot.index(),
+                names: snapshot.name_index(),
                 removals: &snapshot.removals,
                 members: &[],
                 countries: &[],
@@ -227,7 +242,7 @@ impl Extender {
                 country: precinto_import::country,
             };
             let extended = extensions.follow(&checker, &node.member());
-            snapshot.with(extended)
+            snapshot.with_extensions(extended)
         };
         let result = tokio::task::spawn_blocking(update_extensions).await;
         result.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))
@@ -241,13 +256,14 @@ impl Extender {
 
     /// Submits the missing extensions, and waits for their outcomes. The contract refuses an
     /// extension that another node has recorded first.
-    async fn record(&self) -> Result<(), ApiError> {
-        let mut submitted = self.submitted.lock().await;
+    async fn record_missing(&self) -> Result<(), ApiError> {
+        let mut recent_calls = self.recent_calls.lock().await;
+        // The result is not needed, but the call updates `has_withheld`.
         self.recorded().await?;
-        if !self.has_decided.load(Ordering::Relaxed) {
+        if !self.has_withheld.load(Ordering::Relaxed) {
             return Ok(());
         }
-        let extended = self.read(Naming::Unneeded).await?.extended;
+        let extended = self.read_snapshot(Naming::Unneeded).await?.extended;
         if !self.can_record(&extended).await? {
             return Ok(());
         }
@@ -256,14 +272,20 @@ impl Extender {
             method: "extend".into(),
             args: cbor::encode(args),
         };
-        submitted.retain(|it| it.1.elapsed() < RETRY_PAUSE);
-        let unsubmitted =
-            extended.missing.iter().filter(|it| submitted.iter().all(|old| old.0 != **it));
+        recent_calls.retain(|recent| recent.submitted_at.elapsed() < RETRY_PAUSE);
+        let unsubmitted = extended
+            .missing
+            .iter()
+            .filter(|args| recent_calls.iter().all(|recent| recent.args != **args));
         let unsubmitted = Vec::from_iter(unsubmitted.take(MAX_CALLS));
         if unsubmitted.is_empty() {
             return Ok(());
         }
-        submitted.extend(unsubmitted.iter().map(|it| ((*it).clone(), Instant::now())));
+        recent_calls.extend(
+            unsubmitted
+                .iter()
+                .map(|args| SubmittedCall { args: (*args).clone(), submitted_at: Instant::now() }),
+        );
         let ids = self.node.call_own(unsubmitted.into_iter().map(call).collect()).await;
         let ids = ids.into_iter().collect::<Result<_, _>>()?;
         self.node.wait(ids, Wait { attested: false, within: RETRY_PAUSE }).await?;
@@ -272,11 +294,11 @@ impl Extender {
 }
 
 impl Snapshot {
-    fn index(&self) -> Option<&NameIndex> {
-        self.names.as_ref().map(|it| &***it)
+    fn name_index(&self) -> Option<&NameIndex> {
+        self.names.as_ref().map(|guard| &***guard)
     }
 
-    fn with(self, extended: Arc<Extended>) -> Snapshot {
+    fn with_extensions(self, extended: Arc<Extended>) -> Snapshot {
         let removals = self.removals.with_withholdings(extended.withholdings.clone());
         Snapshot { removals, extended, ..self }
     }

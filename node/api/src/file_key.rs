@@ -8,7 +8,7 @@ use zeroize::Zeroizing;
 use crate::access::accounts::random_bytes;
 
 /// The beginning of an encrypted file.
-const LABEL: &str = "precinto/encrypted/1 ";
+const ENCRYPTED_PREFIX: &str = "precinto/encrypted/1 ";
 
 const NONCE_BYTES: usize = 24;
 
@@ -25,33 +25,36 @@ impl FileKey {
     }
 
     /// Whether the text of a file is encrypted.
-    pub fn is_encrypted(stored: &str) -> bool {
-        stored.starts_with(LABEL)
+    pub fn is_encrypted(file_text: &str) -> bool {
+        file_text.starts_with(ENCRYPTED_PREFIX)
     }
 
     /// Encrypts a text, and returns one line without a line feed.
     pub fn encrypt(&self, text: &str) -> String {
         let nonce = XNonce::from(random_bytes::<NONCE_BYTES>());
-        let encrypted = self.0.encrypt(&nonce, text.as_bytes()).expect("a file is below 256 GiB");
-        format!("{LABEL}{}{}", hex::encode(nonce), hex::encode(encrypted))
+        let encrypted = self
+            .0
+            .encrypt(&nonce, text.as_bytes())
+            .expect("the text is within the cipher's limit of 256 GiB");
+        format!("{ENCRYPTED_PREFIX}{}{}", hex::encode(nonce), hex::encode(encrypted))
     }
 
     /// Returns the plaintext of a file's content, decrypting it if necessary.
     ///
     /// # Errors
     /// If the file is encrypted, and `key` does not decrypt it.
-    pub fn read(key: Option<&FileKey>, stored: &str) -> Result<Zeroizing<String>, &'static str> {
-        if !FileKey::is_encrypted(stored) {
-            return Ok(Zeroizing::new(stored.to_owned()));
+    pub fn read(key: Option<&FileKey>, file_text: &str) -> Result<Zeroizing<String>, &'static str> {
+        if !FileKey::is_encrypted(file_text) {
+            return Ok(Zeroizing::new(file_text.to_owned()));
         }
         let key = key.ok_or("the file is encrypted, but node.toml has no key_source. If `node protect-keys` was interrupted, repeat it")?;
-        key.decrypt(stored)
+        key.decrypt(file_text)
             .ok_or("the file is damaged, or has another key than key_source supplies. If `node protect-keys` was interrupted, \
              repeat it with the same new source")
     }
 
-    fn decrypt(&self, stored: &str) -> Option<Zeroizing<String>> {
-        let bytes = hex::decode(stored.strip_prefix(LABEL)?.trim_end()).ok()?;
+    fn decrypt(&self, file_text: &str) -> Option<Zeroizing<String>> {
+        let bytes = hex::decode(file_text.strip_prefix(ENCRYPTED_PREFIX)?.trim_end()).ok()?;
         let (nonce, encrypted) = bytes.split_at_checked(NONCE_BYTES)?;
         let text = self.0.decrypt(XNonce::from_slice(nonce), encrypted).ok()?;
         String::from_utf8(text).ok().map(Zeroizing::new)

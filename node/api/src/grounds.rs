@@ -1,4 +1,5 @@
-//! The grounds for the member's withholdings: the reason, the reference and the control result.
+//! The grounds for the member's decisions to withhold an operator's benefits: the class of reason,
+//! the member's own reference for the decision, and the control result that led to it.
 //!
 //! Blocks and proofs are permanent, and proofs are given to traders and banks. The ledger entry
 //! therefore contains only a placeholder. This node stores the grounds in a file, from which a
@@ -28,14 +29,14 @@ use serde::{Deserialize, Serialize};
 use crate::{access::accounts::random_bytes, codes, error::ApiError, json_file};
 
 /// Prefix of the placeholder that the ledger stores instead of the real reference.
-const NOT_PUBLISHED: &str = "not-published";
+const PLACEHOLDER_PREFIX: &str = "not-published";
 
 /// Prefix of a reference that [`Grounds::restore`] has filled in from the file. The prefix is
 /// unambiguous, because no reference on the ledger can have a colon.
-const RESTORED: &str = "private:";
+const PRIVATE_PREFIX: &str = "private:";
 
 /// Maximum number of decisions whose grounds a node stores for one channel.
-const MAX_STORED: usize = 100_000;
+const MAX_DECISIONS: usize = 100_000;
 
 /// The location of a decision's grounds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -50,9 +51,9 @@ pub(crate) enum Place {
 
 /// Returns the location of a decision's grounds, and the reference to show.
 pub(crate) fn locate(decision: &Withholding) -> (Place, &str) {
-    match decision.reference.strip_prefix(RESTORED) {
+    match decision.reference.strip_prefix(PRIVATE_PREFIX) {
         Some(reference) => (Place::Private, reference),
-        None if decision.reference.starts_with(NOT_PUBLISHED) => {
+        None if decision.reference.starts_with(PLACEHOLDER_PREFIX) => {
             (Place::Unavailable, &decision.reference)
         }
         None => (Place::Ledger, &decision.reference),
@@ -62,14 +63,15 @@ pub(crate) fn locate(decision: &Withholding) -> (Place, &str) {
 /// Whether a proof would reveal the grounds for a withholding to its recipient.
 pub fn discloses_grounds(bundle: &ProofBundle) -> bool {
     let logs = bundle.listings().flat_map(|it| it.records()).filter_map(read_log);
-    let listed = logs.flatten().map(|it| it.decision.reference);
-    let mut references = listed.chain(bundle.claims.iter().filter_map(called_reference));
-    references.any(|it| !it.starts_with(NOT_PUBLISHED))
+    let listed_references = logs.flatten().map(|it| it.decision.reference);
+    let mut references =
+        listed_references.chain(bundle.claims.iter().filter_map(reference_argument));
+    references.any(|reference| !reference.starts_with(PLACEHOLDER_PREFIX))
 }
 
 /// If the claim proves a `withhold` or `lift` transaction, returns the `reference` argument of that
 /// call.
-fn called_reference(claim: &Claim) -> Option<String> {
+fn reference_argument(claim: &Claim) -> Option<String> {
     let Claim::Transaction(claim) = claim else { return None };
     let statement = Statement::decode(&claim.statement).ok()?;
     let call = statement.call();
@@ -85,14 +87,17 @@ struct StoredGrounds {
     operator: String,
     class: String,
     reference: String,
+    /// Record id of the control result.
     result: Option<String>,
 }
 
 impl StoredGrounds {
-    fn put_into(&self, decision: &Withholding) -> Option<Withholding> {
+    /// Returns `decision` with these grounds in place of its placeholder; `None` if the stored
+    /// grounds cannot be parsed.
+    fn apply_to(&self, decision: &Withholding) -> Option<Withholding> {
         Some(Withholding {
             class: self.class.parse().ok()?,
-            reference: format!("{RESTORED}{}", self.reference),
+            reference: format!("{PRIVATE_PREFIX}{}", self.reference),
             result: self.result.as_deref().map(str::parse).transpose().ok()?,
             ..decision.clone()
         })
@@ -104,16 +109,16 @@ pub(crate) struct Grounds {
     directory: PathBuf,
     /// The cached result of [`Grounds::restore`]. Its lock also ensures that the file is updated by
     /// one caller at a time.
-    restored: Mutex<Option<Arc<Withholdings>>>,
+    cache: Mutex<Option<Arc<Withholdings>>>,
 }
 
 impl Grounds {
     pub(crate) fn new(directory: PathBuf) -> Grounds {
-        Grounds { directory, restored: Mutex::default() }
+        Grounds { directory, cache: Mutex::default() }
     }
 
-    /// Stores the grounds of a decision that is about to be submitted, and returns the reference of
-    /// its placeholder.
+    /// Stores the grounds of a decision that is about to be submitted, and returns the placeholder
+    /// to submit as the decision's reference.
     pub(crate) fn keep(
         &self,
         operator: Hash,
@@ -121,7 +126,7 @@ impl Grounds {
         reference: String,
         result: Option<RecordId>,
     ) -> Result<String, ApiError> {
-        let placeholder = format!("{NOT_PUBLISHED}/{}", hex::encode(random_bytes::<8>()));
+        let placeholder = format!("{PLACEHOLDER_PREFIX}/{}", hex::encode(random_bytes::<8>()));
         let stored = StoredGrounds {
             operator: operator.to_hex(),
             class: class.to_string(),
@@ -129,8 +134,8 @@ impl Grounds {
             result: result.map(|it| it.to_string()),
         };
         self.change(|by_placeholder| {
-            if by_placeholder.len() >= MAX_STORED {
-                let detail = format!("a node keeps the grounds of up to {MAX_STORED} decisions");
+            if by_placeholder.len() >= MAX_DECISIONS {
+                let detail = format!("a node keeps the grounds of up to {MAX_DECISIONS} decisions");
                 return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
                     .with_hint("Erase the grounds of old withholdings first."));
             }
@@ -160,10 +165,10 @@ impl Grounds {
     /// Returns the ledger's decisions. In the decisions of `party`, the grounds from this node's
     /// file replace the placeholders.
     pub(crate) fn restore(&self, ledger: Arc<Withholdings>, party: &str) -> Arc<Withholdings> {
-        let mut restored = self.restored.lock();
+        let mut cache = self.cache.lock();
         // The ledger's list only grows, so a cached list of at least the same length is current.
         if let Some(cached) =
-            restored.as_ref().filter(|it| it.recorded().len() >= ledger.recorded().len())
+            cache.as_ref().filter(|cached| cached.recorded().len() >= ledger.recorded().len())
         {
             return cached.clone();
         }
@@ -177,13 +182,13 @@ impl Grounds {
                 on_ledger.party == party && stored.operator == on_ledger.operator.to_hex()
             });
             let decision = stored
-                .and_then(|stored| stored.put_into(on_ledger))
+                .and_then(|stored| stored.apply_to(on_ledger))
                 .unwrap_or_else(|| on_ledger.clone());
             RecordedWithholding { decision, ..*entry }
         };
         let mut entries = Vec::from_iter(ledger.logs().flatten().map(with_grounds));
         entries.sort_by_key(|it| it.recorded_ms);
-        restored.insert(Arc::new(entries.into_iter().collect())).clone()
+        cache.insert(Arc::new(entries.into_iter().collect())).clone()
     }
 
     /// Applies a change to the map from placeholders to grounds, and returns the result once the
@@ -192,21 +197,24 @@ impl Grounds {
         &self,
         change: impl FnOnce(&mut BTreeMap<String, StoredGrounds>) -> Result<T, ApiError>,
     ) -> Result<T, ApiError> {
-        let mut restored = self.restored.lock();
+        let mut cache = self.cache.lock();
         let mut by_placeholder = self.read()?;
         let result = change(&mut by_placeholder)?;
         let path = self.path();
-        let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
-        *restored = None;
-        created
+        let directory_created =
+            DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
+        *cache = None;
+        directory_created
             .and_then(|()| json_file::write(&path, &by_placeholder))
-            .map_err(|it| json_file::failure(&path, &it))?;
+            .map_err(|error| json_file::failure(&path, &error))?;
         Ok(result)
     }
 
     fn read(&self) -> Result<BTreeMap<String, StoredGrounds>, ApiError> {
         let path = self.path();
-        Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
+        Ok(json_file::read(&path)
+            .map_err(|error| json_file::failure(&path, &error))?
+            .unwrap_or_default())
     }
 
     fn path(&self) -> PathBuf {

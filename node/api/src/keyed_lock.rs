@@ -12,19 +12,22 @@ pub struct KeyedLock(Arc<LockState>);
 
 #[derive(Default)]
 struct LockState {
-    keys: Mutex<HashSet<Hash>>,
+    locked_keys: Mutex<HashSet<Hash>>,
     released: Notify,
 }
 
 /// Holds keys of a [`KeyedLock`] until it is dropped.
-pub struct KeyGuard(Arc<LockState>, Vec<Hash>);
+pub struct KeyGuard {
+    state: Arc<LockState>,
+    keys: Vec<Hash>,
+}
 
 impl LockState {
     fn try_take(&self, wanted: &[Hash]) -> bool {
-        let mut keys = self.keys.lock();
-        let are_free = !wanted.iter().any(|it| keys.contains(it));
+        let mut locked_keys = self.locked_keys.lock();
+        let are_free = !wanted.iter().any(|key| locked_keys.contains(key));
         if are_free {
-            keys.extend(wanted);
+            locked_keys.extend(wanted);
         }
         are_free
     }
@@ -38,7 +41,7 @@ impl KeyedLock {
             // Subscribe before trying the lock, so that no release is missed.
             let released = self.0.released.notified();
             if self.0.try_take(&keys) {
-                return KeyGuard(self.0.clone(), keys);
+                return KeyGuard { state: self.0.clone(), keys };
             }
             released.await;
         }
@@ -47,11 +50,11 @@ impl KeyedLock {
 
 impl Drop for KeyGuard {
     fn drop(&mut self) {
-        let mut keys = self.0.keys.lock();
-        for key in &self.1 {
-            keys.remove(key);
+        let mut locked_keys = self.state.locked_keys.lock();
+        for key in &self.keys {
+            locked_keys.remove(key);
         }
-        self.0.released.notify_waiters();
+        self.state.released.notify_waiters();
     }
 }
 

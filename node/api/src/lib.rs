@@ -15,7 +15,7 @@
 //!   `routes::records`.
 //! * `idempotency` handles repeated writes. `training` runs training jobs as child processes.
 //! * `feed` reports the present state of what changed, and `event_source` reads events in order.
-//!   `webhooks` posts both.
+//!   `webhooks` posts the feed and the events to subscribers.
 //!
 //! # Invariants
 //! * Default deny: only `/livez`, `/readyz`, static pages and login need no token, unless the

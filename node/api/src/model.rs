@@ -92,12 +92,12 @@ pub(crate) struct OnBehalfAnswer {
 
 impl TransactionAnswer {
     /// Adds the code `history-not-held` to the status `unknown` if the node lacks the blocks before
-    /// height `first`.
-    pub(crate) fn searched_from(mut self, first: u64) -> TransactionAnswer {
-        if first > 1 && self.status == Status::Unknown.to_string() {
+    /// height `first_height`.
+    pub(crate) fn searched_from(mut self, first_height: u64) -> TransactionAnswer {
+        if first_height > 1 && self.status == Status::Unknown.to_string() {
             self.code = Some(crate::codes::HISTORY_NOT_HELD.into());
             self.message = Some(format!(
-                "the transaction may be in a block before height {first}, which this node lacks"
+                "the transaction may be in a block before height {first_height}, which this node lacks"
             ));
         }
         self
@@ -111,33 +111,37 @@ impl TransactionAnswer {
 
 impl From<TransactionView> for TransactionAnswer {
     fn from(view: TransactionView) -> TransactionAnswer {
-        let mut answer = TransactionAnswer {
+        let mut response = TransactionAnswer {
             id: view.id.to_string(),
             status: view.status.to_string(),
             ..TransactionAnswer::default()
         };
         if let Some(record) = view.outcome {
             match record.outcome {
-                Outcome::Committed => answer.result = Some(hex::encode(&record.result)),
+                Outcome::Committed => response.result = Some(hex::encode(&record.result)),
                 Outcome::Rejected { code } => {
-                    answer.code = Some(code);
-                    answer.message = Some(record.message);
+                    response.code = Some(code);
+                    response.message = Some(record.message);
                 }
             }
-            answer.attested = Some(view.attested);
-            answer.height = Some(record.height);
-            answer.index = Some(record.index);
-            answer.time_ms = Some(record.time_ms);
-            answer.leaf = Some(record.leaf);
-            answer.fuel = Some(record.fuel);
-            answer.author = Some(record.author.to_string());
-            answer.member = Some(record.member);
+            response.attested = Some(view.attested);
+            response.height = Some(record.height);
+            response.index = Some(record.index);
+            response.time_ms = Some(record.time_ms);
+            response.leaf = Some(record.leaf);
+            response.fuel = Some(record.fuel);
+            response.author = Some(record.author.to_string());
+            response.member = Some(record.member);
         }
         if let Some(transaction) = view.transaction {
-            answer.author = Some(transaction.statement.key_id().to_string());
-            let endorsers = transaction.endorsements.iter().map(|e| e.key_id.to_string()).collect();
+            response.author = Some(transaction.statement.key_id().to_string());
+            let endorsers = transaction
+                .endorsements
+                .iter()
+                .map(|endorsement| endorsement.key_id.to_string())
+                .collect();
             let call = transaction.statement.call();
-            answer.call = Some(CallAnswer {
+            response.call = Some(CallAnswer {
                 contract: call.contract.clone(),
                 contract_version: call.contract_version,
                 method: call.method.clone(),
@@ -150,7 +154,7 @@ impl From<TransactionView> for TransactionAnswer {
                 endorsers,
             });
         }
-        answer
+        response
     }
 }
 

@@ -27,7 +27,7 @@ use crate::{
 
 /// Header that marks a background request. Such a request does not restart the session's idle
 /// timer.
-const BACKGROUND: &str = "precinto-background";
+const BACKGROUND_HEADER: &str = "precinto-background";
 
 /// Headers in which a reverse proxy passes on the client's address.
 const PROXY_HEADERS: [&str; 3] = ["x-forwarded-for", "forwarded", "x-real-ip"];
@@ -40,7 +40,7 @@ impl Caller {
     /// Returns the caller's ledger identity for acting in `role`.
     ///
     /// # Errors
-    /// `role-required` if the account does not have it.
+    /// `role-required` if the account does not have the role.
     pub(crate) fn acting_as(&self, role: Role, channel: &Hash) -> Result<OnBehalf, ApiError> {
         self.require(role)?;
         let officer = self.0.account.on_behalf(role, channel);
@@ -59,7 +59,7 @@ impl Caller {
     /// Returns the caller's ledger identity for the first of `roles` that the account has.
     ///
     /// # Errors
-    /// `role-required` if it has none of them.
+    /// `role-required` if the account has none of the roles.
     pub(crate) fn acting_as_one_of(
         &self,
         roles: &[Role],
@@ -122,7 +122,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
 /// Authenticates a request and attaches its [`Caller`]. Refuses the request if its token is invalid
 /// or not allowed on this route.
 pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result<(), ApiError> {
-    let caller = log_in(state, request)?;
+    let caller = authenticate_request(state, request)?;
     scope::check_route(&caller, request)?;
     request.extensions_mut().insert(caller);
     Ok(())
@@ -136,10 +136,10 @@ pub(crate) async fn require_metrics_access(
     request: Request,
     next: Next,
 ) -> Result<Response, ApiError> {
-    let local = peer(request.extensions()).is_some_and(|address| address.is_loopback());
-    let proxied = PROXY_HEADERS.iter().any(|name| request.headers().contains_key(*name));
-    if proxied || !(local && state.metrics_open_on_loopback) {
-        let caller = log_in(&state, &request)?;
+    let is_local = peer(request.extensions()).is_some_and(|address| address.is_loopback());
+    let is_proxied = PROXY_HEADERS.iter().any(|name| request.headers().contains_key(*name));
+    if is_proxied || !(is_local && state.metrics_open_on_loopback) {
+        let caller = authenticate_request(&state, &request)?;
         if caller.scope() != Some(Scope::Monitoring) {
             caller.require(Role::Auditor)?;
         }
@@ -147,21 +147,21 @@ pub(crate) async fn require_metrics_access(
     Ok(next.run(request).await)
 }
 
-fn log_in(state: &AppState, request: &Request) -> Result<Caller, ApiError> {
+fn authenticate_request(state: &AppState, request: &Request) -> Result<Caller, ApiError> {
     // A request that arrives on a training job's own listener is already authenticated.
     if let Some(caller) = request.extensions().get::<Caller>() {
         return Ok(caller.clone());
     }
     let headers = request.headers();
-    let is_activity = headers.get(BACKGROUND).is_none_or(|value| value != "1");
+    let is_activity = headers.get(BACKGROUND_HEADER).is_none_or(|value| value != "1");
     let Some(header) = headers.get(header::AUTHORIZATION) else {
         let token = cookie::token(headers).ok_or_else(|| unauthorized("no token was sent"))?;
         cookie::check_origin(request.method(), headers)?;
         // Opening the event stream never counts as activity. A browser reconnects automatically,
-        // and cannot add the `BACKGROUND` header to that request.
+        // and cannot add `BACKGROUND_HEADER` to that request.
         let is_activity = is_activity && request.uri().path() != "/v1/events";
         let login = state.accounts.authenticate(token, is_activity);
-        let login = login.filter(|it| matches!(it.by, Credential::Session { .. }));
+        let login = login.filter(|login| matches!(login.by, Credential::Session { .. }));
         return login
             .map(Caller)
             .ok_or_else(|| unauthorized("the session is unknown or has expired"));

@@ -37,7 +37,7 @@ const FILE_READ_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// Maximum tracked reads, a few hundred bytes each. At the limit all are forgotten, so a read may
 /// be reported twice.
-const MAX_FILES_READ: usize = 10_000;
+const MAX_TRACKED_READS: usize = 10_000;
 
 /// Identifies one account's read of a file attached to a record.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -55,13 +55,16 @@ pub(crate) struct FilesRead(Mutex<BTreeMap<FileRead, Instant>>);
 impl FilesRead {
     /// Whether the account has received a chunk of the file within [`FILE_READ_TIMEOUT`].
     pub(crate) fn is_in_progress(&self, read: &FileRead) -> bool {
-        self.0.lock().get(read).is_some_and(|last| last.elapsed() < FILE_READ_TIMEOUT)
+        self.0
+            .lock()
+            .get(read)
+            .is_some_and(|last_chunk_at| last_chunk_at.elapsed() < FILE_READ_TIMEOUT)
     }
 
     /// Records that the account receives a chunk.
     pub(crate) fn record_chunk_read(&self, read: FileRead) {
         let mut reads = self.0.lock();
-        if reads.len() >= MAX_FILES_READ {
+        if reads.len() >= MAX_TRACKED_READS {
             reads.clear();
         }
         reads.insert(read, Instant::now());

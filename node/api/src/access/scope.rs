@@ -17,7 +17,7 @@ pub(crate) enum Scope {
 }
 
 /// The routes that `precinto status` uses. Access to `/metrics` is checked separately.
-const MONITORING: [(&str, &str); 5] = [
+const MONITORING_ROUTES: [(&str, &str); 5] = [
     ("GET", "/v1/status"),
     ("GET", "/v1/problems"),
     ("GET", "/v1/nodes"),
@@ -26,7 +26,7 @@ const MONITORING: [(&str, &str); 5] = [
 ];
 
 /// The routes that `precinto node replace` and `precinto node promote` use.
-const RESTORE: [(&str, &str); 6] = [
+const RESTORE_ROUTES: [(&str, &str); 6] = [
     ("GET", "/v1/status"),
     ("GET", "/v1/contracts"),
     ("GET", "/v1/channels"),
@@ -37,24 +37,27 @@ const RESTORE: [(&str, &str); 6] = [
 
 /// Refuses the request if its token has a scope that does not include the route.
 pub(crate) fn check_route(caller: &Caller, request: &Request) -> Result<(), ApiError> {
-    check(caller, || {
+    enforce_scope(caller, || {
         // Compare only the end of the route template, because the routes of an additional channel
         // have a prefix.
         let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
-        let routes =
-            if caller.scope() == Some(Scope::Restore) { &RESTORE[..] } else { &MONITORING };
+        let routes = if caller.scope() == Some(Scope::Restore) {
+            &RESTORE_ROUTES[..]
+        } else {
+            &MONITORING_ROUTES
+        };
         routes.iter().any(|(method, path)| request.method() == *method && route.ends_with(path))
     })
 }
 
 /// Checks that a restore token queries only the list of nodes.
 pub(crate) fn check_query(caller: &Caller, call: &QueryCall) -> Result<(), ApiError> {
-    check(caller, || call.contract == CONTRACT && call.method == "nodes")
+    enforce_scope(caller, || call.contract == CONTRACT && call.method == "nodes")
 }
 
 /// Checks that a restore token submits only the replacement or promotion of a node.
 pub(crate) fn check_transaction(caller: &Caller, encoded: &[u8]) -> Result<(), ApiError> {
-    check(caller, || {
+    enforce_scope(caller, || {
         Transaction::decode(encoded).is_ok_and(|transaction| {
             let call = transaction.statement.call();
             call.contract == CONTRACT && matches!(&*call.method, "replace-node" | "promote-node")
@@ -62,7 +65,9 @@ pub(crate) fn check_transaction(caller: &Caller, encoded: &[u8]) -> Result<(), A
     })
 }
 
-fn check(caller: &Caller, is_in_scope: impl FnOnce() -> bool) -> Result<(), ApiError> {
+/// Refuses the request if its token has a scope and `is_in_scope` returns false. Sessions and
+/// ordinary tokens have no scope, so they always pass.
+fn enforce_scope(caller: &Caller, is_in_scope: impl FnOnce() -> bool) -> Result<(), ApiError> {
     let detail = match caller.scope().filter(|_| !is_in_scope()) {
         None => return Ok(()),
         Some(Scope::Restore) => {

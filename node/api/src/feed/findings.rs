@@ -1,5 +1,6 @@
 //! Links findings to the operators of the register, for the explorer's Today page, the feed and
-//! list checks.
+//! list checks. A finding is a control result with an irregularity that names an AEO or a watched
+//! operator.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -28,9 +29,10 @@ use crate::{
 };
 
 pub(crate) fn finding_answer(finding: &Finding) -> FindingAnswer {
+    let (owner, record_id) = &finding.key;
     FindingAnswer {
-        member: finding.key.0.clone(),
-        id: finding.key.1.to_string(),
+        member: owner.clone(),
+        id: record_id.to_string(),
         version: finding.version,
         recorded_ms: finding.recorded_ms,
         controlled_ms: finding.controlled_ms,
@@ -41,6 +43,7 @@ pub(crate) fn finding_answer(finding: &Finding) -> FindingAnswer {
     }
 }
 
+/// Returns the measures taken against an authorization's holder, as the API shows them.
 pub(crate) fn measures_against(holder: &Holder) -> Measures {
     Measures {
         former: holder.is_former,
@@ -85,9 +88,10 @@ impl Linking<'_> {
         finding: &LinkedFinding,
         watched: &BTreeSet<Hash>,
     ) -> Vec<NamedAuthorization> {
-        let concerns =
-            |it: &&NamedAuthorization| it.member == self.party || watched.contains(&it.operator);
-        finding.named.iter().filter(concerns).cloned().collect()
+        let is_relevant = |authorization: &&NamedAuthorization| {
+            authorization.member == self.party || watched.contains(&authorization.operator)
+        };
+        finding.named.iter().filter(is_relevant).cloned().collect()
     }
 }
 
@@ -163,8 +167,8 @@ impl Linker {
         Ok(counts)
     }
 
-    /// Returns the partners whose control results are not permitted to raise alerts. The list is
-    /// empty unless `has_findings` is set.
+    /// Returns the partners that do not permit this member to use their control results for alerts.
+    /// The list is empty unless `has_findings` is set.
     pub(crate) async fn unpermitted_partners(
         &self,
         has_findings: bool,

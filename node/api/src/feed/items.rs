@@ -173,11 +173,12 @@ impl FeedItem {
         FeedItem { revision, ..self }
     }
 
+    /// Creates a `reset` or `synced` marker.
     pub(super) fn mark(kind: &'static str) -> FeedItem {
         FeedItem { kind, ..FeedItem::default() }
     }
 
-    fn keyed(kind: &'static str, type_name: &'static str, member: &str, name: &str) -> FeedItem {
+    fn with_key(kind: &'static str, type_name: &'static str, member: &str, name: &str) -> FeedItem {
         let key = Some(format!("{type_name}/{member}/{name}"));
         FeedItem { kind, key, item_type: Some(type_name), ..FeedItem::default() }
     }
@@ -188,9 +189,9 @@ impl FeedItem {
         transitions: usize,
         tags: &[Hash],
     ) -> FeedItem {
-        let granted = &verdict.authorization.authorization;
-        let item = FeedItem::keyed(AUTHORIZATION, AUTHORIZATION, &granted.member, &granted.number);
-        let consent = granted.terms.consent;
+        let grant = &verdict.authorization.authorization;
+        let item = FeedItem::with_key(AUTHORIZATION, AUTHORIZATION, &grant.member, &grant.number);
+        let consent = grant.terms.consent;
         let (row, decision) = rows.verdict(verdict);
         let tags = tags.iter().map(|it| it.to_hex()).collect();
         let authorization = Some(FeedAuthorization { row, decision, consent, transitions, tags });
@@ -198,12 +199,13 @@ impl FeedItem {
     }
 
     pub(super) fn record(record_ref: &RecordRef, shown: ShownRecord) -> Result<FeedItem, ApiError> {
-        let ShownRecord { kept, digest, usable } = shown;
+        let ShownRecord { kept: stored_record, digest, usable } = shown;
         Ok(FeedItem {
-            record: Some(RecordAnswer::outline(kept)?),
+            record: Some(RecordAnswer::outline(stored_record)?),
             digest: Some(digest.to_hex()),
-            usable: usable.map(|it| FeedUse { digest: it.0.to_hex(), keep_until_ms: it.1 }),
-            ..FeedItem::keyed(
+            usable: usable
+                .map(|(digest, keep_until_ms)| FeedUse { digest: digest.to_hex(), keep_until_ms }),
+            ..FeedItem::with_key(
                 "record",
                 record_ref.record_type.name(),
                 &record_ref.owner,
@@ -212,20 +214,25 @@ impl FeedItem {
         })
     }
 
-    pub(super) fn finding(finding: &Finding, named: Vec<NamedAuthorization>) -> FeedItem {
-        let operators = named.into_iter().map(|it| Holder::from(it).into()).collect();
+    pub(super) fn finding(finding: &Finding, authorizations: Vec<NamedAuthorization>) -> FeedItem {
+        let (owner, record_id) = &finding.key;
+        let operators = authorizations
+            .into_iter()
+            .map(|authorization| Holder::from(authorization).into())
+            .collect();
         FeedItem {
             finding: Some(FeedFinding { result: finding_answer(finding), operators }),
-            ..FeedItem::keyed(FINDING, FINDING, &finding.key.0, &finding.key.1.to_string())
+            ..FeedItem::with_key(FINDING, FINDING, owner, &record_id.to_string())
         }
     }
 
+    /// Creates the item that tells the consumer to delete its copy of a record or a finding.
     pub(super) fn gone(
         type_name: &'static str,
         (member, id): FindingKey,
         reason: &'static str,
     ) -> FeedItem {
-        let item = FeedItem::keyed("gone", type_name, &member, &id.to_string());
+        let item = FeedItem::with_key("gone", type_name, &member, &id.to_string());
         FeedItem { member: Some(member), id: Some(id.to_string()), reason: Some(reason), ..item }
     }
 }

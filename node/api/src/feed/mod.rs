@@ -1,7 +1,7 @@
 //! The feed, which lets a national system keep a copy of the node's data. It delivers the current
 //! state of every item that changed.
 //!
-//! Three in-memory journals list the keys in the order of their last change:
+//! Three in-memory journals list the items' keys, ordered by each item's last change:
 //!
 //! * `precinto_register::Rows` for authorizations.
 //! * The server's `services::records::changes` for records (see `RecordsPort::changes`).

@@ -28,7 +28,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A consumer may have seen a newer state at another node. A request waits at most this long for
 /// this node to catch up.
-const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The feed of one channel.
 pub(crate) struct StateFeed {
@@ -38,8 +38,8 @@ pub(crate) struct StateFeed {
     extender: Arc<Extender>,
     pub(crate) findings: Linker,
     authorizations: Mutex<precinto_register::Rows>,
-    /// Computes [`FeedCursor::feed`]. Its key is random, so a cursor from another node or from
-    /// before a restart causes a reset.
+    /// Computes [`FeedCursor::feed_id`]. Its key is random, so a cursor from another node or from
+    /// before a restart does not match. The consumer then gets a `reset` marker and all items.
     cursor_hasher: RandomState,
 }
 
@@ -48,7 +48,8 @@ pub(crate) struct StateFeed {
 struct FeedCursor {
     /// Identifies the journals and the selection.
     #[n(0)]
-    feed: u64,
+    feed_id: u64,
+    /// Whether the consumer has received the `synced` marker, which ends the initial full list.
     #[n(1)]
     is_synced: bool,
     #[n(2)]
@@ -60,10 +61,10 @@ struct FeedCursor {
     /// The number of the newest change in the findings journal at the consumer's first read. The
     /// consumer needs deletions only for later changes.
     #[n(5)]
-    first_findings: Option<u64>,
+    findings_at_first_read: Option<u64>,
     /// The newest state that the consumer has seen at any node.
     #[n(6)]
-    seen: Option<LedgerPosition>,
+    newest_seen: Option<LedgerPosition>,
 }
 
 /// A state of a channel's ledger.
@@ -84,21 +85,21 @@ struct LedgerPosition {
 
 /// A page that is being filled.
 struct PageBuilder<'a> {
-    wanted: &'a Selection,
+    selection: &'a Selection,
     cursor: FeedCursor,
     items: Vec<FeedItem>,
     /// Number of items that the page can still take. Markers do not count.
-    remaining: usize,
-    more: bool,
+    free_slots: usize,
+    has_more: bool,
 }
 
 impl PageBuilder<'_> {
     /// Adds an item if it fits, and returns whether it did.
-    fn add(&mut self, item: impl FnOnce() -> FeedItem) -> bool {
-        let fits = self.remaining > 0;
+    fn try_add(&mut self, item: impl FnOnce() -> FeedItem) -> bool {
+        let fits = self.free_slots > 0;
         self.items.extend(fits.then(item));
-        self.remaining = self.remaining.saturating_sub(1);
-        self.more |= !fits;
+        self.free_slots = self.free_slots.saturating_sub(1);
+        self.has_more |= !fits;
         fits
     }
 }
@@ -133,52 +134,62 @@ impl StateFeed {
         let decode_cursor = |text| cbor::decode::<FeedCursor>(&hex::decode(text).ok()?).ok();
         let invalid_cursor =
             || ApiError::parameter("after", "must be the `next` value of a page of the feed");
-        let cursor = after.map(|it| decode_cursor(it).ok_or_else(invalid_cursor)).transpose()?;
+        let cursor =
+            after.map(|text| decode_cursor(text).ok_or_else(invalid_cursor)).transpose()?;
         // Refuse until the node has caught up. A restored node would otherwise replace a consumer's
         // state with an older one.
         if !self.search.is_ready().await {
             let detail = "the node has not caught up with the ledger since its start";
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
         }
-        let mut seen = self.catch_up_to(cursor.and_then(|it| it.seen)).await?;
-        let feed = self.cursor_hasher.hash_one(fingerprint(selection));
-        let cursor = cursor.filter(|it| it.feed == feed);
+        let mut newest_seen = self.catch_up_to(cursor.and_then(|it| it.newest_seen)).await?;
+        let feed_id = self.cursor_hasher.hash_one(fingerprint(selection));
+        let cursor = cursor.filter(|it| it.feed_id == feed_id);
         let items = Vec::from_iter(cursor.is_none().then(|| FeedItem::mark("reset")));
-        let cursor = cursor.unwrap_or(FeedCursor { feed, ..FeedCursor::default() });
-        let mut page =
-            PageBuilder { wanted: selection, cursor, items, remaining: limit, more: false };
+        let cursor = cursor.unwrap_or(FeedCursor { feed_id, ..FeedCursor::default() });
+        let mut page = PageBuilder { selection, cursor, items, free_slots: limit, has_more: false };
         let deadline = Instant::now() + wait;
         let heights = self.node.heights();
         loop {
             // Read `as_of` before the items, so that no item is older than `as_of`.
             let as_of = AsOf::newest(&*self.node).await?;
-            page.more = false;
-            self.add_authorizations(&mut page, &mut seen.scheduled_change_ms).await?;
+            page.has_more = false;
+            self.add_authorizations(&mut page, &mut newest_seen.scheduled_change_ms).await?;
             self.add_findings(&mut page).await?;
             self.add_records(&mut page).await?;
-            if !page.more && !std::mem::replace(&mut page.cursor.is_synced, true) {
+            if !page.has_more && !std::mem::replace(&mut page.cursor.is_synced, true) {
                 page.items.push(FeedItem::mark("synced"));
             }
             let time_left = deadline.saturating_duration_since(Instant::now());
             if !page.items.is_empty() || time_left.is_zero() || heights.has_changed().is_err() {
-                seen.height = self.node.status().await?.height;
-                page.cursor.seen = Some(seen);
+                newest_seen.height = self.node.status().await?.height;
+                page.cursor.newest_seen = Some(newest_seen);
                 let next = hex::encode(cbor::encode(&page.cursor));
                 let channel = self.node.channel().to_hex();
-                return Ok(FeedPage { items: page.items, next, more: page.more, channel, as_of });
+                return Ok(FeedPage {
+                    items: page.items,
+                    next,
+                    more: page.has_more,
+                    channel,
+                    as_of,
+                });
             }
             sleep(time_left.min(POLL_INTERVAL)).await;
         }
     }
 
-    /// Waits until the node has reached the position `seen`, and returns it. Returns the node's own
-    /// position instead if `seen` is absent, or belongs to another channel or an earlier epoch.
+    /// Waits until the node has reached the position `newest_seen`, and returns that position.
+    /// Returns the node's own position instead if `newest_seen` is absent, or belongs to another
+    /// channel or an earlier epoch.
     ///
     /// # Errors
     /// `not-caught-up` if the wait times out. A consumer's copy thus never reverts to an older
     /// state, except after a recovery, which raises the epoch.
-    async fn catch_up_to(&self, seen: Option<LedgerPosition>) -> Result<LedgerPosition, ApiError> {
-        let deadline = Instant::now() + CATCH_UP_WITHIN;
+    async fn catch_up_to(
+        &self,
+        newest_seen: Option<LedgerPosition>,
+    ) -> Result<LedgerPosition, ApiError> {
+        let deadline = Instant::now() + CATCH_UP_TIMEOUT;
         loop {
             let status = self.node.status().await?;
             let channel = u32::from_be_bytes(std::array::from_fn(|at| status.channel.0[at]));
@@ -188,18 +199,20 @@ impl StateFeed {
                 height: status.height,
                 scheduled_change_ms: 0,
             };
-            let Some(seen) =
-                seen.filter(|it| it.channel == channel && it.epoch >= node_position.epoch)
-            else {
+            let Some(newest_seen) = newest_seen.filter(|position| {
+                position.channel == channel && position.epoch >= node_position.epoch
+            }) else {
                 return Ok(node_position);
             };
-            if (node_position.epoch, node_position.height) >= (seen.epoch, seen.height) {
-                return Ok(seen);
+            if (node_position.epoch, node_position.height)
+                >= (newest_seen.epoch, newest_seen.height)
+            {
+                return Ok(newest_seen);
             }
             if Instant::now() >= deadline {
                 return Err(not_caught_up(format!(
                     "is at height {}, and the cursor at {}",
-                    node_position.height, seen.height
+                    node_position.height, newest_seen.height
                 )));
             }
             sleep(POLL_INTERVAL).await;
@@ -211,7 +224,7 @@ impl StateFeed {
         page: &mut PageBuilder<'_>,
         scheduled_change_ms: &mut u64,
     ) -> Result<(), ApiError> {
-        if !page.wanted.authorizations {
+        if !page.selection.authorizations {
             return Ok(());
         }
         let party = self.node.member();
@@ -231,7 +244,7 @@ impl StateFeed {
             journal.after(&view, page.cursor.authorizations)
         {
             let tags = view.tags(&verdict);
-            if !page.add(|| FeedItem::authorization(&rows, verdict, transitions, &tags)) {
+            if !page.try_add(|| FeedItem::authorization(&rows, verdict, transitions, &tags)) {
                 break;
             }
             page.cursor.authorizations = change_number;
@@ -240,26 +253,34 @@ impl StateFeed {
     }
 
     async fn add_findings(&self, page: &mut PageBuilder<'_>) -> Result<(), ApiError> {
-        if !page.wanted.findings || page.more {
+        if !page.selection.findings || page.has_more {
             return Ok(());
         }
-        let read = self.findings.read(POLL_INTERVAL, |linking| {
-            let first_change = *page.cursor.first_findings.get_or_insert(linking.links.newest());
+        let fill_page = self.findings.read(POLL_INTERVAL, |linking| {
+            let newest_at_first_read =
+                *page.cursor.findings_at_first_read.get_or_insert(linking.links.newest());
             let view = linking.view();
             let mut audience =
-                Audience { watched: page.wanted.watched.clone(), ..Audience::default() };
+                Audience { watched: page.selection.watched.clone(), ..Audience::default() };
             let mut sent_findings = Vec::new();
             for (change_number, key, linked) in linking.links.after(page.cursor.findings) {
-                let may_have_key = change_number > first_change && !linking.links.is_new(key);
+                // The consumer can hold an earlier version only if there is one, and if this change
+                // came after the consumer's first read.
+                let consumer_may_have_key =
+                    change_number > newest_at_first_read && !linking.links.is_new(key);
                 // The node no longer knows which firms an erased finding concerned, so assume that
                 // this consumer received it.
-                let may_have_received = may_have_key || linking.links.is_erased(key);
+                let may_have_received = consumer_may_have_key || linking.links.is_erased(key);
                 audience.notified = may_have_received.then(|| key.clone()).into_iter().collect();
-                let revised =
-                    linking.links.notice(key, &view, &audience).filter(|it| !it.earlier.is_empty());
-                // A retraction is sent even after a reset, when the consumer has no key to delete.
-                let is_retracted = revised.is_some_and(|it| {
-                    it.change() != ResultChange::Corrected || it.usable_finding.is_none()
+                let revision_notice = linking
+                    .links
+                    .notice(key, &view, &audience)
+                    .filter(|notice| !notice.earlier.is_empty());
+                // A finding is retracted if its owner has replaced it with anything other than a
+                // corrected finding that this member may use. A retraction is sent even after a
+                // reset, when the consumer has no key to delete.
+                let is_retracted = revision_notice.is_some_and(|notice| {
+                    notice.change() != ResultChange::Corrected || notice.usable_finding.is_none()
                 });
                 let authorizations = linked
                     .map(|candidate| linking.affected_authorizations(candidate, &audience.watched))
@@ -267,18 +288,18 @@ impl StateFeed {
                 let relevant_finding = linked.filter(|candidate| {
                     !authorizations.is_empty() || candidate.names_any(&audience.watched)
                 });
-                let must_send = relevant_finding.is_some() || is_retracted || may_have_key;
+                let must_send = relevant_finding.is_some() || is_retracted || consumer_may_have_key;
                 let fits = !must_send
-                    || page.add(|| {
+                    || page.try_add(|| {
                         sent_findings.extend(relevant_finding.map(|it| it.finding.clone()));
-                        sent_findings.extend(revised.and_then(|notice| {
+                        sent_findings.extend(revision_notice.and_then(|notice| {
                             notice.before().filter(|it| it.has_document).cloned()
                         }));
                         let item = match relevant_finding {
                             Some(linked) => FeedItem::finding(&linked.finding, authorizations),
                             None => FeedItem::gone(FINDING, key.clone(), "unrelated"),
                         };
-                        item.with_revision(revised.as_ref(), &view)
+                        item.with_revision(revision_notice.as_ref(), &view)
                     });
                 if !fits {
                     break;
@@ -287,13 +308,13 @@ impl StateFeed {
             }
             sent_findings
         });
-        match read.await {
+        match fill_page.await {
             Ok(sent_findings) if sent_findings.is_empty() => Ok(()),
             Ok(sent_findings) => {
-                self.findings.report(page.wanted.roles.clone(), sent_findings).await
+                self.findings.report(page.selection.roles.clone(), sent_findings).await
             }
             Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {
-                page.more = true;
+                page.has_more = true;
                 Ok(())
             }
             Err(error) => Err(error),
@@ -301,19 +322,19 @@ impl StateFeed {
     }
 
     async fn add_records(&self, page: &mut PageBuilder<'_>) -> Result<(), ApiError> {
-        if page.wanted.records.is_empty() || (page.more && page.remaining == 0) {
+        if page.selection.records.is_empty() || (page.has_more && page.free_slots == 0) {
             return Ok(());
         }
         let query = ChangesQuery {
             after: page.cursor.records,
-            types: page.wanted.records.clone(),
-            purpose: page.wanted.purpose,
-            limit: page.remaining,
+            types: page.selection.records.clone(),
+            purpose: page.selection.purpose,
+            limit: page.free_slots,
             within: POLL_INTERVAL,
         };
         let batch = self.records.changes(query).await?;
         page.cursor.records = batch.until;
-        page.more = page.more || !batch.is_current;
+        page.has_more = page.has_more || !batch.is_current;
         for (record, shown) in batch.changes {
             page.items.push(match shown {
                 Ok(shown) => FeedItem::record(&record, shown)?,

@@ -36,7 +36,7 @@ impl Siblings {
 
     fn find(&self, genesis: &Hash) -> Option<Arc<Shared>> {
         let all = self.0.read();
-        all.iter().rev().filter_map(Weak::upgrade).find(|it| it.node.channel() == *genesis)
+        all.iter().rev().filter_map(Weak::upgrade).find(|state| state.node.channel() == *genesis)
     }
 }
 
@@ -46,7 +46,9 @@ impl Shared {
     pub(crate) fn additional_channels(&self) -> Vec<(String, Option<Arc<Shared>>)> {
         let channels = self.channels.borrow().clone().into_iter();
         channels
-            .map(|(name, status)| (name, status.ok().and_then(|it| self.siblings.find(&it))))
+            .map(|(name, status)| {
+                (name, status.ok().and_then(|genesis| self.siblings.find(&genesis)))
+            })
             .collect()
     }
 }
@@ -56,8 +58,8 @@ pub struct Channels {
     main: Router,
     routers: RwLock<Routers>,
     /// Publishes the list of channels to their APIs. The APIs must not hold strong references to
-    /// each other, because a node stops only once all are dropped.
-    announcer: watch::Sender<ChannelStates>,
+    /// each other, because a node stops only after all its APIs have been dropped.
+    states_sender: watch::Sender<ChannelStates>,
 }
 
 /// The routers that are currently served.
@@ -68,11 +70,11 @@ struct Routers {
 }
 
 impl Channels {
-    /// Serves only `main` at first. Channels that are added later are announced to all APIs through
-    /// `announcer`.
-    pub fn new(main: Router, announcer: watch::Sender<ChannelStates>) -> Arc<Channels> {
+    /// Serves only `main` at first. Channels that are added later are published to all APIs through
+    /// `states_sender`.
+    pub fn new(main: Router, states_sender: watch::Sender<ChannelStates>) -> Arc<Channels> {
         let routers = RwLock::new(Routers { additional: BTreeMap::new(), all: main.clone() });
-        Arc::new(Channels { main, routers, announcer })
+        Arc::new(Channels { main, routers, states_sender })
     }
 
     /// Starts serving an additional channel. If `opened` is an error, requests for the channel get
@@ -82,17 +84,17 @@ impl Channels {
             Ok((genesis, router)) => (Ok(genesis), router),
             Err(reason) => (Err(reason), closed_channel_router(name)),
         };
-        self.change(|additional| drop(additional.insert(name.to_owned(), router)));
-        self.announcer.send_modify(|all| drop(all.insert(name.to_owned(), status)));
+        self.update_routers(|additional| drop(additional.insert(name.to_owned(), router)));
+        self.states_sender.send_modify(|all| drop(all.insert(name.to_owned(), status)));
     }
 
     /// Stops serving an additional channel. Requests in progress finish normally.
     pub fn remove(&self, name: &str) {
-        self.change(|additional| drop(additional.remove(name)));
-        self.announcer.send_modify(|all| drop(all.remove(name)));
+        self.update_routers(|additional| drop(additional.remove(name)));
+        self.states_sender.send_modify(|all| drop(all.remove(name)));
     }
 
-    fn change(&self, change: impl FnOnce(&mut BTreeMap<String, Router>)) {
+    fn update_routers(&self, change: impl FnOnce(&mut BTreeMap<String, Router>)) {
         let mut routers = self.routers.write();
         change(&mut routers.additional);
         let nest = |all: Router, (name, router): (&String, &Router)| {

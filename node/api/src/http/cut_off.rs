@@ -1,5 +1,6 @@
-//! HTTP headers for outages. One reports that the node is cut off, and the other lets a client
-//! limit how old a result may be.
+//! HTTP headers for outages. A node is cut off while no quorum confirms its copy of the ledger. A
+//! response header reports that state, and a request header lets a client limit how old a result
+//! may be.
 
 use axum::{
     extract::{MatchedPath, Request},
@@ -17,7 +18,7 @@ const MAX_AGE: HeaderName = HeaderName::from_static("precinto-max-age");
 
 /// The paths below `/v1/` that describe the node or its network. An operator needs them during an
 /// outage, so they ignore [`MAX_AGE`].
-const DIAGNOSTIC: [&str; 13] = [
+const DIAGNOSTIC_PATHS: [&str; 13] = [
     "channels",
     "checkpoint",
     "checkpoints",
@@ -36,8 +37,9 @@ const DIAGNOSTIC: [&str; 13] = [
 /// Whether an authenticated request reads the ledger's content.
 pub(super) fn is_query(request: &Request) -> bool {
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
-    let subject = route.split_once("/v1/").and_then(|it| it.1.split('/').next());
-    request.method().is_safe() && subject.is_some_and(|it| !DIAGNOSTIC.contains(&it))
+    let first_segment = route.split_once("/v1/").and_then(|(_, rest)| rest.split('/').next());
+    request.method().is_safe()
+        && first_segment.is_some_and(|segment| !DIAGNOSTIC_PATHS.contains(&segment))
 }
 
 /// Adds the [`CUT_OFF`] header to a response if the node is cut off.
@@ -53,15 +55,15 @@ pub(crate) fn check_age(headers: &HeaderMap, cut_off: Option<CutOff>) -> Result<
     let Some(value) = headers.get(MAX_AGE) else { return Ok(()) };
     let malformed =
         || ApiError::parameter("Precinto-Max-Age", "must be a number of seconds, or `configured`");
-    let seconds: Option<u64> = match value.to_str().map_err(|_| malformed())? {
+    let max_age_s: Option<u64> = match value.to_str().map_err(|_| malformed())? {
         "configured" => None,
         text => Some(text.parse().map_err(|_| malformed())?),
     };
     let Some(CutOff { since_ms, now_ms, stale }) = cut_off else { return Ok(()) };
-    let age = now_ms.saturating_sub(since_ms) / 1000;
-    if seconds.map_or(stale, |it| age >= it) {
+    let outage_s = now_ms.saturating_sub(since_ms) / 1000;
+    if max_age_s.map_or(stale, |limit_s| outage_s >= limit_s) {
         let detail = format!(
-            "this node has been cut off for {age} s, which is more than the request accepts"
+            "this node has been cut off for {outage_s} s, which is more than the request accepts"
         );
         return Err(ApiError::new(codes::CUT_OFF, detail).retryable());
     }

@@ -26,8 +26,8 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for ApiJson<T> {
                 let detail = "expected Content-Type: application/json";
                 Err(ApiError::new(codes::UNSUPPORTED_MEDIA_TYPE, detail))
             }
-            Err(JsonRejection::BytesRejection(rejection)) => Err(bad_bytes(&rejection)),
-            Err(other) => Err(ApiError::new(codes::MALFORMED_BODY, other.body_text())),
+            Err(JsonRejection::BytesRejection(rejection)) => Err(body_read_error(&rejection)),
+            Err(rejection) => Err(ApiError::new(codes::MALFORMED_BODY, rejection.body_text())),
         }
     }
 }
@@ -58,11 +58,11 @@ impl<S: Send + Sync> FromRequest<S> for ApiBytes {
 
     async fn from_request(request: Request, state: &S) -> Result<Self, ApiError> {
         let bytes = Bytes::from_request(request, state).await;
-        bytes.map(ApiBytes).map_err(|rejection| bad_bytes(&rejection))
+        bytes.map(ApiBytes).map_err(|rejection| body_read_error(&rejection))
     }
 }
 
-fn bad_bytes(rejection: &BytesRejection) -> ApiError {
+fn body_read_error(rejection: &BytesRejection) -> ApiError {
     if rejection.status() == StatusCode::PAYLOAD_TOO_LARGE {
         ApiError::new(
             codes::BODY_TOO_LARGE,
@@ -82,7 +82,7 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for ApiQuery<T> {
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, ApiError> {
         match Query::try_from_uri(&parts.uri) {
             Ok(Query(value)) => Ok(ApiQuery(value)),
-            Err(other) => Err(ApiError::new(codes::INVALID_PARAMETER, other.body_text())),
+            Err(rejection) => Err(ApiError::new(codes::INVALID_PARAMETER, rejection.body_text())),
         }
     }
 }
@@ -96,7 +96,7 @@ impl<T: DeserializeOwned + Send, S: Send + Sync> FromRequestParts<S> for ApiPath
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, ApiError> {
         match Path::from_request_parts(parts, state).await {
             Ok(Path(value)) => Ok(ApiPath(value)),
-            Err(other) => Err(ApiError::new(codes::INVALID_PARAMETER, other.body_text())),
+            Err(rejection) => Err(ApiError::new(codes::INVALID_PARAMETER, rejection.body_text())),
         }
     }
 }

@@ -27,7 +27,8 @@ pub const MAX_PREVIEW_ROWS: u64 = 200_000;
 /// Maximum size of the documents and errors in a preview's response, in bytes.
 pub const MAX_PREVIEW_BYTES: usize = 128 * 1024 * 1024;
 
-/// Concurrent previews of a channel: each takes a core, and memory for its file and its response.
+/// Maximum concurrent import previews in a channel. Each takes a core, and memory for its file and
+/// its response.
 pub const MAX_PREVIEWS: usize = 2;
 
 /// Time that a preview waits for a free slot before it is refused with `overloaded`.
@@ -66,8 +67,9 @@ pub const DEFAULT_PAGE: u32 = 50;
 /// a few milliseconds. Even if few match, the client gets a page and a cursor within 100 ms.
 pub const MAX_LIST_CALLS: usize = 10;
 
-/// Maximum concurrent list checks in a channel; further checks wait. Each check uses one core, and
-/// its proof needs tens of megabytes.
+/// Maximum concurrent list checks in a channel; additional checks wait. A list check looks up a
+/// whole list of operators in the AEO register. Each check uses one core, and its proof needs tens
+/// of megabytes.
 pub const MAX_CHECKS: usize = 2;
 
 /// A list check releases the register and its thread after this time, so that other requests can
@@ -92,17 +94,17 @@ pub const NAMES_WAIT: Duration = Duration::from_secs(5);
 /// so a distant client needs few round trips.
 pub const MAX_BLOCKS_BYTES: usize = 4 * 1024 * 1024;
 
-/// Concurrent requests, most of which wait for a commit. Further ones get `overloaded`; health
-/// checks do not count. With [`MAX_BODY_BYTES`], this bounds the memory for bodies, which are read
-/// only after authentication.
+/// Maximum concurrent requests, most of which wait for a commit. Requests over the limit get
+/// `overloaded`; health checks do not count. With [`MAX_BODY_BYTES`], this bounds the memory for
+/// bodies, which are read only after authentication.
 pub const MAX_REQUESTS: usize = 1_024;
 
 /// Maximum concurrent requests to the routes that shed load. The remainder of [`MAX_REQUESTS`] is
 /// left for queries and governance.
 pub const MAX_WRITES: usize = 960;
 
-/// Writes are never refused because of the backlog while it has fewer unfinished transactions than
-/// this, however slowly it drains.
+/// Number of unfinished transactions that the backlog may always hold. Below this number, a slow
+/// backlog is no reason to refuse a write.
 pub const BACKLOG_FLOOR: u64 = 3_000;
 
 /// With fewer concurrent write requests than this, [`BACKLOG_FLOOR_FEW_WRITES`] replaces
@@ -136,10 +138,10 @@ pub const MAX_SSO_RESPONSE_BYTES: usize = 1024 * 1024;
 /// Time that a person may take to log in at the identity provider.
 pub const SSO_ATTEMPT: Duration = Duration::from_secs(10 * 60);
 
-/// Connections held open; further ones wait in the listener's backlog.
+/// Maximum open connections. Additional connections wait in the listener's backlog.
 pub const MAX_CONNECTIONS: usize = 2_048;
 
-/// Event streams held open: each costs a task and up to [`EVENT_BUFFER`] events.
+/// Maximum open event streams. Each costs a task and up to [`EVENT_BUFFER`] events.
 pub const MAX_EVENT_STREAMS: usize = 128;
 
 /// Events buffered per stream between the ledger and the client's socket.
@@ -168,7 +170,8 @@ pub const KEEP_ALIVE: Duration = Duration::from_secs(15);
 /// Longest `timeout_ms` of a request that waits.
 pub const MAX_WAIT: Duration = Duration::from_secs(30);
 
-/// Time limit of a training job. 100,000 results take about a minute on an idle core.
+/// Time limit of a training job. Training on 100,000 control results takes about a minute on an
+/// idle core.
 pub const TRAINING_TIMEOUT: Duration = Duration::from_secs(3600);
 
 /// Maximum number of trees of a training job. A model file cannot hold more.

@@ -18,9 +18,9 @@ pub struct MetricsError(#[from] prometheus::Error);
 #[derive(Clone, Debug)]
 pub struct HttpMetrics {
     requests: IntCounterVec,
-    seconds: HistogramVec,
-    streams: IntGauge,
-    shed: IntCounter,
+    latency_seconds: HistogramVec,
+    open_streams: IntGauge,
+    shed_writes: IntCounter,
     problems: IntGaugeVec,
 }
 
@@ -34,7 +34,7 @@ impl HttpMetrics {
             Opts::new("precinto_http_requests_total", "Requests by route and status."),
             &["method", "route", "status"],
         )?;
-        let seconds = HistogramVec::new(
+        let latency_seconds = HistogramVec::new(
             HistogramOpts::new(
                 "precinto_http_request_seconds",
                 "Time until the response began, by route.",
@@ -42,8 +42,9 @@ impl HttpMetrics {
             .buckets(vec![0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1.0, 5.0, 30.0]),
             &["route"],
         )?;
-        let streams = IntGauge::new("precinto_http_event_streams", "Event streams that are open.")?;
-        let shed = IntCounter::new(
+        let open_streams =
+            IntGauge::new("precinto_http_event_streams", "Event streams that are open.")?;
+        let shed_writes = IntCounter::new(
             "precinto_http_writes_shed_total",
             "Write requests refused by load shedding.",
         )?;
@@ -52,11 +53,11 @@ impl HttpMetrics {
             &["code", "severity"],
         )?;
         registry.register(Box::new(problems.clone()))?;
-        registry.register(Box::new(shed.clone()))?;
-        registry.register(Box::new(streams.clone()))?;
+        registry.register(Box::new(shed_writes.clone()))?;
+        registry.register(Box::new(open_streams.clone()))?;
         registry.register(Box::new(requests.clone()))?;
-        registry.register(Box::new(seconds.clone()))?;
-        Ok(HttpMetrics { requests, seconds, streams, shed, problems })
+        registry.register(Box::new(latency_seconds.clone()))?;
+        Ok(HttpMetrics { requests, latency_seconds, open_streams, shed_writes, problems })
     }
 
     /// Sets the number of current problems of each kind.
@@ -69,13 +70,13 @@ impl HttpMetrics {
 
     /// Counts a write request that load shedding refused.
     pub(crate) fn count_shed_request(&self) {
-        self.shed.inc();
+        self.shed_writes.inc();
     }
 
     /// Counts an event stream as open until the returned guard is dropped.
     pub(crate) fn stream(&self) -> OpenStream {
-        self.streams.inc();
-        OpenStream(self.streams.clone())
+        self.open_streams.inc();
+        OpenStream(self.open_streams.clone())
     }
 
     /// Records a request. `route` must be the route template, because actual paths would create a
@@ -88,7 +89,7 @@ impl HttpMetrics {
         duration: Duration,
     ) {
         self.requests.with_label_values(&[method, route, status.as_str()]).inc();
-        self.seconds.with_label_values(&[route]).observe(duration.as_secs_f64());
+        self.latency_seconds.with_label_values(&[route]).observe(duration.as_secs_f64());
     }
 }
 

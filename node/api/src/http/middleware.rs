@@ -48,28 +48,28 @@ pub(crate) async fn observe(
     next: Next,
 ) -> Response {
     let method = request.method().clone();
-    let matched = request.extensions().get::<MatchedPath>().cloned();
-    let route = matched.as_ref().map_or("unmatched", MatchedPath::as_str);
+    let matched_path = request.extensions().get::<MatchedPath>().cloned();
+    let route = matched_path.as_ref().map_or("unmatched", MatchedPath::as_str);
     let id = RequestId::new();
     let span = tracing::info_span!("request", id = id.0, %method, route);
     let id_header = id.header();
     request.extensions_mut().insert(id);
     DefaultBodyLimit::max(MAX_BODY_BYTES).apply(&mut request);
-    let started = Instant::now();
-    let was_cut_off = state.node.cut_off();
+    let started_at = Instant::now();
+    let cut_off_at_start = state.node.cut_off();
     let mut response = next.run(request).instrument(span.clone()).await;
     let headers = response.headers_mut();
     headers.insert(X_REQUEST_ID, id_header);
     // Also mark the response if the outage ended during the request, which may have read stale
     // data.
-    cut_off::mark(headers, state.node.cut_off().or(was_cut_off));
+    cut_off::mark(headers, state.node.cut_off().or(cut_off_at_start));
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     let status = response.status();
-    let took = started.elapsed();
-    state.metrics.observe(method.as_str(), route, status, took);
+    let duration = started_at.elapsed();
+    state.metrics.observe(method.as_str(), route, status, duration);
     let status = status.as_u16();
-    tracing::debug!(parent: &span, status, took_us = took.as_micros() as u64, "answered");
+    tracing::debug!(parent: &span, status, took_us = duration.as_micros() as u64, "answered");
     response
 }
 
@@ -105,8 +105,8 @@ pub(crate) async fn for_preview(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     cut_off::check_age(request.headers(), state.node.cut_off())?;
-    let served = with_deadline(&state, PREVIEW_TIMEOUT, require_read_audit(request, next)).await;
-    served.ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
+    let response = with_deadline(&state, PREVIEW_TIMEOUT, require_read_audit(request, next)).await;
+    response.ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
 }
 
 /// Returns the error of a preview that ran out of time. It is not retryable, because a repetition
@@ -126,7 +126,7 @@ pub(crate) async fn for_writer(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     let is_privileged = may_be_governance(&request);
-    let Some(_admitted) = state.shedder.admit(&*state.node, is_privileged) else {
+    let Some(_write_permit) = state.shedder.admit(&*state.node, is_privileged) else {
         state.metrics.count_shed_request();
         // After the timeout the client still gets the refusal, and its connection is closed.
         let _ = timeout(DISCARD_TIMEOUT, discard(request.into_body())).await;
@@ -199,7 +199,8 @@ pub(crate) async fn limit_anonymous(
     };
     next.run(request).await.map(|body| {
         Body::from_stream(body.into_data_stream().inspect(move |_| {
-            let _held = &permit;
+            // The closure owns the permit, so the permit is released with the response body.
+            let _permit = &permit;
         }))
     })
 }

@@ -32,8 +32,8 @@ pub enum OutboundError {
 /// machine.
 #[derive(Clone)]
 pub struct Outbound {
-    local: Client,
-    remote: Client,
+    loopback_client: Client,
+    remote_client: Client,
 }
 
 impl Outbound {
@@ -45,11 +45,14 @@ impl Outbound {
     pub fn new() -> reqwest::Result<Outbound> {
         // If the system has no CA certificates, reqwest refuses to build a client. Retry with an
         // explicitly empty list of certificates.
-        Self::build(|it| it.connector_layer(MapErrLayer::new(explain_unknown_ca))).or_else(|_| {
-            Self::build(|it| {
-                it.tls_certs_only(Vec::new()).connector_layer(MapErrLayer::new(explain_no_ca))
+        Self::build(|builder| builder.connector_layer(MapErrLayer::new(explain_unknown_ca)))
+            .or_else(|_| {
+                Self::build(|builder| {
+                    builder
+                        .tls_certs_only(Vec::new())
+                        .connector_layer(MapErrLayer::new(explain_no_ca))
+                })
             })
-        })
     }
 
     /// Creates a client that trusts the CA certificates of a PEM file in addition to the system's.
@@ -68,8 +71,10 @@ impl Outbound {
         if roots.is_empty() {
             return Err(ca_file_error(&"it contains no PEM certificate"));
         }
-        Self::build(|it| {
-            it.tls_certs_merge(roots.clone()).connector_layer(MapErrLayer::new(explain_unknown_ca))
+        Self::build(|builder| {
+            builder
+                .tls_certs_merge(roots.clone())
+                .connector_layer(MapErrLayer::new(explain_unknown_ca))
         })
         .map_err(|_| ca_file_error(&"it contains an invalid certificate"))
     }
@@ -86,7 +91,10 @@ impl Outbound {
                 .timeout(OUTBOUND_TIMEOUT)
                 .user_agent(concat!("precinto/", env!("CARGO_PKG_VERSION")))
         };
-        Ok(Outbound { local: builder().no_proxy().build()?, remote: builder().build()? })
+        Ok(Outbound {
+            loopback_client: builder().no_proxy().build()?,
+            remote_client: builder().build()?,
+        })
     }
 
     /// Starts a request.
@@ -95,7 +103,7 @@ impl Outbound {
             let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
             host == "localhost" || host.parse().is_ok_and(|address: IpAddr| address.is_loopback())
         });
-        if is_local { &self.local } else { &self.remote }.request(method, url)
+        if is_local { &self.loopback_client } else { &self.remote_client }.request(method, url)
     }
 
     /// Starts a POST request.

@@ -22,15 +22,15 @@ const INDEX: &str = "index.html";
 /// The offline verifier's page. It sets its own hash-based Content Security Policy in a meta tag.
 const VERIFIER: &str = "verify.html";
 
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; \
+const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; \
     font-src 'self'; connect-src 'self'; img-src 'self' blob:; base-uri 'none'; form-action 'none'; \
     frame-ancestors 'none'";
 
 /// A path that starts with one of these segments is never treated as a deep link into the explorer.
-const RESERVED: [&str; 8] =
+const RESERVED_SEGMENTS: [&str; 8] =
     ["v1", "channels", "tlog", "assets", "manual", "metrics", "livez", "readyz"];
 
-const WITHOUT_PAGES: &str = "This node serves the Precinto API below /v1. Its binary was built \
+const NO_EXPLORER_NOTICE: &str = "This node serves the Precinto API below /v1. Its binary was built \
     without the explorer. To add the pages, run `make build` and restart the node.\n";
 
 /// Adds the explorer to a router. Requests that are not for a page reach `api` unchanged.
@@ -40,7 +40,7 @@ pub fn with_pages(api: Router, pages: Pages) -> Router {
 
 async fn serve(State(pages): State<Pages>, request: Request, next: Next) -> Response {
     let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
-    match is_read.then(|| page(pages, request.uri().path(), request.headers())).flatten() {
+    match is_read.then(|| page_response(pages, request.uri().path(), request.headers())).flatten() {
         Some(mut response) => {
             if request.uri().path() == CALLBACK {
                 // The query holds an authorization code, which must not reach a cache or a Referer
@@ -55,11 +55,11 @@ async fn serve(State(pages): State<Pages>, request: Request, next: Next) -> Resp
     }
 }
 
-fn page(pages: Pages, path: &str, headers: &HeaderMap) -> Option<Response> {
+fn page_response(pages: Pages, path: &str, headers: &HeaderMap) -> Option<Response> {
     let path = path.strip_prefix('/')?;
     if path.is_empty() {
-        let notice = || respond("notice.txt", WITHOUT_PAGES.as_bytes().into());
-        return Some(file(pages, INDEX, headers).unwrap_or_else(notice));
+        let notice = || respond("notice.txt", NO_EXPLORER_NOTICE.as_bytes().into());
+        return Some(file_response(pages, INDEX, headers).unwrap_or_else(notice));
     }
     if pages(&format!("{path}/{INDEX}")).is_some() {
         // Redirect to the path with a trailing slash, so that relative links in the index page
@@ -67,18 +67,19 @@ fn page(pages: Pages, path: &str, headers: &HeaderMap) -> Option<Response> {
         return Some(Redirect::temporary(&format!("/{path}/")).into_response());
     }
     let index = if path.ends_with('/') { INDEX } else { "" };
-    file(pages, &format!("{path}{index}"), headers).or_else(|| {
-        let is_reserved = path.split('/').next().is_some_and(|first| RESERVED.contains(&first));
+    file_response(pages, &format!("{path}{index}"), headers).or_else(|| {
+        let is_reserved =
+            path.split('/').next().is_some_and(|first| RESERVED_SEGMENTS.contains(&first));
         let is_deep_link = !is_reserved && accepts(headers, header::ACCEPT, "text/html");
-        is_deep_link.then(|| file(pages, INDEX, headers))?
+        is_deep_link.then(|| file_response(pages, INDEX, headers))?
     })
 }
 
-fn file(pages: Pages, name: &str, headers: &HeaderMap) -> Option<Response> {
-    let plain = pages(name)?;
-    let takes_gzip = accepts(headers, header::ACCEPT_ENCODING, "gzip");
-    let Some(compressed) = takes_gzip.then(|| pages(&format!("{name}.gz"))).flatten() else {
-        return Some(respond(name, plain));
+fn file_response(pages: Pages, name: &str, headers: &HeaderMap) -> Option<Response> {
+    let uncompressed = pages(name)?;
+    let accepts_gzip = accepts(headers, header::ACCEPT_ENCODING, "gzip");
+    let Some(compressed) = accepts_gzip.then(|| pages(&format!("{name}.gz"))).flatten() else {
+        return Some(respond(name, uncompressed));
     };
     let mut response = respond(name, compressed);
     response.headers_mut().insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
@@ -90,15 +91,17 @@ fn accepts(headers: &HeaderMap, name: header::HeaderName, wanted: &str) -> bool 
     let lists = headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok());
     lists.flat_map(|list| list.split(',')).any(|item| {
         let mut parts = item.split(';').map(str::trim);
-        parts.next().is_some_and(|it| it.eq_ignore_ascii_case(wanted))
-            && !parts.any(|it| it.strip_prefix("q=").is_some_and(|q| q.parse() == Ok(0.0_f32)))
+        parts.next().is_some_and(|value| value.eq_ignore_ascii_case(wanted))
+            && !parts.any(|parameter| {
+                parameter.strip_prefix("q=").is_some_and(|q| q.parse() == Ok(0.0_f32))
+            })
     })
 }
 
 fn respond(name: &str, content: Cow<'static, [u8]>) -> Response {
-    let is_hashed = name.starts_with("assets/") || name.starts_with("manual/assets/");
-    let caching = if is_hashed { "public, max-age=31536000, immutable" } else { "no-cache" };
-    let policy = if name == VERIFIER { "frame-ancestors 'none'" } else { POLICY };
+    let has_content_hash = name.starts_with("assets/") || name.starts_with("manual/assets/");
+    let caching = if has_content_hash { "public, max-age=31536000, immutable" } else { "no-cache" };
+    let policy = if name == VERIFIER { "frame-ancestors 'none'" } else { CONTENT_SECURITY_POLICY };
     let mut response = Response::new(Body::from(content));
     for (name, value) in [
         (header::CONTENT_TYPE, media_type(name)),

@@ -7,8 +7,8 @@ use crate::access::accounts::random_bytes;
 /// The header that carries the id in every response.
 pub(crate) const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
-/// 64 random bits in hexadecimal. An id that the client sends is ignored, because it could imitate
-/// another request's.
+/// 64 random bits in hexadecimal. An id that the client sends is ignored, because a client could
+/// send the id of another request.
 #[derive(Clone)]
 pub(crate) struct RequestId(pub(crate) String);
 
@@ -20,6 +20,6 @@ impl RequestId {
 
     /// Returns the id as a header value.
     pub(crate) fn header(&self) -> HeaderValue {
-        HeaderValue::from_str(&self.0).expect("hexadecimal characters are a header's")
+        HeaderValue::from_str(&self.0).expect("hexadecimal text is a valid header value")
     }
 }

@@ -52,13 +52,14 @@ pub async fn serve_with(
 ) {
     // Builds the services of all routes once; axum would otherwise build some for each request.
     let router: Router = router.with_state(());
-    // Dropping the set ends the task.
-    let mut reloading = JoinSet::new();
+    // A `JoinSet` aborts its tasks when it is dropped, so reloading stops when this function
+    // returns.
+    let mut tls_reload_task = JoinSet::new();
     if let Some(tls) = &tls {
-        reloading.spawn(tls.clone().keep_current());
+        tls_reload_task.spawn(tls.clone().keep_current());
     }
     let permits = Arc::new(Semaphore::new(MAX_CONNECTIONS));
-    let (stop, stopping) = watch::channel(());
+    let (stop_sender, stop_signal) = watch::channel(());
     let mut connections = JoinSet::new();
     tokio::pin!(shutdown);
     loop {
@@ -72,25 +73,25 @@ pub async fn serve_with(
             (accepted, permit) = accept => match accepted {
                 Ok((stream, peer)) => {
                     let tls = tls.as_ref().map(Tls::acceptor);
-                    let connection = serve_connection(stream, peer, tls, router.clone(), stopping.clone());
+                    let connection = serve_connection(stream, peer, tls, router.clone(), stop_signal.clone());
                     connections.spawn(async move {
                         connection.await;
                         drop(permit);
                     });
                 }
-                Err(error) => pause_after(&error).await,
+                Err(error) => pause_after_accept_error(&error).await,
             },
         }
     }
     drop(listener);
-    drop(stop);
+    drop(stop_sender);
     let all_done = async { while connections.join_next().await.is_some() {} };
     if timeout(SHUTDOWN_GRACE, all_done).await.is_err() {
         tracing::info!("closing HTTP connections that did not end in time");
     }
 }
 
-async fn pause_after(error: &io::Error) {
+async fn pause_after_accept_error(error: &io::Error) {
     tracing::warn!(%error, "failed to accept an HTTP connection");
     sleep(ACCEPT_PAUSE).await;
 }
@@ -100,24 +101,25 @@ async fn serve_connection(
     peer: SocketAddr,
     tls: Option<TlsAcceptor>,
     router: Router,
-    mut stopping: watch::Receiver<()>,
+    mut stop_signal: watch::Receiver<()>,
 ) {
-    // Small responses must not wait for the client's acknowledgement (Nagle).
+    // Disable Nagle's algorithm, so that small responses do not wait for the client's
+    // acknowledgement.
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!(%error, "TCP_NODELAY");
     }
-    let Some(tls) = tls else { return serve_http(socket(stream), peer, router, stopping).await };
-    let opened = tokio::select! {
-        opened = timeout(HEADER_TIMEOUT, handshake(stream, tls)) => opened,
-        _ = stopping.changed() => return,
+    let Some(tls) = tls else { return serve_http(socket(stream), peer, router, stop_signal).await };
+    let handshake_result = tokio::select! {
+        handshake_result = timeout(HEADER_TIMEOUT, handshake(stream, tls)) => handshake_result,
+        _ = stop_signal.changed() => return,
     };
-    match opened {
+    match handshake_result {
         Ok(Ok(Connection::Tls(stream))) => {
-            serve_http(TokioIo::new(stream), peer, router, stopping).await
+            serve_http(TokioIo::new(stream), peer, router, stop_signal).await
         }
         Ok(Ok(Connection::Plain(stream))) => {
             let router = Router::new().fallback(tls_required);
-            serve_http(socket(stream), peer, router, stopping).await;
+            serve_http(socket(stream), peer, router, stop_signal).await;
         }
         Ok(Err(error)) => tracing::debug!(%peer, %error, "TLS handshake failed"),
         Err(_) => tracing::debug!(%peer, "TLS handshake timed out"),
@@ -155,7 +157,7 @@ async fn serve_http(
     stream: impl rt::Read + rt::Write + Unpin + Send + 'static,
     peer: SocketAddr,
     router: Router,
-    mut stopping: watch::Receiver<()>,
+    mut stop_signal: watch::Receiver<()>,
 ) {
     let service = service_fn(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(ConnectInfo(peer));
@@ -168,8 +170,8 @@ async fn serve_http(
     tokio::pin!(connection);
     let result = tokio::select! {
         result = connection.as_mut() => result,
-        // The sender is dropped, never written to.
-        _ = stopping.changed() => {
+        // The server signals shutdown by dropping the sender, which completes `changed`.
+        _ = stop_signal.changed() => {
             connection.as_mut().graceful_shutdown();
             connection.await
         }

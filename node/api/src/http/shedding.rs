@@ -1,9 +1,10 @@
 //! Load shedding: decides whether the node admits another write request.
 //!
-//! The limit on the backlog is the number of transactions that finished in the last [`WINDOW`], so
-//! it adapts to the speed of the machine and of the network. A follower's backlog holds only its
-//! own clients' transactions. The leader's backlog also holds the transactions that followers
-//! forwarded; [`OWN_SHARE`] keeps those from locking out the leader's own clients.
+//! The backlog is the set of transactions that the node has accepted but not finished. Its limit is
+//! the number of transactions that finished in the last [`WINDOW`], so it adapts to the speed of
+//! the machine and of the network. A follower's backlog holds only its own clients' transactions.
+//! The leader's backlog also holds the transactions that followers forwarded;
+//! [`LOCAL_SHARE_DIVISOR`] keeps those from locking out the leader's own clients.
 
 use std::{
     cell::Cell,
@@ -26,16 +27,16 @@ const WINDOW: Duration = Duration::from_secs(4);
 /// Shortest interval between two samples; bounds the history to 17 samples.
 const SAMPLE_EVERY: Duration = Duration::from_millis(250);
 
-/// The node's own clients may always submit one transaction for every `OWN_SHARE` transactions that
-/// finish.
-const OWN_SHARE: u64 = 4;
+/// Even with a full backlog, the node's own clients may submit one transaction for every
+/// `LOCAL_SHARE_DIVISOR` transactions that finish.
+const LOCAL_SHARE_DIVISOR: u64 = 4;
 
 /// Shortest interval between two privileged requests that pass in spite of overload.
 const EXEMPT_EVERY: Duration = Duration::from_secs(1);
 
 /// A thread sleeps this long after it has refused a write at the [`MAX_WRITES`] limit. The admitted
 /// writes take seconds under such load, so the pause hardly delays them.
-const PAUSE: Duration = Duration::from_millis(25);
+const FLOOD_PAUSE: Duration = Duration::from_millis(25);
 
 thread_local! {
     /// Set when this thread refuses a write at the [`MAX_WRITES`] limit. Cleared when the thread
@@ -46,11 +47,11 @@ thread_local! {
 /// Returns the time for which a thread of the HTTP server must sleep before it waits for the next
 /// request.
 ///
-/// In a flood of small writes, a thread that wakes for each request takes the processor and its
-/// caches from the transactions that were admitted. After a pause, the thread refuses many requests
-/// in one turn.
+/// In a flood of small writes, the thread would otherwise wake up for each request that it refuses.
+/// That costs processor time and evicts CPU caches, which slows down the admitted transactions.
+/// During a pause the requests accumulate, and the thread then refuses them together.
 pub fn pause_before_idle() -> Option<Duration> {
-    IS_FLOODED.take().then_some(PAUSE)
+    IS_FLOODED.take().then_some(FLOOD_PAUSE)
 }
 
 /// The recent measurements on which admission decisions are based. Callers pass in the current
@@ -60,13 +61,13 @@ struct History {
     /// Samples of the backlog from the last [`WINDOW`], oldest first.
     samples: VecDeque<(Instant, Backlog)>,
     /// Time of the last exemption.
-    exempted: Option<Instant>,
+    last_exemption_at: Option<Instant>,
 }
 
 impl History {
-    /// Records `backlog`, and returns whether a write request is admitted while `writes` others are
-    /// in progress.
-    fn admits(&mut self, now: Instant, backlog: Backlog, writes: usize) -> bool {
+    /// Records `backlog`, and returns whether a write request is admitted while `active_writes`
+    /// other write requests are in progress.
+    fn sample_and_admit(&mut self, now: Instant, backlog: Backlog, active_writes: usize) -> bool {
         while self
             .samples
             .front()
@@ -84,16 +85,17 @@ impl History {
         let oldest = self.samples.front().map_or(backlog, |(_, oldest)| *oldest);
         let finished = backlog.finished.saturating_sub(oldest.finished);
         let submitted = backlog.submitted.saturating_sub(oldest.submitted);
-        let floor = if writes < FEW_WRITES { BACKLOG_FLOOR_FEW_WRITES } else { BACKLOG_FLOOR };
+        let floor =
+            if active_writes < FEW_WRITES { BACKLOG_FLOOR_FEW_WRITES } else { BACKLOG_FLOOR };
         let has_capacity = backlog.unfinished < finished.max(floor);
-        writes < MAX_WRITES && (has_capacity || submitted < finished / OWN_SHARE)
+        active_writes < MAX_WRITES && (has_capacity || submitted < finished / LOCAL_SHARE_DIVISOR)
     }
 
     /// Returns whether a privileged request passes in spite of overload, and records it if so.
-    fn exempts(&mut self, now: Instant) -> bool {
-        let is_due = self.exempted.is_none_or(|at| now.duration_since(at) >= EXEMPT_EVERY);
+    fn try_exempt(&mut self, now: Instant) -> bool {
+        let is_due = self.last_exemption_at.is_none_or(|at| now.duration_since(at) >= EXEMPT_EVERY);
         if is_due {
-            self.exempted = Some(now);
+            self.last_exemption_at = Some(now);
         }
         is_due
     }
@@ -104,7 +106,7 @@ impl History {
 pub(crate) struct Shedder {
     history: Mutex<History>,
     /// Number of admitted requests in progress.
-    writes: AtomicUsize,
+    active_writes: AtomicUsize,
 }
 
 /// An admitted request, which counts as in progress until this value is dropped.
@@ -118,18 +120,18 @@ impl Shedder {
         node: &dyn NodePort,
         is_privileged: bool,
     ) -> Option<WritePermit<'_>> {
-        let writes = self.writes.fetch_add(1, Ordering::Relaxed);
-        let permit = WritePermit(&self.writes);
+        let active_writes = self.active_writes.fetch_add(1, Ordering::Relaxed);
+        let permit = WritePermit(&self.active_writes);
         let backlog = node.backlog();
         let mut history = self.history.lock();
         let now = Instant::now();
-        let is_admitted =
-            history.admits(now, backlog, writes) || (is_privileged && history.exempts(now));
+        let is_admitted = history.sample_and_admit(now, backlog, active_writes)
+            || (is_privileged && history.try_exempt(now));
         drop(history);
-        if is_admitted || is_stopped(&node.health()) {
+        if is_admitted || is_stalled(&node.health()) {
             return Some(permit);
         }
-        if writes >= MAX_WRITES {
+        if active_writes >= MAX_WRITES {
             IS_FLOODED.set(true);
         }
         None
@@ -144,7 +146,7 @@ impl Drop for WritePermit<'_> {
 
 /// Whether something other than load prevents progress. Writes are not shed in that case: the node
 /// queues them, or refuses them with an error that states the real cause.
-fn is_stopped(health: &Health) -> bool {
+fn is_stalled(health: &Health) -> bool {
     !health.leader_known || health.halted.is_some() || health.disputed || health.disk_full
 }
 
@@ -153,7 +155,7 @@ mod tests {
     use super::*;
 
     /// Returns the decision after ten seconds in which the counters grew at these rates per second.
-    fn admits(finished: u64, submitted: u64, unfinished: u64, writes: usize) -> bool {
+    fn admits(finished: u64, submitted: u64, unfinished: u64, active_writes: usize) -> bool {
         let mut history = History::default();
         let start = Instant::now();
         let mut admits = false;
@@ -161,7 +163,11 @@ mod tests {
             let finished = finished * step / 100;
             let submitted = submitted * step / 100;
             let now = start + Duration::from_millis(10 * step);
-            admits = history.admits(now, Backlog { unfinished, finished, submitted }, writes);
+            admits = history.sample_and_admit(
+                now,
+                Backlog { unfinished, finished, submitted },
+                active_writes,
+            );
             assert!(history.samples.len() <= 17);
         }
         admits
@@ -203,9 +209,9 @@ mod tests {
     fn exemptions_are_rate_limited() {
         let mut history = History::default();
         let start = Instant::now();
-        assert!(history.exempts(start));
-        assert!(!history.exempts(start + EXEMPT_EVERY / 2));
-        assert!(history.exempts(start + EXEMPT_EVERY));
+        assert!(history.try_exempt(start));
+        assert!(!history.try_exempt(start + EXEMPT_EVERY / 2));
+        assert!(history.try_exempt(start + EXEMPT_EVERY));
     }
 
     #[test]
@@ -213,8 +219,8 @@ mod tests {
         let mut history = History::default();
         let start = Instant::now();
         let busy = Backlog { unfinished: 20_000, finished: 50_000, submitted: 70_000 };
-        assert!(history.admits(start, Backlog::default(), 0));
-        assert!(history.admits(start + WINDOW, busy, 0));
-        assert!(!history.admits(start + 2 * WINDOW, busy, 0));
+        assert!(history.sample_and_admit(start, Backlog::default(), 0));
+        assert!(history.sample_and_admit(start + WINDOW, busy, 0));
+        assert!(!history.sample_and_admit(start + 2 * WINDOW, busy, 0));
     }
 }

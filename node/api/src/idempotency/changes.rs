@@ -20,7 +20,8 @@ use crate::{
     ports::port::{NodePort, OfficerCall},
 };
 
-/// A change of one record log of the `aeo` contract.
+/// A call that appends to one record log of the `aeo` contract. A record log is the history of one
+/// authorization, or of a member's withholdings for one operator. Its length is its newest version.
 pub(super) enum Change {
     /// A grant. It needs no expected version, because a member can use each authorization number
     /// only once.
@@ -49,10 +50,10 @@ impl Change {
     /// Returns the operator, and the last component of the log's key.
     pub(super) fn log(&self) -> (Hash, &[u8]) {
         match self {
-            Change::Grant(it) => (it.operator, it.number.as_bytes()),
-            Change::Status((it, _)) => (it.operator, it.number.as_bytes()),
-            Change::Amendment((it, _)) => (it.operator, it.number.as_bytes()),
-            Change::Withholding(it) => (it.operator, WITHHELD),
+            Change::Grant(args) => (args.operator, args.number.as_bytes()),
+            Change::Status((args, _)) => (args.operator, args.number.as_bytes()),
+            Change::Amendment((args, _)) => (args.operator, args.number.as_bytes()),
+            Change::Withholding(args) => (args.operator, WITHHELD),
         }
     }
 
@@ -61,11 +62,11 @@ impl Change {
         match self {
             Change::Grant(_) => false,
             Change::Status((_, guard)) | Change::Amendment((_, guard)) => guard.follows.is_none(),
-            Change::Withholding(it) => it.follows.is_none(),
+            Change::Withholding(args) => args.follows.is_none(),
         }
     }
 
-    fn key(&self, node: &dyn NodePort) -> Vec<Vec<u8>> {
+    fn log_key(&self, node: &dyn NodePort) -> Vec<Vec<u8>> {
         let (operator, last_component) = self.log();
         let member = node.member();
         [HISTORY, operator.as_bytes(), member.as_bytes(), last_component].map(<[u8]>::to_vec).into()
@@ -73,7 +74,7 @@ impl Change {
 
     /// Returns the encoded arguments, with `follows` set to the newest version at this node.
     pub(super) async fn with_version(&self, node: &dyn NodePort) -> Result<Vec<u8>, ApiError> {
-        let (length, _) = node.record_log(CONTRACT, self.key(node), u64::MAX).await?;
+        let (length, _) = node.record_log(CONTRACT, self.log_key(node), u64::MAX).await?;
         let follows = Some(u32::try_from(length).unwrap_or(u32::MAX));
         let versioned_guard = |guard: &Guard| {
             let mut guard = guard.clone();
@@ -81,32 +82,40 @@ impl Change {
             guard
         };
         Ok(match self {
-            Change::Grant(it) => cbor::encode(it),
-            Change::Status((it, guard)) => cbor::encode(&(it, versioned_guard(guard))),
-            Change::Amendment((it, guard)) => cbor::encode(&(it, versioned_guard(guard))),
-            Change::Withholding(it) => cbor::encode(&ChangeWithholding { follows, ..it.clone() }),
+            Change::Grant(args) => cbor::encode(args),
+            Change::Status((args, guard)) => cbor::encode(&(args, versioned_guard(guard))),
+            Change::Amendment((args, guard)) => cbor::encode(&(args, versioned_guard(guard))),
+            Change::Withholding(args) => {
+                cbor::encode(&ChangeWithholding { follows, ..args.clone() })
+            }
         })
     }
 
     /// Refuses the call if it might repeat a change from a block that this node does not have.
-    /// `unseen` is the range of ledger times of those blocks. Any change by the same officer with
-    /// the same method is treated as a possible first attempt.
+    /// `missing_period` is the range of ledger times of the missing blocks. Any change in that
+    /// period by the same officer with the same method is treated as a possible first attempt.
     pub(super) async fn check_unseen(
         &self,
         node: &dyn NodePort,
         (officer, method): (OnBehalf, &str),
-        unseen: &RangeInclusive<u64>,
+        missing_period: &RangeInclusive<u64>,
     ) -> Result<(), ApiError> {
-        let (_, entries) = node.record_log(CONTRACT, self.key(node), *unseen.start()).await?;
+        let (_, entries) =
+            node.record_log(CONTRACT, self.log_key(node), *missing_period.start()).await?;
         let decode_action = |payload: &[u8]| match cbor::decode::<Withholding>(payload) {
-            Ok(it) => Some((it.by, if it.is_withheld { "withhold" } else { "lift" })),
-            Err(_) => cbor::decode::<Transition>(payload).ok().map(|it| (it.by, it.action.name())),
+            Ok(decision) => {
+                Some((decision.by, if decision.is_withheld { "withhold" } else { "lift" }))
+            }
+            Err(_) => cbor::decode::<Transition>(payload)
+                .ok()
+                .map(|transition| (transition.by, transition.action.name())),
         };
         let mut actions = entries
             .iter()
-            .filter(|it| unseen.contains(&it.time_ms))
-            .filter_map(|it| decode_action(&it.payload));
-        if !actions.any(|(by, action)| by.pseudonym == Some(officer.pseudonym) && action == method)
+            .filter(|entry| missing_period.contains(&entry.time_ms))
+            .filter_map(|entry| decode_action(&entry.payload));
+        if !actions
+            .any(|(author, action)| author.pseudonym == Some(officer.pseudonym) && action == method)
         {
             return Ok(());
         }

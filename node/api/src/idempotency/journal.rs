@@ -1,8 +1,8 @@
 //! The stored outcomes of requests with an idempotency key.
 //!
-//! The journal has two append-only files, `current` and `previous`. A file starts with the time
-//! from which it covers requests. Each further line is an [`Entry`] in CBOR and base64, and
-//! replaces earlier lines with the same key. When `current` is a day old or full, it replaces
+//! The journal has two append-only files, `current` and `previous`. The first line of a file is the
+//! start of the period that the file covers. Each later line is an [`Entry`] in CBOR and base64,
+//! and replaces earlier lines with the same key. When `current` is a day old or full, it replaces
 //! `previous`. Memory holds only the position of each key's line.
 
 use std::{
@@ -85,7 +85,7 @@ struct Segment {
     since_ms: u64,
     /// End of the last whole line. The next line overwrites what a crash or a failed write has left
     /// after it.
-    end: u64,
+    end_offset: u64,
     /// The location of each key's newest line.
     lines: HashMap<Hash, LineSpan>,
 }
@@ -96,11 +96,12 @@ impl Segment {
         let mut options = OpenOptions::new();
         options.read(true).write(true).create(true).truncate(false).mode(0o600);
         let file = Arc::new(options.open(path)?);
-        let mut segment = Segment { file: file.clone(), since_ms, end: 0, lines: HashMap::new() };
+        let mut segment =
+            Segment { file: file.clone(), since_ms, end_offset: 0, lines: HashMap::new() };
         let mut reader = BufReader::new(&*file);
         let mut line = Vec::new();
         while reader.read_until(b'\n', &mut line)? > 0 && line.ends_with(b"\n") {
-            if segment.end == 0 {
+            if segment.end_offset == 0 {
                 let stored_since_ms = String::from_utf8_lossy(&line).trim_end().parse();
                 segment.since_ms = stored_since_ms.unwrap_or(since_ms);
             } else if let Some(entry) = Entry::parse(&line) {
@@ -108,12 +109,12 @@ impl Segment {
                 // last sync, and no submission has relied on those.
                 segment
                     .lines
-                    .insert(entry.key, LineSpan { offset: segment.end, length: line.len() });
+                    .insert(entry.key, LineSpan { offset: segment.end_offset, length: line.len() });
             }
-            segment.end += line.len() as u64;
+            segment.end_offset += line.len() as u64;
             line.clear();
         }
-        if segment.end == 0 {
+        if segment.end_offset == 0 {
             segment.append(&since_ms.to_string())?;
             file.sync_all()?;
             File::open(path.with_file_name("."))?.sync_all()?;
@@ -123,9 +124,9 @@ impl Segment {
 
     fn append(&mut self, text: &str) -> io::Result<LineSpan> {
         let line = format!("{text}\n");
-        let offset = self.end;
+        let offset = self.end_offset;
         self.file.write_all_at(line.as_bytes(), offset)?;
-        self.end += line.len() as u64;
+        self.end_offset += line.len() as u64;
         Ok(LineSpan { offset, length: line.len() })
     }
 }
@@ -162,8 +163,8 @@ impl Journal {
     /// Returns the newest entry of a key.
     pub(super) fn find(&self, key: &Hash) -> io::Result<Option<Entry>> {
         let mut segments = [&self.current].into_iter().chain(&self.previous);
-        let found = segments.find_map(|it| Some((&it.file, *it.lines.get(key)?)));
-        let Some((file, LineSpan { offset, length })) = found else { return Ok(None) };
+        let location = segments.find_map(|segment| Some((&segment.file, *segment.lines.get(key)?)));
+        let Some((file, LineSpan { offset, length })) = location else { return Ok(None) };
         let mut line = vec![0; length];
         file.read_exact_at(&mut line, offset)?;
         Entry::parse(&line).map(Some).ok_or_else(|| io::Error::other("an entry is damaged"))
@@ -173,15 +174,16 @@ impl Journal {
     /// journal's lock.
     pub(super) fn append(&mut self, entry: &Entry, now_ms: u64) -> io::Result<Arc<File>> {
         let age_ms = now_ms.saturating_sub(self.current.since_ms);
-        if u128::from(age_ms) >= KEY_RETENTION.as_millis() || self.current.end >= KEY_JOURNAL_BYTES
+        if u128::from(age_ms) >= KEY_RETENTION.as_millis()
+            || self.current.end_offset >= KEY_JOURNAL_BYTES
         {
             let current = self.directory.join("current");
             fs::rename(&current, self.directory.join("previous"))?;
             let next = Segment::open(&current, now_ms)?;
             self.previous = Some(std::mem::replace(&mut self.current, next));
         }
-        let position = self.current.append(&Base64::encode_string(&cbor::encode(entry)))?;
-        self.current.lines.insert(entry.key, position);
+        let span = self.current.append(&Base64::encode_string(&cbor::encode(entry)))?;
+        self.current.lines.insert(entry.key, span);
         Ok(self.current.file.clone())
     }
 }
@@ -198,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_stays_for_a_day_and_over_a_restart() {
+    fn a_key_is_retained_for_a_day_and_survives_a_restart() {
         let directory = tempfile::tempdir().unwrap();
         let mut journal = Journal::open(directory.path(), 0).unwrap();
         journal.append(&entry(1, 0), DAY_MS - 1).unwrap();
@@ -221,22 +223,22 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let mut journal = Journal::open(directory.path(), 0).unwrap();
         for now_ms in [5, 6] {
-            journal.current.end = KEY_JOURNAL_BYTES;
+            journal.current.end_offset = KEY_JOURNAL_BYTES;
             journal.append(&entry(1, 1), now_ms).unwrap();
         }
         assert_eq!(journal.since_ms(), 5);
     }
 
     #[test]
-    fn a_torn_line_loses_no_other() {
+    fn a_partly_written_line_does_not_affect_other_entries() {
         let directory = tempfile::tempdir().unwrap();
         let mut journal = Journal::open(directory.path(), 0).unwrap();
         journal.append(&entry(1, 1), 0).unwrap();
-        journal.append(&entry(2, 9), 0).unwrap().set_len(journal.current.end - 9).unwrap();
+        journal.append(&entry(2, 9), 0).unwrap().set_len(journal.current.end_offset - 9).unwrap();
         Journal::open(directory.path(), 0).unwrap().append(&entry(3, 1), 0).unwrap();
 
         let journal = Journal::open(directory.path(), 0).unwrap();
-        let found = [1, 2, 3].map(|it| journal.find(&Hash([it; 32])).unwrap());
-        assert_eq!(found, [Some(entry(1, 1)), None, Some(entry(3, 1))]);
+        let entries = [1, 2, 3].map(|it| journal.find(&Hash([it; 32])).unwrap());
+        assert_eq!(entries, [Some(entry(1, 1)), None, Some(entry(3, 1))]);
     }
 }

@@ -1,10 +1,11 @@
 //! The header `Idempotency-Key`: a repeated write returns the transactions of its first attempt,
 //! whichever of the member's nodes receives it.
 //!
-//! The key cannot determine a transaction's id, because a statement also holds its signer, its
-//! expiry and arguments that depend on the state. [`serve`] looks the key up, and runs the handler
-//! with an [`Attempt`] in a task-local variable. Handlers write to the ledger only through
-//! [`submit`] and [`change_records`], which skip each item that an earlier attempt has submitted.
+//! A transaction's id cannot be derived from the idempotency key. The id is the hash of the signed
+//! statement, whose signer, expiry and arguments can differ between attempts. [`serve`] looks the
+//! key up, and runs the handler with an [`Attempt`] in a task-local variable. Handlers write to the
+//! ledger only through [`submit`] and [`change_records`], which skip each item that an earlier
+//! attempt has submitted.
 //!
 //! The state of the first attempt decides how the node recognizes it:
 //!
@@ -12,8 +13,8 @@
 //! * **Pending at another node, or in blocks that this node has not executed:** by the version that
 //!   the node adds to [`changes`] of authorizations and withholdings ([`rounds`]). Other calls can
 //!   apply twice in this case.
-//! * **In blocks before this node's snapshot:** the record log shows a change of the same kind by
-//!   the same officer. The node refuses the request until it has the blocks.
+//! * **In blocks before this node's snapshot:** the contract's history shows a change of the same
+//!   kind by the same officer. The node refuses the request until it has the blocks.
 //! * **Pending or expired at this node, or has changed records here:** by the [`journal`], which no
 //!   backup includes.
 //! * **Has changed records at another node:** by the documents' content (see the server's
@@ -99,31 +100,31 @@ pub(crate) struct Keys {
     started_ms: u64,
     /// Opened on first use, and again after a failure.
     journal: Mutex<Option<Journal>>,
-    in_use: KeyedLock,
+    key_locks: KeyedLock,
 }
 
 impl Keys {
     /// Stores the keys in `directory`, which is created on first use.
     pub(crate) fn new(directory: PathBuf) -> Arc<Keys> {
-        let (journal, in_use) = Default::default();
-        Arc::new(Keys { directory, started_ms: now_ms(), journal, in_use })
+        let (journal, key_locks) = Default::default();
+        Arc::new(Keys { directory, started_ms: now_ms(), journal, key_locks })
     }
 
     /// Returns the start of the period that the journal covers.
     pub(crate) async fn since_ms(self: &Arc<Keys>) -> Result<u64, NodeError> {
-        self.blocking(|keys| keys.with_journal(|it| Ok(it.since_ms()))).await
+        self.run_blocking(|keys| keys.with_journal(|journal| Ok(journal.since_ms()))).await
     }
 
     async fn find(self: &Arc<Keys>, key: Hash) -> Result<Option<Entry>, NodeError> {
-        self.blocking(move |keys| keys.with_journal(|it| it.find(&key))).await
+        self.run_blocking(move |keys| keys.with_journal(|journal| journal.find(&key))).await
     }
 
     async fn store(self: &Arc<Keys>, entry: Entry) -> Result<(), NodeError> {
         let store = move |keys: &Keys| {
-            let file = keys.with_journal(|it| it.append(&entry, now_ms()))?;
+            let file = keys.with_journal(|journal| journal.append(&entry, now_ms()))?;
             if entry.is_submitting { file.sync_data() } else { Ok(()) }
         };
-        self.blocking(store).await
+        self.run_blocking(store).await
     }
 
     fn with_journal<T>(&self, work: impl FnOnce(&mut Journal) -> io::Result<T>) -> io::Result<T> {
@@ -136,7 +137,7 @@ impl Keys {
         Ok(result)
     }
 
-    async fn blocking<T: Send + 'static>(
+    async fn run_blocking<T: Send + 'static>(
         self: &Arc<Keys>,
         work: impl FnOnce(&Keys) -> io::Result<T> + Send + 'static,
     ) -> Result<T, NodeError> {
@@ -162,7 +163,7 @@ struct Attempt {
     /// The client's timeout for outcomes; `None` if the client does not wait.
     wait: Option<Duration>,
     /// The part of `wait` that the submission has already used.
-    spent: OnceLock<Duration>,
+    time_spent: OnceLock<Duration>,
     /// Excludes other attempts until this one has submitted.
     key_guard: Mutex<Option<KeyGuard>>,
 }
@@ -184,15 +185,16 @@ async fn serve_with_key(
     let (parts, body) = request.into_parts();
     let ApiBytes(body) =
         ApiBytes::from_request(Request::from_parts(parts.clone(), body), state).await?;
-    let (key, request) = identify(&parts, &body)?;
-    let key_guard = state.keys.in_use.lock(vec![key]).await;
+    let (key, request_hash) = hash_key_and_request(&parts, &body)?;
+    let key_guard = state.keys.key_locks.lock(vec![key]).await;
     let earlier = state.keys.find(key).await?.filter(Entry::is_used);
-    let mut entry = earlier.unwrap_or_else(|| Entry { key, request, ..Entry::default() });
-    if entry.request != request {
+    let mut entry =
+        earlier.unwrap_or_else(|| Entry { key, request: request_hash, ..Entry::default() });
+    if entry.request != request_hash {
         return Err(reused());
     }
     let caller = parts.extensions.get::<Caller>().expect("the request is authenticated");
-    let nonces = Nonces::new(&caller.login().account, &state.node.channel(), &key, &request);
+    let nonces = Nonces::new(&caller.login().account, &state.node.channel(), &key, &request_hash);
     update_from_ledger(&*state.node, &nonces, &mut entry).await?;
     if entry.is_submitting {
         let detail =
@@ -200,7 +202,9 @@ async fn serve_with_key(
         let hint = "Read the present state. If the change is missing after five minutes, send it with a new key.";
         return Err(ApiError::new(codes::OUTCOME_UNKNOWN, detail).with_hint(hint));
     }
-    // Skip the handler, because its checks may refuse a command that is already applied.
+    // A command is a request whose response is the transaction of its only call. Return that
+    // transaction and skip the handler, because the handler's checks may refuse a command that is
+    // already applied.
     if let (true, &[Some(id)]) = (entry.is_command, &entry.calls[..]) {
         drop(key_guard);
         let Query(wait) = Query::<WaitParams>::try_from_uri(&parts.uri)
@@ -209,9 +213,10 @@ async fn serve_with_key(
         return Ok(command_outcome(&*state.node, id, limit).await.into_response());
     }
     let wait = requested_timeout(&parts);
-    let spent = OnceLock::new();
+    let time_spent = OnceLock::new();
     let key_guard = Mutex::new(Some(key_guard));
-    let attempt = Arc::new(Attempt { state: state.clone(), entry, nonces, wait, spent, key_guard });
+    let attempt =
+        Arc::new(Attempt { state: state.clone(), entry, nonces, wait, time_spent, key_guard });
     Ok(ATTEMPT.scope(attempt, next.run(Request::from_parts(parts, Body::from(body)))).await)
 }
 
@@ -233,8 +238,9 @@ fn requested_timeout(parts: &Parts) -> Option<Duration> {
     )
 }
 
-/// Updates a journal entry from the ledger. Removes the guarded calls that must be signed again,
-/// and adds the calls that were executed.
+/// Updates a journal entry from the ledger. Adds the calls that were executed. A call is "guarded"
+/// if the contract commits at most one attempt of it. Guarded calls that were lost, or rejected for
+/// an outdated version, are removed, so that this attempt signs them again.
 async fn update_from_ledger(
     node: &dyn NodePort,
     nonces: &Nonces,
@@ -256,14 +262,15 @@ async fn update_from_ledger(
     Ok(())
 }
 
-/// Returns the hashes of a request's key and content. The time that a client waits is not part of
-/// the content.
-fn identify(parts: &Parts, body: &[u8]) -> Result<(Hash, Hash), ApiError> {
+/// Returns the hashes of a request's key and content. The parameters `wait` and `timeout_ms` are
+/// not part of the content.
+fn hash_key_and_request(parts: &Parts, body: &[u8]) -> Result<(Hash, Hash), ApiError> {
     let key = read_key(&parts.headers)?;
     let account = parts.extensions.get::<Caller>().map_or("", Caller::name);
     let query = parts.uri.query().unwrap_or_default().split('&');
-    let is_content =
-        |it: &&str| !["", "wait", "timeout_ms"].contains(&it.split('=').next().unwrap_or(it));
+    let is_content = |parameter: &&str| {
+        !["", "wait", "timeout_ms"].contains(&parameter.split('=').next().unwrap_or(parameter))
+    };
     let query = query.filter(is_content).collect::<Vec<_>>().join("&");
     let head = format!("{key}\n{} {}?{query}\n", parts.method, parts.uri.path());
     Ok((
@@ -275,13 +282,12 @@ fn identify(parts: &Parts, body: &[u8]) -> Result<(Hash, Hash), ApiError> {
 fn read_key(headers: &HeaderMap) -> Result<&str, ApiError> {
     let mut values = headers.get_all(HEADER).iter();
     let key = values.next().and_then(|it| it.to_str().ok());
-    key.filter(|it| (1..=MAX_KEY_BYTES).contains(&it.len()) && values.next().is_none()).ok_or_else(
-        || {
+    key.filter(|key| (1..=MAX_KEY_BYTES).contains(&key.len()) && values.next().is_none())
+        .ok_or_else(|| {
             let rule =
                 format!("must occur once, with 1 to {MAX_KEY_BYTES} printable ASCII characters");
             ApiError::parameter(HEADER, rule)
-        },
-    )
+        })
 }
 
 /// Whether the current request has an idempotency key.
@@ -292,19 +298,19 @@ pub(crate) fn is_keyed() -> bool {
 /// Subtracts the time that the current request has already spent on submission from the timeout of
 /// `wait`.
 pub(crate) fn remaining(wait: Wait) -> Wait {
-    let spent = ATTEMPT.try_with(|it| it.spent.get().copied()).ok().flatten();
-    Wait { within: wait.within.saturating_sub(spent.unwrap_or_default()), ..wait }
+    let time_spent = ATTEMPT.try_with(|attempt| attempt.time_spent.get().copied()).ok().flatten();
+    Wait { within: wait.within.saturating_sub(time_spent.unwrap_or_default()), ..wait }
 }
 
 /// Whether an earlier attempt of the present request has submitted anything.
 pub(crate) fn is_repetition() -> bool {
-    ATTEMPT.try_with(|it| it.entry.is_used()).unwrap_or(false)
+    ATTEMPT.try_with(|attempt| attempt.entry.is_used()).unwrap_or(false)
 }
 
 /// Returns the transaction that an earlier attempt of the present request has submitted for its
 /// first call.
 pub(crate) fn earlier_transaction() -> Option<TransactionId> {
-    ATTEMPT.try_with(|it| *it.entry.calls.first()?).ok().flatten()
+    ATTEMPT.try_with(|attempt| *attempt.entry.calls.first()?).ok().flatten()
 }
 
 /// The response of a route that submits calls.
@@ -313,7 +319,7 @@ pub(crate) enum Reply {
     /// The route responds with the transaction of its only call. A repeated request gets that
     /// transaction without running the handler.
     Transaction,
-    /// Anything else. The handler also runs for a repetition.
+    /// The route builds its own response, so the handler also runs for a repeated request.
     Custom,
 }
 
@@ -362,11 +368,11 @@ where
     let count = items.len();
     let submission = attempt.run_exclusively(move |state, mut entry| async move {
         entry.records.resize(count, None);
-        forget_lost(&*state.node, &mut entry.records).await?;
-        let missing = missing(items, &entry.records);
-        let filed = if missing.is_empty() { Vec::new() } else { change(missing).await };
-        let has_changed = filed.iter().any(Result::is_ok);
-        let results = merge(&mut entry.records, filed);
+        forget_lost_changes(&*state.node, &mut entry.records).await?;
+        let unapplied = items_with_empty_slots(items, &entry.records);
+        let new_results = if unapplied.is_empty() { Vec::new() } else { change(unapplied).await };
+        let has_changed = new_results.iter().any(Result::is_ok);
+        let results = fill_empty_slots(&mut entry.records, new_results);
         if has_changed {
             // Ignore a failure, which `store` has logged: a repeated request can still be
             // recognized by the documents' content.
@@ -377,8 +383,8 @@ where
     submission.await.unwrap_or_else(|error| vec![Err(error.into()); count])
 }
 
-/// Like [`change_records`], for one change. `change` is not polled if an earlier attempt has made
-/// it.
+/// Like [`change_records`], for one change. `change` is not polled if an earlier attempt has
+/// applied the change.
 pub(crate) async fn change_record(
     change: impl Future<Output = Result<AcceptedChange, FilingError>> + Send + 'static,
 ) -> Result<AcceptedChange, FilingError> {
@@ -429,7 +435,7 @@ impl Attempt {
         let until = started_at + self.wait.unwrap_or(DEFAULT_WAIT);
         let rounds = Rounds { node, officer, nonces, until, is_awaited: self.wait.is_some() };
         results.extend(rounds.run(unsent, store).await);
-        self.spent.get_or_init(|| started_at.elapsed());
+        self.time_spent.get_or_init(|| started_at.elapsed());
         Ok(results.into_values().collect())
     }
 
@@ -462,21 +468,23 @@ async fn submit_valid_calls(
     officer: OnBehalf,
     calls: Vec<Result<OfficerCall, ApiError>>,
 ) -> Vec<Result<TransactionId, ApiError>> {
-    let mut valid = Vec::with_capacity(calls.len());
-    let checked: Vec<_> = calls.into_iter().map(|it| it.map(|call| valid.push(call))).collect();
-    let sent = if valid.is_empty() { Vec::new() } else { node.call_as(officer, valid).await };
+    let mut valid_calls = Vec::with_capacity(calls.len());
+    let validations: Vec<_> =
+        calls.into_iter().map(|result| result.map(|call| valid_calls.push(call))).collect();
+    let sent =
+        if valid_calls.is_empty() { Vec::new() } else { node.call_as(officer, valid_calls).await };
     let mut sent = sent.into_iter();
     let mut next = || sent.next().unwrap_or_else(|| Err(missing_result())).map_err(ApiError::from);
-    checked.into_iter().map(|it| it.and_then(|()| next())).collect()
+    validations.into_iter().map(|validation| validation.and_then(|()| next())).collect()
 }
 
 /// Forgets the changes whose transactions the node has lost in a restart, so that this attempt
 /// makes them again.
-async fn forget_lost(
+async fn forget_lost_changes(
     node: &dyn NodePort,
     records: &mut [Option<AcceptedChange>],
 ) -> Result<(), NodeError> {
-    let transaction_id = |it: &Option<AcceptedChange>| it.as_ref()?.transaction;
+    let transaction_id = |change: &Option<AcceptedChange>| change.as_ref()?.transaction;
     let ids: Vec<_> = records.iter().filter_map(transaction_id).collect();
     if ids.is_empty() {
         return Ok(());
@@ -489,13 +497,13 @@ async fn forget_lost(
 }
 
 /// Returns the items whose slots are empty.
-fn missing<T, S>(items: Vec<T>, slots: &[Option<S>]) -> Vec<T> {
+fn items_with_empty_slots<T, S>(items: Vec<T>, slots: &[Option<S>]) -> Vec<T> {
     items.into_iter().zip(slots).filter(|(_, slot)| slot.is_none()).map(|(item, _)| item).collect()
 }
 
 /// Assigns the results in `new` to the empty slots, in order; an error leaves its slot empty.
 /// Returns one result for each slot.
-fn merge<T: Clone, E: From<NodeError>>(
+fn fill_empty_slots<T: Clone, E: From<NodeError>>(
     slots: &mut [Option<T>],
     new: Vec<Result<T, E>>,
 ) -> Vec<Result<T, E>> {

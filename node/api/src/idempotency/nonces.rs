@@ -35,14 +35,15 @@ pub(super) struct Nonces([u8; DIGEST_BYTES]);
 pub(super) struct ExecutedCalls {
     /// The transactions, by the positions of their calls.
     pub(super) calls: BTreeMap<u16, TransactionId>,
-    /// See [`crate::ports::keyed::KeyedCalls::unseen`].
+    /// The period that could not be searched, in ledger time. The node lacks those blocks because
+    /// it started from a snapshot.
     pub(super) unseen: Option<std::ops::RangeInclusive<u64>>,
 }
 
 impl Nonces {
     /// Derives the nonces from the hashes of a request's key and content.
     pub(super) fn new(account: &Account, channel: &Hash, key: &Hash, request: &Hash) -> Nonces {
-        let [key, request] = [key, request].map(|it| account.keyed_digest(channel, it).0);
+        let [key, request] = [key, request].map(|hash| account.keyed_digest(channel, hash).0);
         Nonces(std::array::from_fn(
             |index| if index < KEY_BYTES { key[index] } else { request[index] },
         ))
@@ -59,14 +60,14 @@ impl Nonces {
     /// # Errors
     /// `idempotency-key-reused` if the key's transactions belong to another request.
     pub(super) async fn executed(&self, node: &dyn NodePort) -> Result<ExecutedCalls, ApiError> {
-        let found = node.keyed_calls(std::array::from_fn(|index| self.0[index])).await?;
+        let lookup = node.keyed_calls(std::array::from_fn(|index| self.0[index])).await?;
         let mut calls = BTreeMap::new();
-        for (nonce, id) in found.calls {
+        for (nonce, id) in lookup.calls {
             if nonce[..DIGEST_BYTES] != self.0 {
                 return Err(super::reused());
             }
             calls.insert(u16::from_be_bytes([nonce[DIGEST_BYTES], nonce[DIGEST_BYTES + 1]]), id);
         }
-        Ok(ExecutedCalls { calls, unseen: found.unseen })
+        Ok(ExecutedCalls { calls, unseen: lookup.unseen })
     }
 }

@@ -1,9 +1,9 @@
 //! Sends the calls of a request that has an idempotency key. The calls go out in rounds, because a
 //! call's expected version can depend on the outcome of an earlier call.
 //!
-//! Each round first reads the current versions, and then looks up the key. If another attempt has
-//! been executed by then, the lookup finds it. Otherwise both attempts expect the same version, and
-//! the contract rejects the later one.
+//! Each round first reads the current versions, and then searches the ledger for the idempotency
+//! key. If another attempt has been executed by then, the lookup finds it. Otherwise both attempts
+//! expect the same version, and the contract rejects the later one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,8 +37,9 @@ impl UnsentCall {
         self.change.is_some()
     }
 
-    /// Returns the change, if the node supplies its version.
-    fn versioned(&self) -> Option<&Change> {
+    /// Returns the call's change if the client omitted the expected version, which the node must
+    /// then fill in.
+    fn change_needing_version(&self) -> Option<&Change> {
         self.change.as_ref().filter(|it| it.lacks_version())
     }
 }
@@ -64,12 +65,13 @@ impl Rounds<'_> {
     ) -> Results {
         let mut results = Results::new();
         while !unsent.is_empty() {
-            let (round, later) = split(unsent);
-            let needs_outcome =
-                !later.is_empty() || round.iter().any(|it| it.versioned().is_some());
+            let (round, deferred) = split_next_round(unsent);
+            let needs_outcome = !deferred.is_empty()
+                || round.iter().any(|call| call.change_needing_version().is_some());
             if let Err(error) = self.send(&round, &mut results).await {
-                results
-                    .extend(round.iter().chain(&later).map(|it| (it.position, Err(error.clone()))));
+                results.extend(
+                    round.iter().chain(&deferred).map(|call| (call.position, Err(error.clone()))),
+                );
                 on_sent(&results).await;
                 break;
             }
@@ -78,12 +80,12 @@ impl Rounds<'_> {
                 break;
             }
             let (to_retry, is_final) = self.await_outcomes(round, &mut results).await;
-            unsent = to_retry.into_iter().chain(later).collect();
+            unsent = to_retry.into_iter().chain(deferred).collect();
             unsent.sort_by_key(|it| it.position);
             if !is_final || Instant::now() >= self.until {
                 let detail = "the time ran out before the node could submit this change after the preceding one";
                 let error = ApiError::new(codes::REQUEST_TIMEOUT, detail).retryable();
-                results.extend(unsent.iter().map(|it| (it.position, Err(error.clone()))));
+                results.extend(unsent.iter().map(|call| (call.position, Err(error.clone()))));
                 break;
             }
         }
@@ -95,31 +97,34 @@ impl Rounds<'_> {
         let mut calls = Vec::with_capacity(round.len());
         for unsent in round {
             let mut call = unsent.call.clone();
-            if let Some(change) = unsent.versioned() {
+            if let Some(change) = unsent.change_needing_version() {
                 call.args = change.with_version(self.node).await?;
             }
             calls.push((unsent, call));
         }
         let executed = self.nonces.executed(self.node).await?;
         let mut positions = Vec::new();
-        let mut missing = Vec::new();
+        let mut to_submit = Vec::new();
         for (unsent, call) in calls {
             if let Some(id) = executed.calls.get(&unsent.position) {
                 results.insert(unsent.position, Ok(*id));
-            } else if let Some((change, unseen)) = unsent.versioned().zip(executed.unseen.as_ref())
+            } else if let Some((change, unseen)) =
+                unsent.change_needing_version().zip(executed.unseen.as_ref())
                 && let Err(error) =
                     change.check_unseen(self.node, (self.officer, &call.method), unseen).await
             {
                 results.insert(unsent.position, Err(error));
             } else {
                 positions.push(unsent.position);
-                missing.push((self.nonces.at(unsent.position), call));
+                to_submit.push((self.nonces.at(unsent.position), call));
             }
         }
-        if !missing.is_empty() {
-            let mut answers = self.node.call_keyed(self.officer, missing).await.into_iter();
-            let mut next = || answers.next().unwrap_or_else(|| Err(missing_result()));
-            results.extend(positions.into_iter().map(|it| (it, next().map_err(Into::into))));
+        if !to_submit.is_empty() {
+            let mut submissions = self.node.call_keyed(self.officer, to_submit).await.into_iter();
+            let mut next = || submissions.next().unwrap_or_else(|| Err(missing_result()));
+            results.extend(
+                positions.into_iter().map(|position| (position, next().map_err(Into::into))),
+            );
         }
         Ok(())
     }
@@ -140,7 +145,7 @@ impl Rounds<'_> {
         // After a rejection, look up the key again: the conflicting transaction might be another
         // attempt of this request.
         let mut executed = BTreeMap::new();
-        if views.values().any(|it| it.status == Status::Rejected) {
+        if views.values().any(|view| view.status == Status::Rejected) {
             executed = self.nonces.executed(self.node).await.map(|it| it.calls).unwrap_or_default();
         }
         let mut to_retry = Vec::new();
@@ -151,28 +156,33 @@ impl Rounds<'_> {
             };
             if let Some(id) = executed.get(&call.position) {
                 results.insert(call.position, Ok(*id));
-            } else if is_stale && call.versioned().is_some() {
+            } else if is_stale && call.change_needing_version().is_some() {
                 to_retry.push(call);
             }
         }
-        (to_retry, views.values().all(|it| !matches!(it.status, Status::Pending | Status::Unknown)))
+        (
+            to_retry,
+            views.values().all(|view| !matches!(view.status, Status::Pending | Status::Unknown)),
+        )
     }
 }
 
 /// Whether the contract has rejected a transaction because another change came first.
 pub(super) fn is_overtaken(view: &TransactionView) -> bool {
-    ApiError::of_transaction(view).is_some_and(|it| it.problem().code == codes::NOT_NEWEST)
+    ApiError::of_transaction(view).is_some_and(|error| error.problem().code == codes::NOT_NEWEST)
 }
 
-/// Returns the calls of the next round, and those that must wait for an earlier call of the request
-/// on the same log.
-fn split(unsent: Vec<UnsentCall>) -> (Vec<UnsentCall>, Vec<UnsentCall>) {
+/// Splits the calls into the next round and the deferred calls. A call is deferred if the node must
+/// supply its version and an earlier call changes the same record log (the history of one
+/// authorization or withholding). All later calls on that log are deferred too, to keep their
+/// order.
+fn split_next_round(unsent: Vec<UnsentCall>) -> (Vec<UnsentCall>, Vec<UnsentCall>) {
     let mut changed_logs = BTreeSet::new();
     let mut blocked_logs = BTreeSet::new();
     unsent.into_iter().partition(|call| {
         let Some((operator, name)) = call.change.as_ref().map(Change::log) else { return true };
         let log = (operator, name.to_vec());
-        if !changed_logs.insert(log.clone()) && call.versioned().is_some() {
+        if !changed_logs.insert(log.clone()) && call.change_needing_version().is_some() {
             blocked_logs.insert(log.clone());
         }
         !blocked_logs.contains(&log)

@@ -31,7 +31,7 @@ pub(crate) fn new_token() -> String {
 
 pub(crate) fn random_bytes<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
-    getrandom::fill(&mut bytes).expect("a system without randomness cannot run a node");
+    getrandom::fill(&mut bytes).expect("the operating system provides random bytes");
     bytes
 }
 
@@ -50,6 +50,7 @@ pub struct Account {
     pub(super) password: Option<String>,
     #[serde(default)]
     pub(super) tokens: Vec<ApiToken>,
+    /// The secret from which the account's pseudonym in each channel is derived.
     #[serde(with = "hash_text")]
     pub(super) pseudonym_seed: Hash,
     /// Present if the account uses single sign-on.
@@ -65,8 +66,8 @@ pub struct ApiToken {
     pub(crate) name: String,
     #[serde(with = "hash_text")]
     pub(super) sha256: Hash,
-    /// The token's roles: a subset of the account's roles. Empty for a restore token and a
-    /// monitoring token.
+    /// The token's roles: a subset of the account's roles. Empty if the token is limited to a
+    /// [`Scope`] instead: restoring a node, or monitoring.
     #[serde(with = "role_names")]
     pub(crate) roles: BTreeSet<Role>,
     /// Time of creation, Unix time in milliseconds.
@@ -161,7 +162,7 @@ impl Account {
     /// Hashes `input` with the account's secret seed. Only nodes that store this account can
     /// compute the result.
     pub(crate) fn keyed_digest(&self, channel: &Hash, input: &Hash) -> Hash {
-        let parts = [&self.pseudonym_seed, channel, input].map(|it| &it.as_bytes()[..]);
+        let parts = [&self.pseudonym_seed, channel, input].map(|hash| &hash.as_bytes()[..]);
         tagged("precinto/keyed-call", &parts)
     }
 

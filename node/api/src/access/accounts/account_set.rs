@@ -83,7 +83,7 @@ impl AccountSet {
     pub(super) fn to_json(&self) -> String {
         let accounts = self.accounts.values().map(|account| Account::clone(account)).collect();
         let file = AccountsFile { version: VERSION, accounts };
-        let mut text = serde_json::to_string_pretty(&file).expect("plain fields have JSON");
+        let mut text = serde_json::to_string_pretty(&file).expect("accounts serialize to JSON");
         text.push('\n');
         text
     }
@@ -165,19 +165,19 @@ mod tests {
         let (ana, _) = account("ana", Role::Officer);
         let (beto, token) = account("beto", Role::Admin);
         let account_set = AccountSet::new(vec![ana, beto]).unwrap();
-        let read = AccountSet::from_json(&account_set.to_json()).unwrap();
-        let (found, stored) = read.token(&token_digest(&token)).unwrap();
-        assert_eq!((found.name(), stored.name.as_str()), ("beto", "first"));
-        assert!(read.token(&token_digest("")).is_none());
-        assert!(!read.to_json().contains(&token), "only digests are stored");
+        let reloaded = AccountSet::from_json(&account_set.to_json()).unwrap();
+        let (owner, stored) = reloaded.token(&token_digest(&token)).unwrap();
+        assert_eq!((owner.name(), stored.name.as_str()), ("beto", "first"));
+        assert!(reloaded.token(&token_digest("")).is_none());
+        assert!(!reloaded.to_json().contains(&token), "only digests are stored");
     }
 
     #[test]
-    fn every_mistake_of_a_file_is_reported_at_once() {
+    fn all_validation_errors_of_a_file_are_reported_together() {
         let (mut ana, _) = account("ana", Role::Officer);
         ana.roles.clear();
-        let again = ana.clone();
-        let problems = AccountSet::new(vec![ana, again]).unwrap_err().join("\n");
+        let duplicate = ana.clone();
+        let problems = AccountSet::new(vec![ana, duplicate]).unwrap_err().join("\n");
         for expected in ["at least one role", "name is used twice", "token is used twice"] {
             assert!(problems.contains(expected), "{expected} missing in {problems}");
         }
@@ -194,7 +194,7 @@ mod tests {
             account.disabled = true;
             Ok(())
         };
-        let officer = |account: &mut Account| {
+        let demote = |account: &mut Account| {
             account.roles = BTreeSet::from([Role::Officer]);
             Ok(())
         };
@@ -203,7 +203,7 @@ mod tests {
             Err(AccountError::LastAdmin(_))
         ));
         assert!(matches!(
-            account_set.clone().change("ana", officer),
+            account_set.clone().change("ana", demote),
             Err(AccountError::LastAdmin(_))
         ));
         let enable = |account: &mut Account| {

@@ -1,9 +1,9 @@
 //! Copies an application's account to the member's other nodes, so that they accept the same
 //! tokens.
 //!
-//! A copy includes the seed of the account's pseudonyms. Without the seed, one token would count as
-//! two people in a four-eyes approval, and the nodes would not recognize each other's idempotency
-//! keys.
+//! A copy includes the seed of the account's pseudonyms. With different seeds, the account would
+//! have a different pseudonym at each node, and would count as two people in a four-eyes approval.
+//! The nodes would also not recognize each other's idempotency keys.
 
 use super::{Account, AccountError, Accounts};
 use crate::access::scope::Scope;
@@ -31,18 +31,20 @@ impl Accounts {
         let sessions_to_end =
             copy.disabled.then_some(super::SessionsToEnd { account: &name, except: None });
         self.change(sessions_to_end, move |account_set| {
-            for other in account_set.iter() {
-                let is_in_copy = |it: &super::ApiToken| copy.tokens.iter().any(|copied_token| copied_token.sha256 == it.sha256);
-                if other.name == copy.name && other.pseudonym_seed != copy.pseudonym_seed {
+            for existing in account_set.iter() {
+                let is_in_copy = |token: &super::ApiToken| {
+                    copy.tokens.iter().any(|copied_token| copied_token.sha256 == token.sha256)
+                };
+                if existing.name == copy.name && existing.pseudonym_seed != copy.pseudonym_seed {
                     return invalid(format!(
                         "this node has another account named {:?}: give the application an account with a new name",
                         copy.name
                     ));
                 }
-                if other.name != copy.name
-                    && (other.pseudonym_seed == copy.pseudonym_seed || other.tokens.iter().any(is_in_copy))
+                if existing.name != copy.name
+                    && (existing.pseudonym_seed == copy.pseudonym_seed || existing.tokens.iter().any(is_in_copy))
                 {
-                    return invalid(format!("this is a copy of the account {:?}", other.name));
+                    return invalid(format!("this is a copy of the account {:?}", existing.name));
                 }
             }
             if account_set.get(&copy.name).is_none() {

@@ -19,18 +19,18 @@ pub(super) struct LastUse {
 
 impl LastUse {
     pub(super) fn open(file: PathBuf) -> LastUse {
-        let read = json_file::read(&file).inspect_err(|error| {
+        let stored_times = json_file::read(&file).inspect_err(|error| {
             tracing::warn!(%error, file = %file.display(), "failed to read the accounts' last uses");
         });
-        LastUse { times_ms: read.ok().flatten().unwrap_or_default(), file }
+        LastUse { times_ms: stored_times.ok().flatten().unwrap_or_default(), file }
     }
 
     fn record(&mut self, account: &str, now_ms: u64) {
-        let before_ms = self.times_ms.insert(account.to_owned(), now_ms);
+        let previous_use_ms = self.times_ms.insert(account.to_owned(), now_ms);
+        let is_first_in_interval = previous_use_ms
+            .is_none_or(|used_ms| used_ms / WRITE_INTERVAL_MS != now_ms / WRITE_INTERVAL_MS);
         // A failed write is only logged, because a node with a full disk still serves reads.
-        if before_ms.is_none_or(|it| it / WRITE_INTERVAL_MS != now_ms / WRITE_INTERVAL_MS)
-            && let Err(error) = json_file::write(&self.file, &self.times_ms)
-        {
+        if is_first_in_interval && let Err(error) = json_file::write(&self.file, &self.times_ms) {
             tracing::warn!(%error, "failed to store the accounts' last uses");
         }
     }

@@ -130,8 +130,8 @@ pub(crate) struct NewSession {
 impl NewSession {
     fn begin(sessions: &mut Sessions, account: Arc<Account>) -> NewSession {
         let (token, remaining) = sessions.begin(account.name(), Instant::now());
-        let by = Credential::Session { digest: token_digest(&token), remaining };
-        NewSession { token, login: Login { roles: account.roles.clone(), account, by } }
+        let credential = Credential::Session { digest: token_digest(&token), remaining };
+        NewSession { token, login: Login { roles: account.roles.clone(), account, by: credential } }
     }
 }
 
@@ -198,23 +198,26 @@ impl Accounts {
             true => self.0.sessions.lock().get_and_refresh(&digest, now),
             false => self.0.sessions.lock().get(&digest, now),
         };
-        self.login(digest, session).inspect(|it| self.record_use(it.account.name()))
+        self.resolve_login(digest, session).inspect(|login| self.record_use(login.account.name()))
     }
 
     /// Whether a credential is still valid. The check does not restart a session's idle timer.
     pub(crate) fn is_in_force(&self, credential: &Credential) -> bool {
         let (Credential::Session { digest, .. } | Credential::Token(digest)) = credential;
         let session = self.0.sessions.lock().get(digest, Instant::now());
-        self.login(*digest, session).is_some()
+        self.resolve_login(*digest, session).is_some()
     }
 
-    fn login(&self, digest: Hash, session: Option<(String, Duration)>) -> Option<Login> {
+    /// Returns the login for the digest of a bearer token. If the digest belongs to a valid
+    /// session, `session` holds its account name and remaining lifetime. Otherwise the digest is
+    /// looked up among the API tokens.
+    fn resolve_login(&self, digest: Hash, session: Option<(String, Duration)>) -> Option<Login> {
         let account_set = self.0.account_set();
         if let Some((name, remaining)) = session {
             let account = account_set.get(&name).filter(|account| !account.disabled)?.clone();
             let roles = account.roles.clone();
-            let by = Credential::Session { digest, remaining };
-            return Some(Login { account, roles, by });
+            let credential = Credential::Session { digest, remaining };
+            return Some(Login { account, roles, by: credential });
         }
         let (account, token) =
             account_set.token(&digest).filter(|(account, _)| !account.disabled)?;
@@ -222,11 +225,11 @@ impl Accounts {
             return None;
         }
         let roles: BTreeSet<_> = token.roles.intersection(&account.roles).copied().collect();
-        let by = Credential::Token(digest);
+        let credential = Credential::Token(digest);
         (token.scope().is_some() || !roles.is_empty()).then(|| Login {
             account: account.clone(),
             roles,
-            by,
+            by: credential,
         })
     }
 
@@ -247,8 +250,9 @@ impl Accounts {
         // before it ends sessions, so a concurrent change is either visible here or ends this
         // session afterwards.
         let account_set = self.0.account_set();
-        let account =
-            account_set.get(name).filter(|a| a.password.as_deref() == Some(password_hash.as_str()));
+        let account = account_set
+            .get(name)
+            .filter(|account| account.password.as_deref() == Some(password_hash.as_str()));
         let account = account.ok_or(AccountError::WrongPassword)?.clone();
         Ok(NewSession::begin(&mut sessions, account))
     }
@@ -286,7 +290,7 @@ impl Accounts {
     ) -> Result<(), AccountError> {
         let mut account = Account::new(name, roles)?;
         if let Some(password) = password {
-            account.password = Some(self.0.new_hash(name, password).await?);
+            account.password = Some(self.0.validate_and_hash_password(name, password).await?);
         }
         self.change(None, move |account_set| account_set.add(account)).await
     }
@@ -298,7 +302,7 @@ impl Accounts {
         roles: BTreeSet<Role>,
     ) -> Result<(), AccountError> {
         self.require_local(name)?;
-        self.change_one(name, None, |account| {
+        self.change_account(name, None, |account| {
             account.roles = roles;
             Ok(())
         })
@@ -312,7 +316,7 @@ impl Accounts {
         disabled: bool,
     ) -> Result<(), AccountError> {
         let sessions_to_end = disabled.then_some(SessionsToEnd { account: name, except: None });
-        self.change_one(name, sessions_to_end, move |account| {
+        self.change_account(name, sessions_to_end, move |account| {
             account.disabled = disabled;
             Ok(())
         })
@@ -335,18 +339,18 @@ impl Accounts {
         &self,
         login: &Login,
         source: IpAddr,
-        old: Zeroizing<String>,
-        new: Zeroizing<String>,
+        old_password: Zeroizing<String>,
+        new_password: Zeroizing<String>,
     ) -> Result<(), AccountError> {
         let name = login.account.name();
         self.require_local(name)?;
-        password::check(name, &new)?;
-        self.0.verify_password(name, old, source).await?;
+        password::check(name, &new_password)?;
+        self.0.verify_password(name, old_password, source).await?;
         let except = match &login.by {
             Credential::Session { digest, .. } => Some(*digest),
             Credential::Token(_) => None,
         };
-        self.store_password(name, new, except).await
+        self.store_password(name, new_password, except).await
     }
 
     async fn store_password(
@@ -355,8 +359,8 @@ impl Accounts {
         password: Zeroizing<String>,
         except: Option<Hash>,
     ) -> Result<(), AccountError> {
-        let hash = self.0.new_hash(name, password).await?;
-        self.change_one(name, Some(SessionsToEnd { account: name, except }), |account| {
+        let hash = self.0.validate_and_hash_password(name, password).await?;
+        self.change_account(name, Some(SessionsToEnd { account: name, except }), |account| {
             account.password = Some(hash);
             Ok(())
         })
@@ -377,7 +381,7 @@ impl Accounts {
         let lifetime_ms = lifetime.map(|lifetime| lifetime.as_millis() as u64);
         let (token, stored) = ApiToken::new(name, roles, now_ms(), lifetime_ms);
         let stored = ApiToken { monitoring, ..stored };
-        self.change_one(account, None, move |account| {
+        self.change_account(account, None, move |account| {
             if !stored.roles.is_subset(&account.roles) {
                 let rule = "a token's roles must be among the account's".to_owned();
                 return Err(AccountError::Invalid(rule));
@@ -390,10 +394,10 @@ impl Accounts {
 
     pub(crate) async fn revoke_token(&self, account: &str, name: &str) -> Result<(), AccountError> {
         let name = name.to_owned();
-        self.change_one(account, None, move |account| {
-            let before = account.tokens.len();
+        self.change_account(account, None, move |account| {
+            let count_before = account.tokens.len();
             account.tokens.retain(|token| token.name != name);
-            if account.tokens.len() == before {
+            if account.tokens.len() == count_before {
                 return Err(AccountError::UnknownToken(name));
             }
             Ok(())
@@ -401,7 +405,7 @@ impl Accounts {
         .await
     }
 
-    async fn change_one<T: Send + 'static>(
+    async fn change_account<T: Send + 'static>(
         &self,
         name: &str,
         sessions_to_end: Option<SessionsToEnd<'_>>,
@@ -441,7 +445,7 @@ impl Shared {
         self.account_set.read().clone()
     }
 
-    async fn new_hash(
+    async fn validate_and_hash_password(
         &self,
         name: &str,
         password: Zeroizing<String>,
@@ -468,7 +472,9 @@ impl Shared {
             return Err(AccountError::WrongPassword);
         }
         self.throttle.lock().record_success(name, source);
-        self.throttle.lock().forgive_misspellings(name, source, |it| account_set.get(it).is_some());
+        self.throttle
+            .lock()
+            .forgive_misspellings(name, source, |tried_name| account_set.get(tried_name).is_some());
         password_hash.ok_or(AccountError::WrongPassword)
     }
 }

@@ -36,7 +36,7 @@ pub(super) const MAX_PASSWORD_BYTES: usize = 128;
 
 /// The commonest passwords that are long enough (from published lists), in lower case.
 #[rustfmt::skip]
-const COMMONEST: &[&str] = &[
+const COMMON_PASSWORDS: &[&str] = &[
     "123456789012", "1234567890123", "12345678901234", "123456789123", "1234567891011",
     "987654321987", "112233445566", "123123123123", "121212121212", "qwertyuiop12",
     "qwertyuiop123", "1q2w3e4r5t6y", "1qaz2wsx3edc", "qazwsxedcrfv", "zaq12wsxcde3",
@@ -68,7 +68,7 @@ pub(super) fn check(name: &str, password: &str) -> Result<(), AccountError> {
     let mut distinct_chars: Vec<char> = lowercase.chars().collect();
     distinct_chars.sort_unstable();
     distinct_chars.dedup();
-    if COMMONEST.contains(&lowercase.as_str()) || distinct_chars.len() < 4 {
+    if COMMON_PASSWORDS.contains(&lowercase.as_str()) || distinct_chars.len() < 4 {
         return weak("this password is too easy to guess".into());
     }
     Ok(())
@@ -113,9 +113,9 @@ impl Reservation<'_> {
     /// Whether `password` matches the stored hash. Without a stored hash, the check takes the same
     /// time and fails.
     pub(super) async fn matches(self, password: Zeroizing<String>, stored: Option<String>) -> bool {
-        let exists = stored.is_some();
-        let stored = stored.unwrap_or_else(decoy);
-        self.run(move || verify(&password, &stored) && exists).await
+        let has_password = stored.is_some();
+        let stored = stored.unwrap_or_else(dummy_hash);
+        self.run(move || verify(&password, &stored) && has_password).await
     }
 
     async fn run<T: Send + 'static>(self, work: impl FnOnce() -> T + Send + 'static) -> T {
@@ -123,7 +123,11 @@ impl Reservation<'_> {
         let permit = permit.expect("the semaphore is never closed");
         // The blocking task owns the permits, so a cancelled request does not free them while its
         // hash is still running.
-        let work = move || (work(), drop((permit, self.waiting))).0;
+        let work = move || {
+            let output = work();
+            drop((permit, self.waiting));
+            output
+        };
         tokio::task::spawn_blocking(work).await.expect("hashing does not panic")
     }
 }
@@ -142,7 +146,7 @@ fn hash(password: &str) -> String {
 
 /// Returns a dummy hash whose salt and output are zero. Passwords for unknown accounts are checked
 /// against it, so that the response time does not reveal whether an account exists.
-fn decoy() -> String {
+fn dummy_hash() -> String {
     let salt = "A".repeat(22);
     let output = "A".repeat(43);
     format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p={LANES}${salt}${output}")
@@ -174,19 +178,19 @@ mod tests {
     }
 
     #[test]
-    fn the_decoy_costs_as_much_as_a_real_hash() {
-        let lengths = |it: &str| it.split('$').map(str::len).collect::<Vec<_>>();
-        let decoy = decoy();
+    fn the_dummy_hash_costs_as_much_as_a_real_hash() {
+        let lengths = |phc_string: &str| phc_string.split('$').map(str::len).collect::<Vec<_>>();
+        let dummy_hash = dummy_hash();
         let real = hash("correct horse battery");
-        assert_eq!(lengths(&decoy), lengths(&real));
-        assert!(decoy.split('$').take(4).eq(real.split('$').take(4)), "{decoy}");
+        assert_eq!(lengths(&dummy_hash), lengths(&real));
+        assert!(dummy_hash.split('$').take(4).eq(real.split('$').take(4)), "{dummy_hash}");
         // Any other error would return before the hash is computed.
-        let checked = argon2().verify_password(b"x", &PasswordHash::new(&decoy).unwrap());
+        let checked = argon2().verify_password(b"x", &PasswordHash::new(&dummy_hash).unwrap());
         assert_eq!(checked, Err(argon2::password_hash::Error::PasswordInvalid));
     }
 
     #[test]
-    fn short_long_guessable_and_named_passwords_are_refused() {
+    fn a_password_is_refused_if_too_short_too_long_guessable_or_containing_the_name() {
         let long = "ab1 ".repeat(33);
         for bad in
             ["", "short", "elevenchars", &long, "Password1234", "abababababab", "I am OLGA, hello"]
@@ -201,9 +205,9 @@ mod tests {
     #[tokio::test]
     async fn logins_beyond_the_bound_are_refused_not_queued() {
         let hasher = Hasher::new();
-        let all = hasher.waiting.try_acquire_many(MAX_PENDING_HASHES as u32).unwrap();
+        let all_permits = hasher.waiting.try_acquire_many(MAX_PENDING_HASHES as u32).unwrap();
         assert!(matches!(hasher.reserve(), Err(AccountError::Busy)));
-        drop(all);
+        drop(all_permits);
         let reservation = hasher.reserve().unwrap();
         assert!(!reservation.matches(Zeroizing::new("x".into()), None).await);
     }

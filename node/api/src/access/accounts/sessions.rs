@@ -9,12 +9,12 @@ use precinto_protocol::hash::Hash;
 
 use super::account::{new_token, token_digest};
 
-/// Maximum sessions of one account: enough for a person with several machines. A further login ends
-/// the account's least recently used session.
+/// Maximum sessions of one account: enough for a person with several machines. At the limit, a new
+/// login ends the account's least recently used session.
 const MAX_PER_ACCOUNT: usize = 8;
 
-/// Maximum sessions of the node, a few hundred bytes each. A further login ends the least recently
-/// used session.
+/// Maximum sessions of the node, a few hundred bytes each. At the limit, a new login ends the least
+/// recently used session.
 const MAX_SESSIONS: usize = 10_000;
 
 /// The time limits of a session.
@@ -38,8 +38,8 @@ impl Default for SessionLimits {
 
 struct Session {
     account: String,
-    began: Instant,
-    used: Instant,
+    started_at: Instant,
+    last_used_at: Instant,
 }
 
 /// The sessions of a node, by token digest. The tokens themselves are not stored.
@@ -66,15 +66,16 @@ impl Sessions {
             self.end_least_recently_used(|_| true);
         }
         let token = new_token();
-        let session = Session { account: account.to_owned(), began: now, used: now };
+        let session = Session { account: account.to_owned(), started_at: now, last_used_at: now };
         self.sessions.insert(token_digest(&token), session);
         (token, limits.absolute)
     }
 
     fn end_least_recently_used(&mut self, is_candidate: impl Fn(&Session) -> bool) {
         let candidates = self.sessions.iter().filter(|(_, session)| is_candidate(session));
-        let least = candidates.min_by_key(|(_, session)| session.used).map(|(digest, _)| *digest);
-        if let Some(digest) = least {
+        let least_recent =
+            candidates.min_by_key(|(_, session)| session.last_used_at).map(|(digest, _)| *digest);
+        if let Some(digest) = least_recent {
             self.sessions.remove(&digest);
         }
     }
@@ -96,7 +97,7 @@ impl Sessions {
             self.sessions.remove(digest);
             return None;
         };
-        session.used = now;
+        session.last_used_at = now;
         Some((session.account.clone(), remaining))
     }
 
@@ -115,8 +116,9 @@ impl Sessions {
 impl Session {
     /// Returns the maximum remaining lifetime; `None` if the session has expired.
     fn remaining(&self, limits: SessionLimits, now: Instant) -> Option<Duration> {
-        let idle = now.saturating_duration_since(self.used);
-        let remaining = limits.absolute.checked_sub(now.saturating_duration_since(self.began))?;
+        let idle = now.saturating_duration_since(self.last_used_at);
+        let remaining =
+            limits.absolute.checked_sub(now.saturating_duration_since(self.started_at))?;
         (idle < limits.idle && !remaining.is_zero()).then_some(remaining)
     }
 }
@@ -141,21 +143,27 @@ mod tests {
             now += 29 * MINUTE;
             assert_eq!(sessions.get_and_refresh(&digest, now).unwrap().0, "ana");
         }
-        assert!(sessions.get(&digest, now + MINUTE).is_some(), "this is no use");
-        assert!(sessions.get_and_refresh(&digest, now + 30 * MINUTE).is_none(), "idle");
-        assert!(sessions.get_and_refresh(&digest, now).is_none(), "what ended does not come back");
+        assert!(sessions.get(&digest, now + MINUTE).is_some(), "the session is still valid");
+        assert!(
+            sessions.get_and_refresh(&digest, now + 30 * MINUTE).is_none(),
+            "`get` must not restart the idle timer"
+        );
+        assert!(sessions.get_and_refresh(&digest, now).is_none(), "an expired session is removed");
         let (token, _) = sessions.begin("ana", start);
         let digest = token_digest(&token);
         for minute in (0..720).step_by(20) {
             assert!(sessions.get_and_refresh(&digest, start + minute * MINUTE).is_some());
         }
-        assert!(sessions.get_and_refresh(&digest, start + 720 * MINUTE).is_none(), "absolute");
+        assert!(
+            sessions.get_and_refresh(&digest, start + 720 * MINUTE).is_none(),
+            "the absolute time limit has passed"
+        );
     }
 
     #[test]
     fn a_login_over_the_limit_evicts_the_accounts_least_recently_used_session() {
         let (mut sessions, start) = sessions();
-        let (others, _) = sessions.begin("beto", start);
+        let (other_account_token, _) = sessions.begin("beto", start);
         let tokens: Vec<_> = (0..MAX_PER_ACCOUNT)
             .map(|n| sessions.begin("ana", start + n as u32 * MINUTE / 60).0)
             .collect();
@@ -164,16 +172,16 @@ mod tests {
         sessions.begin("ana", now);
         assert!(sessions.get_and_refresh(&token_digest(&tokens[0]), now).is_some());
         assert!(sessions.get_and_refresh(&token_digest(&tokens[1]), now).is_none());
-        assert!(sessions.get_and_refresh(&token_digest(&others), now).is_some());
+        assert!(sessions.get_and_refresh(&token_digest(&other_account_token), now).is_some());
     }
 
     #[test]
-    fn end_others_keeps_the_current_session() {
+    fn ending_an_accounts_sessions_can_keep_the_current_one() {
         let (mut sessions, now) = sessions();
-        let (mine, _) = sessions.begin("ana", now);
-        let (other, _) = sessions.begin("ana", now);
-        sessions.end_others("ana", Some(&token_digest(&mine)));
-        assert!(sessions.get_and_refresh(&token_digest(&mine), now).is_some());
-        assert!(sessions.get_and_refresh(&token_digest(&other), now).is_none());
+        let (current_token, _) = sessions.begin("ana", now);
+        let (other_token, _) = sessions.begin("ana", now);
+        sessions.end_others("ana", Some(&token_digest(&current_token)));
+        assert!(sessions.get_and_refresh(&token_digest(&current_token), now).is_some());
+        assert!(sessions.get_and_refresh(&token_digest(&other_token), now).is_none());
     }
 }

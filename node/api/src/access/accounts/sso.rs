@@ -16,8 +16,9 @@ pub(crate) struct SsoIdentity {
 }
 
 impl Accounts {
-    /// Counts an attempt as failed until [`Accounts::forgive_sso`] is called with the returned
-    /// time.
+    /// Begins a single sign-on attempt, and returns its start time. Fails if the address `source`
+    /// is throttled. The attempt counts as failed until [`Accounts::forgive_sso`] is called with
+    /// the returned time.
     pub(crate) fn throttle_sso(&self, source: IpAddr) -> Result<Instant, AccountError> {
         let mut throttle = self.0.throttle.lock();
         let now = Instant::now();
@@ -25,8 +26,8 @@ impl Accounts {
     }
 
     /// Stops counting an attempt as failed, after the provider has confirmed the login.
-    pub(crate) fn forgive_sso(&self, source: IpAddr, began: Instant) {
-        self.0.throttle.lock().forgive_sso(source, began);
+    pub(crate) fn forgive_sso(&self, source: IpAddr, started_at: Instant) {
+        self.0.throttle.lock().forgive_sso(source, started_at);
     }
 
     /// Returns the account of an identity.
@@ -37,7 +38,8 @@ impl Accounts {
     /// Returns the name for a person's new account. Names that differ only in case count as taken.
     pub(crate) fn name_for(&self, person: &Person) -> String {
         let account_set = self.0.account_set();
-        let is_taken = account_set.iter().any(|it| it.name.eq_ignore_ascii_case(&person.name));
+        let is_taken =
+            account_set.iter().any(|account| account.name.eq_ignore_ascii_case(&person.name));
         if is_taken { person.distinct_name.clone() } else { person.name.clone() }
     }
 
@@ -49,7 +51,8 @@ impl Accounts {
         let sessions_to_end =
             person.roles.is_empty().then_some(SessionsToEnd { account: name, except: None });
         self.change(sessions_to_end, move |account_set| {
-            let Some(name) = account_set.of_identity(&identity).map(|it| it.name.clone()) else {
+            let Some(name) = account_set.of_identity(&identity).map(|account| account.name.clone())
+            else {
                 return account_set.add(new_account);
             };
             account_set.change(&name, |account| {
@@ -66,8 +69,9 @@ impl Accounts {
         // ends sessions, so a concurrent change is either visible here or ends this session
         // afterwards.
         let mut sessions = self.0.sessions.lock();
-        let account =
-            self.of_identity(identity).filter(|it| !it.disabled && !it.roles.is_empty())?;
+        let account = self
+            .of_identity(identity)
+            .filter(|account| !account.disabled && !account.roles.is_empty())?;
         Some(NewSession::begin(&mut sessions, account))
     }
 

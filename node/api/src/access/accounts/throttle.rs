@@ -12,11 +12,11 @@ use std::{
 };
 
 /// The rule for each account. The first failures cause no delay, because people mistype.
-const ACCOUNT: Rule = Rule { free_attempts: 5, max_delay: Duration::from_secs(60) };
+const ACCOUNT_RULE: Rule = Rule { free_attempts: 5, max_delay: Duration::from_secs(60) };
 
 /// The rule for each source address, which several people may share. The delay may grow longer than
 /// an account's, because a person can still log in from another address.
-const SOURCE: Rule = Rule { free_attempts: 20, max_delay: Duration::from_secs(15 * 60) };
+const SOURCE_RULE: Rule = Rule { free_attempts: 20, max_delay: Duration::from_secs(15 * 60) };
 
 /// First delay; it doubles with every further failure.
 const FIRST_DELAY: Duration = Duration::from_secs(1);
@@ -30,6 +30,7 @@ const FAILURE_LIFETIME: Duration = Duration::from_secs(60 * 60);
 const MAX_TRACKED_KEYS: usize = 4_096;
 
 struct Rule {
+    /// Number of attempts that are admitted without a delay.
     free_attempts: usize,
     max_delay: Duration,
 }
@@ -45,6 +46,7 @@ impl Rule {
     }
 }
 
+/// The account or address for which failures are counted.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Clone)]
 enum Key {
     Account(Arc<str>),
@@ -57,8 +59,8 @@ enum Key {
 impl Key {
     fn rule(&self) -> Rule {
         match self {
-            Key::Account(_) => ACCOUNT,
-            Key::Source(_) | Key::Sso(_) => SOURCE,
+            Key::Account(_) => ACCOUNT_RULE,
+            Key::Source(_) | Key::Sso(_) => SOURCE_RULE,
         }
     }
 }
@@ -84,29 +86,34 @@ impl Throttle {
         source: IpAddr,
         now: Instant,
     ) -> Result<(), Duration> {
-        self.count(&keys(account, source), Some(&truncate_name(account)), now)
+        self.admit_attempt(&keys(account, source), Some(&truncate_name(account)), now)
     }
 
     /// Begins an attempt to finish a single sign-on login.
     pub(super) fn begin_sso(&mut self, source: IpAddr, now: Instant) -> Result<(), Duration> {
-        self.count(&[Key::Sso(network(source))], None, now)
+        self.admit_attempt(&[Key::Sso(source_network(source))], None, now)
     }
 
-    /// Removes the single sign-on attempt that began at `began`.
-    pub(super) fn forgive_sso(&mut self, source: IpAddr, began: Instant) {
-        self.forget(&Key::Sso(network(source)), |it| it.at == began);
+    /// Removes the single sign-on attempt that began at `started_at`.
+    pub(super) fn forgive_sso(&mut self, source: IpAddr, started_at: Instant) {
+        self.remove_failures(&Key::Sso(source_network(source)), |failure| failure.at == started_at);
     }
 
-    fn count(
+    /// Records an attempt as a failure under each of `keys`. If a key is still throttled, records
+    /// nothing and returns the longest remaining delay as the error.
+    fn admit_attempt(
         &mut self,
         keys: &[Key],
         account: Option<&Arc<str>>,
         now: Instant,
     ) -> Result<(), Duration> {
         for key in keys {
-            self.forget(key, |it| now.saturating_duration_since(it.at) >= FAILURE_LIFETIME);
+            self.remove_failures(key, |failure| {
+                now.saturating_duration_since(failure.at) >= FAILURE_LIFETIME
+            });
         }
-        let wait = keys.iter().filter_map(|key| self.wait(key, now)).max().unwrap_or_default();
+        let wait =
+            keys.iter().filter_map(|key| self.remaining_delay(key, now)).max().unwrap_or_default();
         if !wait.is_zero() {
             return Err(wait);
         }
@@ -123,7 +130,7 @@ impl Throttle {
     pub(super) fn record_success(&mut self, account: &str, source: IpAddr) {
         let name = Some(truncate_name(account));
         for key in keys(account, source) {
-            self.forget(&key, |it| it.account == name);
+            self.remove_failures(&key, |failure| failure.account == name);
         }
     }
 
@@ -133,24 +140,27 @@ impl Throttle {
         &mut self,
         account: &str,
         source: IpAddr,
-        exists: impl Fn(&str) -> bool,
+        account_exists: impl Fn(&str) -> bool,
     ) {
         let normalize = |name: &str| name.trim().to_lowercase();
         let is_typo = |name: &str| {
-            strsim::osa_distance(&normalize(name), &normalize(account)) <= 1 && !exists(name)
+            strsim::osa_distance(&normalize(name), &normalize(account)) <= 1
+                && !account_exists(name)
         };
-        self.forget(&Key::Source(network(source)), |it| it.account.as_deref().is_some_and(is_typo));
+        self.remove_failures(&Key::Source(source_network(source)), |failure| {
+            failure.account.as_deref().is_some_and(is_typo)
+        });
     }
 
-    fn forget(&mut self, key: &Key, matches: impl Fn(&Failure) -> bool) {
+    fn remove_failures(&mut self, key: &Key, matches: impl Fn(&Failure) -> bool) {
         let Some(failures) = self.0.get_mut(key) else { return };
-        failures.retain(|it| !matches(it));
+        failures.retain(|failure| !matches(failure));
         if failures.is_empty() {
             self.0.remove(key);
         }
     }
 
-    fn wait(&self, key: &Key, now: Instant) -> Option<Duration> {
+    fn remaining_delay(&self, key: &Key, now: Instant) -> Option<Duration> {
         let failures = self.0.get(key)?;
         let elapsed = now.saturating_duration_since(failures.last()?.at);
         key.rule().delay(failures.len()).checked_sub(elapsed)
@@ -158,7 +168,8 @@ impl Throttle {
 
     fn evict_if_full(&mut self, key: &Key) {
         if self.0.len() >= MAX_TRACKED_KEYS && !self.0.contains_key(key) {
-            let oldest = self.0.iter().min_by_key(|(_, failures)| failures.last().map(|it| it.at));
+            let oldest =
+                self.0.iter().min_by_key(|(_, failures)| failures.last().map(|failure| failure.at));
             if let Some(oldest) = oldest.map(|(key, _)| key.clone()) {
                 self.0.remove(&oldest);
             }
@@ -166,7 +177,7 @@ impl Throttle {
     }
 }
 
-fn network(source: IpAddr) -> IpAddr {
+fn source_network(source: IpAddr) -> IpAddr {
     // One IPv6 subscriber has a whole /64 network, so that network counts as one source.
     match source.to_canonical() {
         IpAddr::V6(address) => {
@@ -177,7 +188,7 @@ fn network(source: IpAddr) -> IpAddr {
 }
 
 fn keys(account: &str, source: IpAddr) -> [Key; 2] {
-    [Key::Account(truncate_name(account)), Key::Source(network(source))]
+    [Key::Account(truncate_name(account)), Key::Source(source_network(source))]
 }
 
 /// Truncates a name that is too long for an account.
@@ -199,7 +210,7 @@ mod tests {
     fn delays_double_up_to_the_maximum_without_affecting_other_accounts() {
         let mut throttle = Throttle::default();
         let mut now = Instant::now();
-        for _ in 0..ACCOUNT.free_attempts {
+        for _ in 0..ACCOUNT_RULE.free_attempts {
             throttle.begin("ana", source(1), now).unwrap();
         }
         for expected in [1, 2, 4, 8, 16, 32, 60, 60] {
@@ -218,11 +229,11 @@ mod tests {
     fn a_source_that_tries_many_names_is_slowed_down_whatever_succeeds_in_between() {
         let mut throttle = Throttle::default();
         let now = Instant::now();
-        for n in 0..SOURCE.free_attempts {
+        for n in 0..SOURCE_RULE.free_attempts {
             throttle.begin(&format!("name{n}"), source(1), now).unwrap();
             if n % 5 == 0 {
-                let early = throttle.begin("own", source(1), now);
-                early.unwrap();
+                let own_login = throttle.begin("own", source(1), now);
+                own_login.unwrap();
                 throttle.record_success("own", source(1));
             }
         }
@@ -249,7 +260,7 @@ mod tests {
 
     #[test]
     fn a_corrected_typo_is_not_counted_unless_it_names_an_existing_account() {
-        for (typed, exists, is_forgiven) in [
+        for (typed, account_exists, is_forgiven) in [
             ("dsek", false, true),
             (" DESK", false, true),
             ("dsek", true, false),
@@ -257,9 +268,9 @@ mod tests {
         ] {
             let mut throttle = Throttle::default();
             let now = Instant::now();
-            for n in 0..SOURCE.free_attempts {
+            for n in 0..SOURCE_RULE.free_attempts {
                 throttle.begin(&format!("{typed}{n}"), source(1), now).unwrap();
-                throttle.forgive_misspellings(&format!("desk{n}"), source(1), |_| exists);
+                throttle.forgive_misspellings(&format!("desk{n}"), source(1), |_| account_exists);
             }
             assert_eq!(throttle.begin("next", source(1), now).is_ok(), is_forgiven, "{typed}");
         }
@@ -267,7 +278,7 @@ mod tests {
 
     #[test]
     fn successful_logins_neither_extend_nor_shorten_the_delays_of_guesses() {
-        let guesses = |logins: usize| {
+        let admitted_guesses = |logins: usize| {
             let mut throttle = Throttle::default();
             let start = Instant::now();
             let mut accepted = Vec::new();
@@ -284,16 +295,16 @@ mod tests {
             }
             accepted
         };
-        let alone = guesses(0);
-        assert_eq!(alone, guesses(2));
-        assert!(alone.len() <= 3 * 34, "{}", alone.len());
+        let without_logins = admitted_guesses(0);
+        assert_eq!(without_logins, admitted_guesses(2));
+        assert!(without_logins.len() <= 3 * 34, "{}", without_logins.len());
     }
 
     #[test]
     fn a_successful_single_sign_on_leaves_the_delay_unchanged() {
         let mut throttle = Throttle::default();
         let now = Instant::now();
-        for _ in 0..SOURCE.free_attempts {
+        for _ in 0..SOURCE_RULE.free_attempts {
             throttle.begin_sso(source(1), now).unwrap();
         }
         let later = now + SECOND;
@@ -307,7 +318,7 @@ mod tests {
     fn a_successful_login_resets_the_account_throttle() {
         let mut throttle = Throttle::default();
         let now = Instant::now();
-        for _ in 0..ACCOUNT.free_attempts {
+        for _ in 0..ACCOUNT_RULE.free_attempts {
             throttle.begin("ana", source(1), now).unwrap();
         }
         throttle.record_success("ana", source(1));

@@ -105,7 +105,8 @@ impl Head {
         }
         let seq = self.seq + 1;
         let line = Unhashed { seq, act, previous: self.hash.to_hex() };
-        let mut line = serde_json::to_string(&line).expect("plain fields have JSON");
+        let mut line = serde_json::to_string(&line).expect("an audit entry serializes to JSON");
+        // Remove the closing brace, so that the hash can be appended as the last field.
         line.pop();
         let hash = line_hash(line.as_bytes());
         line.push_str(HASH_FIELD);
@@ -122,8 +123,8 @@ impl Head {
     pub(super) fn verify_next(&mut self, line: &[u8]) -> Result<Entry, &'static str> {
         let entry: Entry =
             serde_json::from_slice(line).map_err(|_| "not a valid audit trail entry")?;
-        let hashed = line.len().checked_sub(HASH_FIELD_BYTES).map(|end| &line[..end]);
-        let hash = hashed.map(line_hash).filter(|hash| hash.to_hex() == entry.hash);
+        let hashed_bytes = line.len().checked_sub(HASH_FIELD_BYTES).map(|end| &line[..end]);
+        let hash = hashed_bytes.map(line_hash).filter(|hash| hash.to_hex() == entry.hash);
         let hash = hash.ok_or("the line was changed: its hash does not match")?;
         if entry.seq != self.seq + 1 {
             return Err("earlier lines are missing or repeated");
@@ -238,36 +239,36 @@ pub(super) mod tests {
     fn lines_are_read_back_as_they_were_written() {
         let mut head = Head::EMPTY;
         let line = head.append(&act("ana", 5));
-        let mut again = Head::EMPTY;
-        let entry = again.verify_next(&line[..line.len() - 1]).unwrap();
-        assert_eq!((entry.seq, entry.act, again), (1, act("ana", 5), head));
+        let mut reader_head = Head::EMPTY;
+        let entry = reader_head.verify_next(&line[..line.len() - 1]).unwrap();
+        assert_eq!((entry.seq, entry.act, reader_head), (1, act("ana", 5), head));
     }
 
     #[test]
     fn tampering_is_reported_with_the_line_number() {
         let intact = trail(5);
         assert_eq!(check(&intact).unwrap(), 5);
-        assert_eq!(check(&intact[2..]).unwrap(), 3, "a later file alone");
-        let refused = |lines: &[Vec<u8>], at: u64| match check(lines) {
+        assert_eq!(check(&intact[2..]).unwrap(), 3, "a later file can be verified alone");
+        let assert_broken_at = |lines: &[Vec<u8>], at: u64| match check(lines) {
             Err(BrokenTrail::Line { line, .. }) => assert_eq!(line, at),
             other => panic!("{other:?}"),
         };
         let mut changed = intact.clone();
         let at = changed[2].windows(3).position(|w| w == b"ana").unwrap();
         changed[2][at] = b'e';
-        refused(&changed, 3);
+        assert_broken_at(&changed, 3);
         let mut removed = intact.clone();
         removed.remove(1);
-        refused(&removed, 2);
+        assert_broken_at(&removed, 2);
         let mut swapped = intact.clone();
         swapped.swap(3, 4);
-        refused(&swapped, 4);
+        assert_broken_at(&swapped, 4);
         let mut torn = intact.clone();
         torn[4].pop();
-        refused(&torn, 5);
+        assert_broken_at(&torn, 5);
         // A forger who recomputes one hash must also recompute all later hashes.
         let mut forged = intact;
         forged[1] = trail(1)[0].clone();
-        refused(&forged, 2);
+        assert_broken_at(&forged, 2);
     }
 }

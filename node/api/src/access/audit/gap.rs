@@ -64,6 +64,7 @@ impl Succession {
         json_file::write(&marker_file(directory), &succession)
     }
 
+    /// Reads the marker file. Returns `None` if no gap is waiting to be recorded.
     pub(super) fn pending(directory: &Path) -> io::Result<Option<Succession>> {
         json_file::read(&marker_file(directory))
     }
@@ -71,6 +72,8 @@ impl Succession {
     /// Returns the action that records the gap as line `seq`; `None` if the operator has copied the
     /// trail, so that there is no gap.
     pub(super) fn act(&self, seq: u64, time_ms: u64) -> Option<Act> {
+        // Without a backup, there is a gap only if the trail is empty. That gap covers all of the
+        // old node's entries.
         let from_ms = if seq == 1 && self.backup_ms.is_none() { 0 } else { self.backup_ms? };
         let gap = Gap { old_node: self.old_node, node: self.node, from_ms, to_ms: time_ms, seq };
         Some(Act {
@@ -80,7 +83,7 @@ impl Succession {
             account: String::new(),
             roles: Default::default(),
             route: ROUTE.into(),
-            asked: serde_json::to_value(gap).expect("plain fields have JSON"),
+            asked: serde_json::to_value(gap).expect("a gap serializes to JSON"),
             height: None,
             results: None,
         })
@@ -92,6 +95,7 @@ pub(super) fn marker_file(directory: &Path) -> PathBuf {
 }
 
 impl Gap {
+    /// Returns the gap that an entry records; `None` for an ordinary entry.
     pub(super) fn of(Entry { act, .. }: &Entry) -> Option<Gap> {
         (act.route == ROUTE).then(|| Gap::deserialize(&act.asked).ok())?
     }

@@ -76,7 +76,7 @@ pub enum TrailError {
 /// The handle through which requests record their actions. Clones share one queue.
 #[derive(Clone)]
 pub struct Trail {
-    acts: mpsc::SyncSender<Act>,
+    queue: mpsc::SyncSender<Act>,
     shared: Arc<Shared>,
     gaps: Arc<[Gap]>,
 }
@@ -95,22 +95,26 @@ impl Trail {
     /// Opens the trail in `directory`, which is created if necessary.
     ///
     /// The caller must run the writer on its own thread. The writer stops when all clones of the
-    /// trail are dropped. If the node `has_run` before, a missing trail is reported as a problem.
+    /// trail are dropped. `has_run_before` is false only at the node's first start. At any later
+    /// start, a missing trail is reported as a problem.
     ///
     /// # Errors
     /// See [`TrailError`].
-    pub fn open(directory: &Path, has_run: bool) -> Result<(Trail, TrailWriter), TrailError> {
-        let (acts, inbox) = mpsc::sync_channel(QUEUE_CAPACITY);
+    pub fn open(
+        directory: &Path,
+        has_run_before: bool,
+    ) -> Result<(Trail, TrailWriter), TrailError> {
+        let (queue, inbox) = mpsc::sync_channel(QUEUE_CAPACITY);
         let shared = Arc::new(Shared {
             directory: directory.into(),
             head: Mutex::new(Head::EMPTY),
             failing: AtomicBool::new(false),
             restarted_ms: AtomicU64::new(0),
         });
-        let writer = TrailWriter::open(inbox, shared.clone(), has_run)?;
+        let writer = TrailWriter::open(inbox, shared.clone(), has_run_before)?;
         let gaps = Gap::all(directory)
             .map_err(|error| TrailError::Io { directory: directory.into(), error })?;
-        Ok((Trail { acts, shared, gaps: gaps.into() }, writer))
+        Ok((Trail { queue, shared, gaps: gaps.into() }, writer))
     }
 
     /// Returns the periods whose entries were lost in a restore.
@@ -127,7 +131,7 @@ impl Trail {
             return Err(Unavailable);
         }
         let act = Act { asked: truncated(act.asked), ..act };
-        self.acts.try_send(act).map_err(|_| Unavailable)
+        self.queue.try_send(act).map_err(|_| Unavailable)
     }
 
     /// Whether the last write to the trail failed.
@@ -144,8 +148,11 @@ impl Trail {
     /// Returns the sequence number of the oldest line still in the directory. If there are no
     /// lines, returns the next sequence number.
     pub(crate) fn first_seq(&self) -> u64 {
-        let has_lines = |first: &u64| {
-            self.directory().join(file_name(*first)).metadata().is_ok_and(|it| it.len() > 0)
+        let has_lines = |first_seq: &u64| {
+            self.directory()
+                .join(file_name(*first_seq))
+                .metadata()
+                .is_ok_and(|metadata| metadata.len() > 0)
         };
         files(self.directory())
             .unwrap_or_default()
@@ -201,7 +208,7 @@ fn files(directory: &Path) -> io::Result<Vec<u64>> {
         let number = name.to_str().and_then(|name| {
             name.strip_prefix("trail-")?.strip_suffix(".jsonl")?.parse::<u64>().ok()
         });
-        first_seqs.extend(number.filter(|first| name.to_str() == Some(&file_name(*first))));
+        first_seqs.extend(number.filter(|first_seq| name.to_str() == Some(&file_name(*first_seq))));
     }
     first_seqs.sort_unstable();
     Ok(first_seqs)

@@ -37,13 +37,13 @@ pub(crate) struct Search {
 /// A position in the trail: a file, identified by the number of its first line, and a byte offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) struct Position {
-    file: u64,
-    byte: u64,
+    first_seq: u64,
+    offset: u64,
 }
 
 impl fmt::Display for Position {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}", self.file, self.byte)
+        write!(f, "{}-{}", self.first_seq, self.offset)
     }
 }
 
@@ -52,8 +52,8 @@ impl FromStr for Position {
 
     fn from_str(text: &str) -> Result<Position, Self::Err> {
         let parts = text.split_once('-').filter(|_| !text.contains('+'));
-        let parsed = parts.and_then(|(file, byte)| {
-            Some(Position { file: file.parse().ok()?, byte: byte.parse().ok()? })
+        let parsed = parts.and_then(|(first_seq, offset)| {
+            Some(Position { first_seq: first_seq.parse().ok()?, offset: offset.parse().ok()? })
         });
         parsed.ok_or("must be the `next` value of the previous page")
     }
@@ -73,14 +73,14 @@ impl Search {
     /// If the files cannot be read.
     pub(crate) fn run(&self, directory: &Path, position: Position) -> io::Result<SearchPage> {
         let mut entries = Vec::new();
-        let mut scanned = 0;
-        for first_seq in files(directory)?.into_iter().filter(|file| *file >= position.file) {
-            let mut cursor = Position { file: first_seq, byte: 0 };
-            if first_seq == position.file {
-                cursor.byte = position.byte;
+        let mut scanned_lines = 0;
+        for first_seq in files(directory)?.into_iter().filter(|seq| *seq >= position.first_seq) {
+            let mut cursor = Position { first_seq, offset: 0 };
+            if first_seq == position.first_seq {
+                cursor.offset = position.offset;
             }
             let mut file = BufReader::new(File::open(directory.join(file_name(first_seq)))?);
-            file.seek(SeekFrom::Start(cursor.byte))?;
+            file.seek(SeekFrom::Start(cursor.offset))?;
             let mut line = Vec::new();
             loop {
                 line.clear();
@@ -89,11 +89,11 @@ impl Search {
                 if line.last() != Some(&b'\n') {
                     break;
                 }
-                if entries.len() >= self.limit || scanned >= MAX_SCANNED_LINES {
+                if entries.len() >= self.limit || scanned_lines >= MAX_SCANNED_LINES {
                     return Ok(SearchPage { entries, next: Some(cursor) });
                 }
-                scanned += 1;
-                cursor.byte += line.len() as u64;
+                scanned_lines += 1;
+                cursor.offset += line.len() as u64;
                 // A damaged line is skipped. Verification reports it.
                 let entry = serde_json::from_slice::<Entry>(&line).ok();
                 entries.extend(entry.filter(|entry| self.matches(entry)));
@@ -111,31 +111,33 @@ impl Search {
         directory: &Path,
         position: Option<Position>,
     ) -> io::Result<SearchPage> {
-        let position = position.unwrap_or(Position { file: u64::MAX, byte: u64::MAX });
+        let position = position.unwrap_or(Position { first_seq: u64::MAX, offset: u64::MAX });
         let mut entries = Vec::new();
-        let mut scanned = 0;
-        for first_seq in files(directory)?.into_iter().rev().filter(|file| *file <= position.file) {
+        let mut scanned_lines = 0;
+        for first_seq in
+            files(directory)?.into_iter().rev().filter(|seq| *seq <= position.first_seq)
+        {
             let file = File::open(directory.join(file_name(first_seq)))?;
-            let mut cursor = Position { file: first_seq, byte: file.metadata()?.len() };
-            if first_seq == position.file {
-                cursor.byte = cursor.byte.min(position.byte);
+            let mut cursor = Position { first_seq, offset: file.metadata()?.len() };
+            if first_seq == position.first_seq {
+                cursor.offset = cursor.offset.min(position.offset);
             }
-            while cursor.byte > 0 {
-                let start = cursor.byte.saturating_sub(WINDOW_BYTES);
-                let mut window = vec![0; (cursor.byte - start) as usize];
+            while cursor.offset > 0 {
+                let start = cursor.offset.saturating_sub(WINDOW_BYTES);
+                let mut window = vec![0; (cursor.offset - start) as usize];
                 file.read_exact_at(&mut window, start)?;
                 for line in window.split_inclusive(|byte| *byte == b'\n').rev() {
                     // The window may start in the middle of its first line. Leave that line to the
                     // next window, which contains all of it.
-                    let is_first = cursor.byte == start + line.len() as u64;
+                    let is_first = cursor.offset == start + line.len() as u64;
                     if is_first && start > 0 && line.len() < window.len() {
                         break;
                     }
-                    if entries.len() >= self.limit || scanned >= MAX_SCANNED_LINES {
+                    if entries.len() >= self.limit || scanned_lines >= MAX_SCANNED_LINES {
                         return Ok(SearchPage { entries, next: Some(cursor) });
                     }
-                    scanned += 1;
-                    cursor.byte -= line.len() as u64;
+                    scanned_lines += 1;
+                    cursor.offset -= line.len() as u64;
                     // Skip a line that does not parse: it is damaged, or still being written.
                     let entry = serde_json::from_slice::<Entry>(line).ok();
                     entries.extend(entry.filter(|entry| self.matches(entry)));
@@ -150,12 +152,13 @@ impl Search {
         let is_subject = |text: &str| self.subjects.iter().any(|it| it == text);
         match params {
             Value::String(text) => text.split(',').any(is_subject),
-            Value::Array(items) => items.iter().any(|it| self.mentions_subject(it)),
+            Value::Array(items) => items.iter().any(|value| self.mentions_subject(value)),
             Value::Object(fields) => {
                 let number = params["number"].as_str().and_then(normalize_number);
                 let authorization = params["member"].as_str().zip(number);
-                authorization.is_some_and(|(member, it)| is_subject(&format!("{member}/{it}")))
-                    || fields.values().any(|it| self.mentions_subject(it))
+                authorization
+                    .is_some_and(|(member, number)| is_subject(&format!("{member}/{number}")))
+                    || fields.values().any(|value| self.mentions_subject(value))
             }
             _ => false,
         }
@@ -216,7 +219,7 @@ mod tests {
     #[test]
     fn a_subject_is_found_in_each_way_that_routes_record_it() {
         let search = search(&["ab12", "uy-dna/UY-1"]);
-        for (params, is_named) in [
+        for (params, is_mentioned) in [
             (json!({ "id": "ab12" }), true),
             (json!({ "records": ["cd34", "ab12"] }), true),
             (json!({ "operator": "cd34,ab12" }), true),
@@ -225,7 +228,7 @@ mod tests {
             (json!({ "member": "br-rfb", "number": "UY-1" }), false),
             (json!({ "id": "ab123", "authorizations": ["uy-dna/UY-10"] }), false),
         ] {
-            assert_eq!(search.mentions_subject(&params), is_named, "{params}");
+            assert_eq!(search.mentions_subject(&params), is_mentioned, "{params}");
         }
     }
 }

@@ -47,51 +47,65 @@ pub struct TrailWriter {
     head: Head,
     file: File,
     path: PathBuf,
-    bytes: u64,
+    file_bytes: u64,
     /// The UTC day of the last write, in days since 1970.
-    day: u64,
+    last_write_day: u64,
     /// Time of the oldest write that is not synced yet.
-    unsynced: Option<Instant>,
+    unsynced_since: Option<Instant>,
 }
 
 impl TrailWriter {
     pub(super) fn open(
         inbox: Receiver<Act>,
         shared: Arc<Shared>,
-        has_run: bool,
+        has_run_before: bool,
     ) -> Result<Self, TrailError> {
         let directory = shared.directory.clone();
         let io_error = |error| TrailError::Io { directory: directory.clone(), error };
         create_directory(&directory).map_err(io_error)?;
-        let newest = files(&directory).map_err(io_error)?.pop();
-        let (saved, restarted_ms) = saved_head(&directory).unzip();
+        let newest_file_seq = files(&directory).map_err(io_error)?.pop();
+        let (saved_head, restarted_ms) = load_head(&directory).unzip();
         shared.restarted_ms.store(restarted_ms.unwrap_or(0), Ordering::Relaxed);
-        if has_run && newest.is_none() && saved.is_none() {
+        if has_run_before && newest_file_seq.is_none() && saved_head.is_none() {
             tracing::error!("the audit trail is missing; beginning a new chain");
             shared.restarted_ms.store(now_ms(), Ordering::Relaxed);
         }
-        let first_seq = newest.unwrap_or(saved.map_or(1, |it| it.seq + 1));
+        let first_seq = newest_file_seq.unwrap_or(saved_head.map_or(1, |head| head.seq + 1));
         let path = directory.join(file_name(first_seq));
         let mut file = open_file(&path).map_err(io_error)?;
-        let day = file.metadata().map_err(io_error)?.mtime() as u64 * 1000 / DAY_MS;
-        let (bytes, last) = last_line(&mut file).map_err(io_error)?;
-        let head_in_files = match (last, saved.filter(|it| it.seq + 1 >= first_seq)) {
+        let last_write_day = file.metadata().map_err(io_error)?.mtime() as u64 * 1000 / DAY_MS;
+        let (file_bytes, newest_line) = last_line(&mut file).map_err(io_error)?;
+        // Find the head that the newest file continues from. It is `None` if that file is empty and
+        // the saved head shows that later lines were written.
+        let head_in_files = match (newest_line, saved_head.filter(|head| head.seq + 1 >= first_seq))
+        {
             (Some(line), _) => Some(
                 Head::after(&line)
                     .map_err(|reason| TrailError::Broken { file: path.clone(), reason })?,
             ),
-            (None, Some(saved)) => Some(saved).filter(|it| it.seq + 1 == first_seq),
+            (None, Some(saved_head)) => Some(saved_head).filter(|head| head.seq + 1 == first_seq),
             (None, None) if first_seq == 1 => Some(Head::EMPTY),
             // The newest file is still empty after a rotation, so the chain continues from the
             // previous file.
             (None, None) => Some(previous_file_head(&directory, first_seq)?),
         };
-        file.set_len(bytes).and_then(|()| sync_directory(&directory)).map_err(io_error)?;
-        let head =
-            saved.into_iter().chain(head_in_files).max_by_key(|it| it.seq).unwrap_or(Head::EMPTY);
+        file.set_len(file_bytes).and_then(|()| sync_directory(&directory)).map_err(io_error)?;
+        let head = saved_head
+            .into_iter()
+            .chain(head_in_files)
+            .max_by_key(|it| it.seq)
+            .unwrap_or(Head::EMPTY);
         *shared.head.lock() = head;
-        let mut writer =
-            TrailWriter { inbox, shared, head, file, path, bytes, day, unsynced: None };
+        let mut writer = TrailWriter {
+            inbox,
+            shared,
+            head,
+            file,
+            path,
+            file_bytes,
+            last_write_day,
+            unsynced_since: None,
+        };
         // The newest lines are in a file that was moved away, so continue in a new file.
         if head_in_files != Some(head) {
             writer.begin_file().map_err(io_error)?;
@@ -118,7 +132,7 @@ impl TrailWriter {
     /// Writes queued actions until every [`super::Trail`] is dropped.
     pub fn run(mut self) {
         loop {
-            let wait = match self.unsynced {
+            let wait = match self.unsynced_since {
                 Some(since) => SYNC_EVERY.saturating_sub(since.elapsed()),
                 None => IDLE_CHECK_INTERVAL,
             };
@@ -131,7 +145,7 @@ impl TrailWriter {
                 Err(RecvTimeoutError::Timeout) => drop(self.rotate_if_needed()),
                 Err(RecvTimeoutError::Disconnected) => break,
             }
-            if self.unsynced.is_some_and(|since| since.elapsed() >= SYNC_EVERY) {
+            if self.unsynced_since.is_some_and(|since| since.elapsed() >= SYNC_EVERY) {
                 self.sync();
             }
         }
@@ -150,6 +164,7 @@ impl TrailWriter {
             if !self.shared.failing.swap(true, Ordering::Relaxed) {
                 tracing::error!(%error, "failed to write the audit trail; refusing reads");
             }
+            // Only the writer is left once every `Trail` is dropped, so the node is stopping.
             if Arc::strong_count(&self.shared) == 1 {
                 tracing::error!(
                     bytes = lines.len(),
@@ -164,20 +179,22 @@ impl TrailWriter {
         }
         self.head = head;
         *self.shared.head.lock() = head;
-        self.unsynced.get_or_insert_with(Instant::now);
+        self.unsynced_since.get_or_insert_with(Instant::now);
     }
 
     /// Starts a new file if the current one is full, was last written on an earlier day, or was
     /// moved or truncated.
     fn rotate_if_needed(&mut self) -> io::Result<()> {
         let inode = self.file.metadata()?.ino();
-        let is_intact =
-            self.path.metadata().is_ok_and(|it| (it.ino(), it.len()) == (inode, self.bytes));
+        let is_intact = self
+            .path
+            .metadata()
+            .is_ok_and(|on_disk| (on_disk.ino(), on_disk.len()) == (inode, self.file_bytes));
         if !is_intact {
             tracing::warn!(file = %self.path.display(), "a file of the audit trail was moved or changed; continuing in a new file");
         }
-        let is_full_or_old =
-            self.bytes >= MAX_FILE_BYTES || (self.bytes > 0 && self.day != now_ms() / DAY_MS);
+        let is_full_or_old = self.file_bytes >= MAX_FILE_BYTES
+            || (self.file_bytes > 0 && self.last_write_day != now_ms() / DAY_MS);
         if is_full_or_old || !is_intact { self.begin_file() } else { Ok(()) }
     }
 
@@ -187,20 +204,20 @@ impl TrailWriter {
         create_directory(directory)?;
         self.path = directory.join(file_name(self.head.seq + 1));
         self.file = open_file(&self.path)?;
-        self.bytes = self.file.metadata()?.len();
+        self.file_bytes = self.file.metadata()?.len();
         sync_directory(directory)
     }
 
     /// Appends all of `lines`. If the write fails, removes the part that was written.
     fn append(&mut self, lines: &[u8]) -> io::Result<()> {
         self.rotate_if_needed()?;
-        self.day = now_ms() / DAY_MS;
+        self.last_write_day = now_ms() / DAY_MS;
         let written = self.file.write_all(lines);
         if written.is_err() {
-            self.file.set_len(self.bytes)?;
+            self.file.set_len(self.file_bytes)?;
         }
         written?;
-        self.bytes += lines.len() as u64;
+        self.file_bytes += lines.len() as u64;
         Ok(())
     }
 
@@ -208,7 +225,7 @@ impl TrailWriter {
     /// unknown, so the process ends, as it does after any failed sync in a node.
     fn sync(&mut self) {
         self.file.sync_data().expect("the audit trail can be synced");
-        self.unsynced = None;
+        self.unsynced_since = None;
         if let Err(error) = save_head(
             &self.shared.directory,
             self.head,
@@ -238,7 +255,7 @@ fn save_head(directory: &Path, Head { seq, hash }: Head, restarted_ms: u64) -> i
 }
 
 /// Returns the stored head, and the time at which the node last had to start a new chain.
-fn saved_head(directory: &Path) -> Option<(Head, u64)> {
+fn load_head(directory: &Path) -> Option<(Head, u64)> {
     let text = std::fs::read_to_string(head_file(directory)).ok()?;
     let [seq, hash, restarted_ms] = text.split_whitespace().collect::<Vec<_>>()[..] else {
         return None;
@@ -301,7 +318,7 @@ mod tests {
         writer.run();
     }
 
-    fn verified(directory: &Path) -> Head {
+    fn verified_head(directory: &Path) -> Head {
         let mut head = None;
         for first in files(directory).unwrap() {
             let file = File::open(directory.join(file_name(first))).unwrap();
@@ -319,7 +336,7 @@ mod tests {
         let mut torn = OpenOptions::new().append(true).open(&file).unwrap();
         torn.write_all(b"{\"seq\":3,\"time").unwrap();
         write(&directory, &["eva"]);
-        assert_eq!(verified(&directory).seq, 3);
+        assert_eq!(verified_head(&directory).seq, 3);
         assert!(std::fs::read_to_string(&file).unwrap().contains("eva"));
     }
 
@@ -329,26 +346,26 @@ mod tests {
         let directory = root.path().join("audit");
         let (trail, mut writer) = Trail::open(&directory, false).unwrap();
         writer.write(act("ana", 1));
-        writer.bytes = MAX_FILE_BYTES;
+        writer.file_bytes = MAX_FILE_BYTES;
         writer.write(act("beto", 2));
         assert_eq!(files(&directory).unwrap(), [1, 2]);
-        assert_eq!(trail.head(), verified(&directory));
+        assert_eq!(trail.head(), verified_head(&directory));
         // Simulate a stop right after a rotation: the new file exists, but is empty.
-        writer.bytes = MAX_FILE_BYTES;
+        writer.file_bytes = MAX_FILE_BYTES;
         writer.append(b"").unwrap();
         drop((trail, writer));
         write(&directory, &["eva"]);
-        assert_eq!(verified(&directory).seq, 3);
+        assert_eq!(verified_head(&directory).seq, 3);
     }
 
     #[test]
     fn the_chain_continues_after_its_file_is_moved_truncated_or_a_day_old() {
         type Change = fn(&mut TrailWriter);
         let changes: [Change; 4] = [
-            |it| std::fs::remove_file(&it.path).unwrap(),
-            |it| drop(File::create(&it.path).unwrap()),
-            |it| std::fs::remove_dir_all(&it.shared.directory).unwrap(),
-            |it| it.day -= 1,
+            |writer| std::fs::remove_file(&writer.path).unwrap(),
+            |writer| drop(File::create(&writer.path).unwrap()),
+            |writer| std::fs::remove_dir_all(&writer.shared.directory).unwrap(),
+            |writer| writer.last_write_day -= 1,
         ];
         for (change, restarts) in changes.into_iter().flat_map(|it| [(it, false), (it, true)]) {
             let root = tempfile::tempdir().unwrap();
@@ -358,7 +375,7 @@ mod tests {
             writer.sync();
             let mut lines = std::fs::read(&writer.path).unwrap();
             change(&mut writer);
-            if restarts && writer.day == now_ms() / DAY_MS {
+            if restarts && writer.last_write_day == now_ms() / DAY_MS {
                 (trail, writer) = Trail::open(&directory, true).unwrap();
             }
             writer.write(act("beto", 2));
@@ -371,11 +388,11 @@ mod tests {
 
     #[test]
     fn a_missing_trail_is_flagged_only_if_the_node_has_run_before() {
-        for has_run in [false, true] {
+        for has_run_before in [false, true] {
             let root = tempfile::tempdir().unwrap();
-            for has_run_now in [has_run, true] {
+            for has_run_now in [has_run_before, true] {
                 let (trail, _) = Trail::open(&root.path().join("audit"), has_run_now).unwrap();
-                assert_eq!((trail.has_restarted(), trail.first_seq()), (has_run, 1));
+                assert_eq!((trail.has_restarted(), trail.first_seq()), (has_run_before, 1));
             }
         }
     }
@@ -384,19 +401,23 @@ mod tests {
     fn a_replacement_node_records_the_trail_gap_once_in_a_new_file() {
         // Three cases: a restore from a backup, a new node without a trail, and a new node to which
         // the operator has copied the trail.
-        for (backup_ms, before, expected) in
+        for (backup_ms, earlier_lines, expected) in
             [(Some(7), 2, Some(7)), (None, 0, Some(0)), (None, 2, None)]
         {
             let root = tempfile::tempdir().unwrap();
             let directory = root.path().join("audit");
-            write(&directory, &["ana", "beto"][..before]);
+            write(&directory, &["ana", "beto"][..earlier_lines]);
             Succession { old_node: 1, node: 5, backup_ms }.note(&directory).unwrap();
             write(&directory, &["eva"]);
             let gaps = Trail::open(&directory, true).unwrap().0.gaps().to_vec();
-            let found =
-                Vec::from_iter(gaps.iter().map(|it| (it.old_node, it.node, it.from_ms, it.seq)));
-            assert_eq!(found, Vec::from_iter(expected.map(|it| (1, 5, it, before as u64 + 1))));
-            assert_eq!(verified(&directory).seq as usize, before + gaps.len() + 1);
+            let actual = Vec::from_iter(
+                gaps.iter().map(|gap| (gap.old_node, gap.node, gap.from_ms, gap.seq)),
+            );
+            assert_eq!(
+                actual,
+                Vec::from_iter(expected.map(|from_ms| (1, 5, from_ms, earlier_lines as u64 + 1)))
+            );
+            assert_eq!(verified_head(&directory).seq as usize, earlier_lines + gaps.len() + 1);
             for gap in gaps {
                 let file = std::fs::read(directory.join(file_name(gap.seq)));
                 let mut reported = Vec::new();
@@ -428,7 +449,11 @@ mod tests {
         assert_eq!(trail.record(act("ana", 1)), Err(Unavailable));
         drop(trail);
         writer.run();
-        assert_eq!(verified(&directory).seq, QUEUE_CAPACITY as u64, "what was taken is written");
+        assert_eq!(
+            verified_head(&directory).seq,
+            QUEUE_CAPACITY as u64,
+            "every accepted action is written"
+        );
     }
 
     /// On a full disk, accepted actions are retained, and new ones are refused until space is free.
@@ -437,15 +462,15 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let directory = root.path().join("audit");
         let (trail, mut writer) = Trail::open(&directory, false).unwrap();
-        let good = std::mem::replace(&mut writer.file, File::open(&writer.path).unwrap());
-        let head = writer.head.append(&act("lost", 1));
-        assert!(writer.append(&head).is_err(), "a file opened for reading takes no line");
+        let writable_file = std::mem::replace(&mut writer.file, File::open(&writer.path).unwrap());
+        let line = writer.head.append(&act("lost", 1));
+        assert!(writer.append(&line).is_err(), "appending to a read-only file fails");
         writer.shared.failing.store(true, Ordering::Relaxed);
         assert_eq!(trail.record(act("ana", 1)), Err(Unavailable));
-        writer.file = good;
+        writer.file = writable_file;
         writer.head = Head::EMPTY;
         writer.write(act("kept", 1));
         trail.record(act("ana", 1)).unwrap();
-        assert_eq!(verified(&directory).seq, 1);
+        assert_eq!(verified_head(&directory).seq, 1);
     }
 }

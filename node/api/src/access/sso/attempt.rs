@@ -59,7 +59,8 @@ impl Attempt {
     /// Checks that the provider authenticated the person again for this login. The authorization
     /// URL requests that, but a user can edit the URL.
     pub(super) fn check_fresh(&self, auth_time: Option<&Value>) -> Result<(), &'static str> {
-        let time = auth_time.and_then(|it| it.as_f64().or_else(|| it.as_str()?.parse().ok()));
+        let time =
+            auth_time.and_then(|claim| claim.as_f64().or_else(|| claim.as_str()?.parse().ok()));
         let time =
             time.ok_or("sso.reauthenticate needs the claim \"auth_time\" in the ID token")?;
         let earliest = Duration::from_millis(self.began_ms).saturating_sub(MAX_AUTHENTICATION_AGE);

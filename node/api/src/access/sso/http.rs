@@ -24,17 +24,18 @@ pub(super) struct Http(pub(super) Outbound);
 impl Http {
     pub(super) async fn send(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let (parts, body) = request.into_parts();
-        let url = Url::parse(&parts.uri.to_string()).map_err(|it| HttpError(it.to_string()))?;
+        let url =
+            Url::parse(&parts.uri.to_string()).map_err(|error| HttpError(error.to_string()))?;
         check_url(&url).map_err(HttpError)?;
         let mut request = self.0.request(parts.method, url.as_str()).headers(parts.headers);
         if !body.is_empty() {
             request = request.body(body);
         }
-        let mut received = request.send().await?;
+        let mut provider_response = request.send().await?;
         let mut response = HttpResponse::new(Vec::new());
-        *response.status_mut() = received.status();
-        *response.headers_mut() = received.headers().clone();
-        while let Some(chunk) = received.chunk().await? {
+        *response.status_mut() = provider_response.status();
+        *response.headers_mut() = provider_response.headers().clone();
+        while let Some(chunk) = provider_response.chunk().await? {
             if response.body().len() + chunk.len() > MAX_SSO_RESPONSE_BYTES {
                 let limit = MAX_SSO_RESPONSE_BYTES;
                 return Err(HttpError(format!("the response of {url} exceeds {limit} bytes")));
@@ -101,7 +102,8 @@ impl<'c> AsyncHttpClient<'c> for FilteringClient {
 /// Accepts HTTPS, and HTTP on loopback.
 pub(super) fn check_url(url: &Url) -> Result<(), String> {
     let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
-    let is_loopback = host == "localhost" || host.parse().is_ok_and(|it: IpAddr| it.is_loopback());
+    let is_loopback =
+        host == "localhost" || host.parse().is_ok_and(|address: IpAddr| address.is_loopback());
     match url.scheme() {
         "https" => Ok(()),
         "http" if is_loopback => Ok(()),

@@ -33,33 +33,41 @@ pub(super) fn verify(
     nonce: &Nonce,
 ) -> Result<(String, Map<String, Value>), Invalid> {
     let malformed = || Invalid::Other("not a signed, unencrypted JSON Web Token".into());
-    let (signed, signature) = token.rsplit_once('.').ok_or_else(malformed)?;
-    let (header, payload) = signed.split_once('.').ok_or_else(malformed)?;
-    let bytes = Base64UrlUnpadded::decode_vec(signature).map_err(|_| malformed())?;
-    verify_signature(metadata, &decode(header).ok_or_else(malformed)?, signed, &bytes)
-        .map_err(Invalid::SignatureVerification)?;
+    let (signing_input, signature) = token.rsplit_once('.').ok_or_else(malformed)?;
+    let (header, payload) = signing_input.split_once('.').ok_or_else(malformed)?;
+    let signature_bytes = Base64UrlUnpadded::decode_vec(signature).map_err(|_| malformed())?;
+    verify_signature(
+        metadata,
+        &decode(header).ok_or_else(malformed)?,
+        signing_input,
+        &signature_bytes,
+    )
+    .map_err(Invalid::SignatureVerification)?;
     let claims: Map<String, Value> = decode(payload).ok_or_else(malformed)?;
 
-    let mut copy = claims.clone();
-    copy.retain(|name, _| CHECKED_CLAIMS.contains(&name.as_str()));
+    let mut reduced_claims = claims.clone();
+    reduced_claims.retain(|name, _| CHECKED_CLAIMS.contains(&name.as_str()));
     // The library requires this claim, but does not check its value.
-    copy.insert("iat".into(), 0.into());
-    let copy = Base64UrlUnpadded::encode_string(Value::Object(copy).to_string().as_bytes());
-    let copy: CoreIdToken = format!("{header}.{copy}.{signature}").parse().map_err(|_| {
-        Invalid::Other(format!(
-            "one of the claims {} is missing or malformed",
-            CHECKED_CLAIMS.join(", ")
-        ))
-    })?;
+    reduced_claims.insert("iat".into(), 0.into());
+    let reduced_payload =
+        Base64UrlUnpadded::encode_string(Value::Object(reduced_claims).to_string().as_bytes());
+    let reduced_token: CoreIdToken =
+        format!("{header}.{reduced_payload}.{signature}").parse().map_err(|_| {
+            Invalid::Other(format!(
+                "one of the claims {} is missing or malformed",
+                CHECKED_CLAIMS.join(", ")
+            ))
+        })?;
     let issuer = metadata.issuer().clone();
     let keys = metadata.jwks().clone();
+    // The signature was verified above, on the original token. It does not match the reduced token.
     let verifier = CoreIdTokenVerifier::new_public_client(client_id.clone(), issuer, keys)
         .insecure_disable_signature_check();
-    let checked = copy.claims(&verifier, nonce)?;
-    if checked.authorized_party().is_some_and(|party| party != client_id) {
+    let verified_claims = reduced_token.claims(&verifier, nonce)?;
+    if verified_claims.authorized_party().is_some_and(|party| party != client_id) {
         return Err(Invalid::InvalidAudience("the authorized party is another client".into()));
     }
-    let subject = checked.subject().as_str();
+    let subject = verified_claims.subject().as_str();
     if !(1..=MAX_SUBJECT_BYTES).contains(&subject.len()) {
         return Err(Invalid::InvalidSubject(format!("must have 1 to {MAX_SUBJECT_BYTES} bytes")));
     }
@@ -69,7 +77,7 @@ pub(super) fn verify(
 fn verify_signature(
     metadata: &CoreProviderMetadata,
     Header { alg, kid }: &Header,
-    signed: &str,
+    signing_input: &str,
     signature: &[u8],
 ) -> Result<(), SignatureVerificationError> {
     let is_advertised = metadata.id_token_signing_alg_values_supported().contains(alg);
@@ -81,7 +89,7 @@ fn verify_signature(
     for key in metadata.jwks().keys() {
         if result.is_err() && (kid.is_none() || key.key_id() == kid.as_ref()) {
             // This also checks that the key's type, use and algorithm permit `alg`.
-            result = key.verify_signature(alg, signed.as_bytes(), signature);
+            result = key.verify_signature(alg, signing_input.as_bytes(), signature);
         }
     }
     result

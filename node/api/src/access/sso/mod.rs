@@ -105,7 +105,7 @@ struct Shared {
     /// The key from which the secrets of a login attempt are derived. It is generated when the node
     /// starts, so a restart invalidates the logins in progress.
     attempt_key: Zeroizing<[u8; 32]>,
-    logins: Semaphore,
+    login_permits: Semaphore,
     /// The last failure of the provider, unless a login has succeeded since.
     outage: Mutex<Option<String>>,
 }
@@ -137,8 +137,11 @@ impl Sso {
         if settings.roles.values().any(|roles| roles.contains(&Role::Node)) {
             return Err(invalid("sso.roles", "the role `node` is reserved for nodes".into()));
         }
-        let secret =
-            settings.client_secret_file.as_deref().map(|it| read_secret(it, file_key)).transpose();
+        let secret = settings
+            .client_secret_file
+            .as_deref()
+            .map(|file| read_secret(file, file_key))
+            .transpose();
         let secret = secret.map_err(|reason| invalid("sso.client_secret_file", reason))?;
         let client_id = ClientId::new(settings.client_id.clone());
         Ok(Sso(Arc::new(Shared {
@@ -146,7 +149,7 @@ impl Sso {
             settings,
             pseudonym_key: Zeroizing::new(pseudonym_key),
             attempt_key: Zeroizing::new(random_bytes()),
-            logins: Semaphore::new(MAX_SSO_LOGINS),
+            login_permits: Semaphore::new(MAX_SSO_LOGINS),
             outage: Mutex::default(),
         })))
     }
@@ -158,14 +161,14 @@ impl Sso {
     /// Returns a permit to contact the provider; `None` if too many requests are already waiting
     /// for the provider.
     pub(crate) fn permit(&self) -> Option<SemaphorePermit<'_>> {
-        self.0.logins.try_acquire().ok()
+        self.0.login_permits.try_acquire().ok()
     }
 
     /// Starts a login. Returns the authorization URL and the value of the browser's cookie.
     pub(crate) async fn start(&self) -> Result<(String, String), Failure> {
         let (attempt, cookie) = Attempt::new(&self.0.attempt_key, now_ms());
         let url = self.0.provider.authorization_url(&attempt, &self.0.settings).await;
-        Ok((url.inspect_err(|it| self.record_failure(it))?, cookie))
+        Ok((url.inspect_err(|failure| self.record_failure(failure))?, cookie))
     }
 
     /// Describes the provider's last failure, unless a login has succeeded since.
@@ -189,6 +192,8 @@ impl Sso {
         failure
     }
 
+    /// Records an outage if the provider is unavailable or has sent an invalid ID token. Other
+    /// refusals concern only one login, and are ignored.
     fn record_failure(&self, failure: &Failure) {
         match failure {
             Failure::Refused(cause) if !cause.starts_with(provider::INVALID_TOKEN) => {}
@@ -207,7 +212,9 @@ impl Sso {
         issuer: Option<&str>,
     ) -> Result<Person, Failure> {
         let person = self.identify(cookie, code, state, issuer).await;
-        person.inspect(|_| *self.0.outage.lock() = None).inspect_err(|it| self.record_failure(it))
+        person
+            .inspect(|_| *self.0.outage.lock() = None)
+            .inspect_err(|failure| self.record_failure(failure))
     }
 
     async fn identify(
@@ -237,7 +244,8 @@ impl Sso {
                     let missing = if lacks_groups { groups_claim } else { name_claim };
                     let cause = format!("the ID token lacks the claim {missing:?}; {cause}");
                     // Fail the login if the groups must come from the UserInfo endpoint. Continuing
-                    // without them would remove the person's roles.
+                    // without them would remove the person's roles. The exception is a "group
+                    // overage": the provider has stated that there are too many groups to send.
                     if lacks_groups && !person::has_overage(&grant.claims, groups_claim) {
                         return Err(Failure::Unavailable(cause));
                     }
@@ -256,7 +264,7 @@ fn read_secret(file: &Path, key: Option<&FileKey>) -> Result<ClientSecret, Strin
         return Err(format!("other users can access {0}; run `chmod 600 {0}`", file.display()));
     }
     let text = Zeroizing::new(fs::read_to_string(file).map_err(unreadable)?);
-    let text = FileKey::read(key, &text).map_err(|it| format!("{}: {it}", file.display()))?;
+    let text = FileKey::read(key, &text).map_err(|error| format!("{}: {error}", file.display()))?;
     if text.trim().is_empty() {
         return Err(format!("{} is empty", file.display()));
     }

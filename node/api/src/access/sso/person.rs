@@ -40,13 +40,13 @@ impl Person {
             })
         });
         let groups = groups.transpose()?;
-        let mapped = groups.iter().flatten().filter_map(|group| settings.roles.get(group));
-        let roles: BTreeSet<Role> = mapped.flatten().copied().collect();
+        let roles_per_group = groups.iter().flatten().filter_map(|group| settings.roles.get(group));
+        let roles: BTreeSet<Role> = roles_per_group.flatten().copied().collect();
         let derive = |tag: &str| keyed_hash(key, &[tag, &settings.issuer, &subject]);
         let pseudonym_seed = Hash(derive("precinto/sso-pseudonym"));
         let suffix = hex::encode(&derive("precinto/sso-name")[..SUFFIX_CHARS / 2]);
-        let claimed = claim(claims, &settings.name_claim).and_then(Value::as_str);
-        let name = account_name(claimed.unwrap_or_default());
+        let name_claim = claim(claims, &settings.name_claim).and_then(Value::as_str);
+        let name = account_name(name_claim.unwrap_or_default());
         let name = if name.is_empty() { format!("user-{suffix}") } else { name };
         let distinct_name = format!("{name}-{suffix}");
         let identity = SsoIdentity { issuer: settings.issuer.clone(), subject };
@@ -86,8 +86,8 @@ fn strings(value: &Value) -> Option<Vec<String>> {
 
 /// Converts the name claim into the characters allowed in account names, and shortens it so that a
 /// suffix fits.
-fn account_name(claimed: &str) -> String {
-    let lower = any_ascii::any_ascii(claimed).to_lowercase();
+fn account_name(name_claim: &str) -> String {
+    let lower = any_ascii::any_ascii(name_claim).to_lowercase();
     let allowed = lower.chars().map(|letter| match letter {
         'a'..='z' | '0'..='9' | '.' | '_' => letter,
         '@' => '_',
@@ -105,7 +105,7 @@ mod tests {
 
     #[test]
     fn claimed_names_are_mapped_to_the_allowed_characters() {
-        for (claimed, name) in [
+        for (name_claim, name) in [
             ("ana@customs.example", "ana_customs.example"),
             ("João Muñoz", "joao-munoz"),
             ("Jose\u{301} P", "jose-p"),
@@ -116,13 +116,13 @@ mod tests {
             ("--help\n", "help"),
             ("..", ""),
         ] {
-            assert_eq!(account_name(claimed), name);
+            assert_eq!(account_name(name_claim), name);
         }
         assert_eq!(account_name(&"é".repeat(100)).len() + 1 + SUFFIX_CHARS, MAX_NAME_BYTES);
     }
 
     #[test]
-    fn a_whole_claim_name_precedes_a_path() {
+    fn an_exact_claim_name_takes_precedence_over_a_nested_path() {
         let claims = json!({ "a": { "b": "nested", "c": ["x"] }, "a.b": "whole", "n": null });
         let sources = [claims.as_object().unwrap().clone()];
         assert_eq!(claim(&sources, "a.b"), Some(&json!("whole")));

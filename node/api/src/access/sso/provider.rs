@@ -59,9 +59,9 @@ pub(super) struct Provider {
 #[derive(Default)]
 struct Cache {
     /// The result of the last fetch, and when it expires.
-    last: Option<(DiscoveryResult, Instant)>,
+    last_fetch: Option<(DiscoveryResult, Instant)>,
     /// The last time that an unknown signing key triggered a fetch.
-    forced: Option<Instant>,
+    last_forced_fetch_at: Option<Instant>,
 }
 
 /// The verified result of redeeming a code.
@@ -166,14 +166,17 @@ impl Provider {
             .set_redirect_uri(self.redirect.clone())
     }
 
-    /// Returns the provider's metadata and keys. Concurrent callers share one fetch.
+    /// Returns the provider's metadata and keys. Concurrent callers share one fetch. Set
+    /// `key_is_unknown` to bypass the cache after no cached key could verify a token.
     async fn metadata(&self, key_is_unknown: bool) -> DiscoveryResult {
         let mut cache = self.cache.clone().lock_owned().await;
-        if key_is_unknown && cache.forced.is_none_or(|at| at.elapsed() >= RETRY_INTERVAL) {
-            *cache = Cache { last: None, forced: Some(Instant::now()) };
+        if key_is_unknown
+            && cache.last_forced_fetch_at.is_none_or(|at| at.elapsed() >= RETRY_INTERVAL)
+        {
+            *cache = Cache { last_fetch: None, last_forced_fetch_at: Some(Instant::now()) };
         }
-        if let Some((result, expires)) = &cache.last
-            && Instant::now() < *expires
+        if let Some((result, expires_at)) = &cache.last_fetch
+            && Instant::now() < *expires_at
         {
             return result.clone();
         }
@@ -187,7 +190,7 @@ impl Provider {
                 Failure::Unavailable(format!("discovery: {cause}"))
             });
             let lifetime = if result.is_ok() { CACHE_LIFETIME } else { RETRY_INTERVAL };
-            cache.last = Some((result.clone(), Instant::now() + lifetime));
+            cache.last_fetch = Some((result.clone(), Instant::now() + lifetime));
             result
         });
         fetch.await.map_err(|error| Failure::Unavailable(format!("discovery: {error}")))?

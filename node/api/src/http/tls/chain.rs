@@ -26,6 +26,7 @@ pub(super) enum Defect {
     Algorithm,
     Usage,
     Chain,
+    /// The key file's permissions give all users access.
     KeyMode,
 }
 
@@ -48,18 +49,18 @@ impl Fields<'_> {
             }
             AnyRef::decode(&mut fields)
         }
-        let signed = field(AnyRef::from_der(certificate)?, 0)?;
+        let tbs_certificate = field(AnyRef::from_der(certificate)?, 0)?;
         let validity = |index| -> der::Result<DateTime> {
-            let time = field(field(signed, 4)?, index)?;
+            let time = field(field(tbs_certificate, 4)?, index)?;
             Ok(match time.tag() {
                 Tag::UtcTime => time.decode_as::<UtcTime>()?.to_date_time(),
                 _ => time.decode_as::<GeneralizedTime>()?.to_date_time(),
             })
         };
         Ok(Fields {
-            algorithm: field(signed, 2)?.value(),
-            issuer: field(signed, 3)?.value(),
-            subject: field(signed, 5)?.value(),
+            algorithm: field(tbs_certificate, 2)?.value(),
+            issuer: field(tbs_certificate, 3)?.value(),
+            subject: field(tbs_certificate, 5)?.value(),
             not_before: validity(0).ok(),
             not_after: validity(1)?,
         })
@@ -85,6 +86,8 @@ pub(super) fn defects(
         });
     };
     let mut issuers = RootCertStore::empty();
+    // Whether the chain must include the issuer of the server's certificate. A single certificate
+    // may have been issued directly by a CA that the clients trust.
     let mut needs_issuer = false;
     for (index, certificate) in chain.iter().enumerate() {
         if index > 0 && issuers.add(certificate.clone()).is_err() {
@@ -92,16 +95,20 @@ pub(super) fn defects(
         }
         // Skip the root CA's certificate, which may be in the X.509 version 1 format: clients use
         // their own copy of it.
-        let fields = Fields::parse(certificate).ok().filter(|it| index == 0 || !it.is_root());
+        let fields =
+            Fields::parse(certificate).ok().filter(|fields| index == 0 || !fields.is_root());
         let Some(fields) = fields else { continue };
         needs_issuer |= index == 0 && chain.len() > 1 && !fields.is_root();
         if fields.not_after.unix_duration() < now {
             report(Defect::Dates, index, &format!("expired at {}", fields.not_after));
         }
-        if let Some(start) = fields.not_before.filter(|it| now < it.unix_duration()) {
+        if let Some(start) = fields.not_before.filter(|start| now < start.unix_duration()) {
             report(Defect::Dates, index, &format!("is not valid before {start}"));
         }
-        if !algorithms.iter().any(|it| it.signature_alg_id().as_ref() == fields.algorithm) {
+        if !algorithms
+            .iter()
+            .any(|algorithm| algorithm.signature_alg_id().as_ref() == fields.algorithm)
+        {
             report(Defect::Algorithm, index, UNSUPPORTED_SIGNATURE);
         }
     }
@@ -152,5 +159,5 @@ pub(super) fn drops_intermediate(old: &[CertificateDer<'_>], new: &[CertificateD
     let [leaf] = new else { return false };
     let mut issuers = old.iter().skip(1).filter_map(|it| Fields::parse(it).ok());
     Fields::parse(leaf)
-        .is_ok_and(|leaf| issuers.any(|it| !it.is_root() && it.subject == leaf.issuer))
+        .is_ok_and(|leaf| issuers.any(|issuer| !issuer.is_root() && issuer.subject == leaf.issuer))
 }

@@ -42,7 +42,7 @@ use crate::{FileKey, clock::now_ms};
 const RELOAD_EVERY: Duration = Duration::from_secs(2);
 
 /// The node reports a problem when its certificate expires within this many seconds.
-const WARNING_SECONDS: i64 = 14 * 86_400;
+const EXPIRY_WARNING_SECONDS: i64 = 14 * 86_400;
 
 /// Size limit of each file.
 const MAX_FILE_BYTES: u64 = 1 << 20;
@@ -60,7 +60,7 @@ impl TlsFiles {
     /// Returns all problems with the files. Checks their format, the validity dates, the chain, the
     /// key file's permissions, and that the certificate covers the host of `public_url`.
     pub fn problems(&self, public_url: Option<&str>, file_key: Option<&FileKey>) -> Vec<TlsError> {
-        match Contents::read(self, file_key).and_then(|it| it.parse(self, public_url)) {
+        match Contents::read(self, file_key).and_then(|contents| contents.parse(self, public_url)) {
             Ok(identity) => identity.defects.into_values().collect(),
             Err(error) => vec![error],
         }
@@ -143,7 +143,7 @@ impl Tls {
             return Some(format!("{file} or its key is unusable; the log has the cause"));
         }
         let expiry = jiff::Timestamp::from_second(expiry_s).ok()?;
-        (expiry_s - ((now_ms() / 1000) as i64) < WARNING_SECONDS)
+        (expiry_s - ((now_ms() / 1000) as i64) < EXPIRY_WARNING_SECONDS)
             .then(|| format!("the validity of {file} ends at {expiry}"))
     }
 
@@ -205,13 +205,14 @@ impl Identity {
     /// A defect that both certificates share is tolerated. Behind a proxy, for example, it is
     /// normal that neither covers the public host name.
     fn check_renewal(&self, new: &Identity, files: &TlsFiles) -> Result<(), TlsError> {
-        let is_valid = self.expiry_s.unsigned_abs() >= now_ms() / 1000;
+        let is_current_valid = self.expiry_s.unsigned_abs() >= now_ms() / 1000;
         for (defect, error) in &new.defects {
-            if *defect == Defect::Dates || (is_valid && !self.defects.contains_key(defect)) {
+            if *defect == Defect::Dates || (is_current_valid && !self.defects.contains_key(defect))
+            {
                 return Err(error.clone());
             }
         }
-        if is_valid && chain::drops_intermediate(&self.chain, &new.chain) {
+        if is_current_valid && chain::drops_intermediate(&self.chain, &new.chain) {
             let cause = "the issuer's intermediate certificate is missing; append it to the file";
             return Err(TlsError::new(&files.certificate, cause));
         }
@@ -236,8 +237,8 @@ impl Contents {
         let certificate = read(&files.certificate)?;
         let mut key = read(&files.key)?;
         if let Ok(stored) = str::from_utf8(&key) {
-            let text =
-                FileKey::read(file_key, stored).map_err(|it| TlsError::new(&files.key, it))?;
+            let text = FileKey::read(file_key, stored)
+                .map_err(|cause| TlsError::new(&files.key, cause))?;
             key = Zeroizing::new(text.as_bytes().to_vec());
         }
         Ok(Contents { certificate, key })
@@ -259,7 +260,8 @@ impl Contents {
         let mut defects = BTreeMap::new();
         let chain = parse(&separate_sections(&self.certificate)).or_else(|_| {
             // Retry with the unmodified file. The parser then skips any section that does not start
-            // on its own line, which might be the only damaged one.
+            // on its own line. If only skipped sections are damaged, the rest of the chain can
+            // still be served.
             defects.insert(Defect::Chain, bad_certificate(damaged));
             parse(&self.certificate).map_err(|_| bad_certificate(damaged))
         })?;
@@ -269,8 +271,8 @@ impl Contents {
             .map(|it| it.not_after.unix_duration())
             .map_err(|_| bad_certificate("the first certificate is not X.509 version 3"))?;
 
-        let contains = |mark: &[u8]| self.key.windows(mark.len()).any(|it| it == mark);
-        if contains(b"BEGIN ENCRYPTED") || contains(b"4,ENCRYPTED") {
+        let key_contains = |marker: &[u8]| self.key.windows(marker.len()).any(|it| it == marker);
+        if key_contains(b"BEGIN ENCRYPTED") || key_contains(b"4,ENCRYPTED") {
             return Err(bad_key("the key is encrypted; decrypt it with `openssl pkey`"));
         }
         let key = PrivateKeyDer::from_pem_slice(&self.key)
