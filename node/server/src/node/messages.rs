@@ -70,8 +70,8 @@ pub enum PeerRequest {
     /// history, or null if unknown.
     #[n(10)]
     History,
-    /// Sends the id keys to another node of the same member. The reply is the union with that
-    /// node's keys.
+    /// Sends the id keys (the secret keys from which a member derives its record ids) to another
+    /// node of the same member. The reply is the union of both nodes' keys.
     #[n(11)]
     IdKeys(#[n(0)] IdKeys),
     /// Asks a node about its copies of records that the sender's member owns. The reply is an array

@@ -7,10 +7,10 @@
 //!                                                  |
 //!                                                  +--> heights: waiters, events, attestation
 //! ```
-//! Owner threads ([`owner`]) hold all mutable state. Tokio tasks only read it: they serve peers
-//! and, on separate threads, [`clients`]. Every queue is bounded, by its own length or by the
-//! replica's windows. The HTTP API enters through `port` for transactions, which `ledger` orders
-//! and executes, and through `services` for records.
+//! Owner threads ([`owner`]) hold all mutable state. Tokio tasks only read that state: they serve
+//! peers and, on separate threads, [`clients`]. Every queue is bounded, by its own capacity or by
+//! the Raft replica's limits on entries in flight. The HTTP API passes transactions to `port`, and
+//! `ledger` orders and executes them. For private records, the API calls `services`.
 
 mod clients;
 mod health;

@@ -36,7 +36,7 @@ pub(super) fn spawn(name: &'static str, body: impl FnOnce() + Send + 'static) {
         .name(name.into())
         .stack_size(STACK_BYTES)
         .spawn(run)
-        .expect("a system that cannot start a thread cannot run a node");
+        .expect("failed to start an owner thread");
     THREADS.lock().push(thread);
 }
 

@@ -220,8 +220,8 @@ impl NodePort for SharedPort {
         async move {
             loop {
                 let mut index = self.0.keyed.lock().await;
-                let step = index.step(&self.0.ledger.view(), &self.0.node.member);
-                if step.map_err(|error| internal(&error))? {
+                let caught_up = index.step(&self.0.ledger.view(), &self.0.node.member);
+                if caught_up.map_err(|error| internal(&error))? {
                     return Ok(index.find(key));
                 }
                 drop(index);
@@ -310,7 +310,7 @@ impl NodePort for SharedPort {
         async move {
             match read.await? {
                 BlockRead::Available(range) => Ok(range),
-                BlockRead::BeforeSnapshot { first } => Err(not_held(first)),
+                BlockRead::BeforeSnapshot { first } => Err(missing_blocks_error(first)),
             }
         }
         .boxed()
@@ -387,8 +387,8 @@ impl NodePort for SharedPort {
     fn evidence_file(&self, number: u64) -> BoxFuture<'_, Result<Option<Vec<u8>>, NodeError>> {
         self.read(move |_, view| {
             let Some(before) = number.checked_sub(1) else { return Ok(None) };
-            let found = view.evidence(before, 1)?.pop().filter(|it| it.number == number);
-            Ok(found.map(|stored| stored.bytes))
+            let entry = view.evidence(before, 1)?.pop().filter(|it| it.number == number);
+            Ok(entry.map(|stored| stored.bytes))
         })
     }
 
@@ -401,7 +401,7 @@ impl NodePort for SharedPort {
             let first = first_height(&view)?;
             // Height 0 is the genesis, which has no events.
             if from.height.max(1) < first {
-                return Ok(Err(not_held(first)));
+                return Ok(Err(missing_blocks_error(first)));
             }
             let from = Position { height: from.height, index: from.index };
             let events = view.events(from, limit)?.into_iter();
@@ -458,7 +458,7 @@ fn first_height(view: &LedgerView) -> anyhow::Result<u64> {
     Ok(view.base()? + 1)
 }
 
-fn not_held(first: u64) -> NodeError {
+fn missing_blocks_error(first: u64) -> NodeError {
     let message = format!("this node only has the blocks from height {first} onward");
     NodeError::new(codes::HISTORY_NOT_HELD, message)
 }

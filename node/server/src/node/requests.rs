@@ -37,30 +37,30 @@ pub(super) async fn answer_requests(
         // necessary.
         tokio::task::spawn_blocking(move || match cbor::decode(&request.body) {
             Ok(PeerRequest::Submit(transactions)) => {
-                let answer = submitter.accept_forwarded(transactions);
-                let _ = request.respond.respond(cbor::encode(&answer));
+                let reply = submitter.accept_forwarded(transactions);
+                let _ = request.respond.respond(cbor::encode(&reply));
             }
             Ok(PeerRequest::Clock) => {
-                let answer = ClockReply { now_ms: wall_clock_ms() };
-                let _ = request.respond.respond(cbor::encode(&answer));
+                let reply = ClockReply { now_ms: wall_clock_ms() };
+                let _ = request.respond.respond(cbor::encode(&reply));
             }
-            Ok(PeerRequest::Endorse(requested)) => {
+            Ok(PeerRequest::Endorse(payload)) => {
                 tokio::spawn(async move {
-                    if let Some(answers) = endorser.answer(requested).await {
-                        let _ = request.respond.respond(cbor::encode(&answers));
+                    if let Some(replies) = endorser.answer(payload).await {
+                        let _ = request.respond.respond(cbor::encode(&replies));
                     }
                 });
             }
-            Ok(PeerRequest::Records(requested)) => {
+            Ok(PeerRequest::Records(payload)) => {
                 tokio::spawn(async move {
-                    if let Some(reply) = exchange.deliver(request.from, requested).await {
+                    if let Some(reply) = exchange.deliver(request.from, payload).await {
                         let _ = request.respond.respond(cbor::encode(&reply));
                     }
                 });
             }
-            Ok(PeerRequest::Chunk(requested)) => {
+            Ok(PeerRequest::Chunk(payload)) => {
                 tokio::spawn(async move {
-                    if let Some(reply) = exchange.serve_chunk(request.from, requested).await {
+                    if let Some(reply) = exchange.serve_chunk(request.from, payload).await {
                         let _ = request.respond.respond(cbor::encode(&reply));
                     }
                 });
@@ -76,16 +76,16 @@ pub(super) async fn answer_requests(
                     let _ = request.respond.respond(cbor::encode(&merged_keys));
                 }
             }
-            Ok(PeerRequest::Reclaim(requested)) => {
+            Ok(PeerRequest::Reclaim(payload)) => {
                 tokio::spawn(async move {
-                    if let Some(replies) = exchange.return_copies(request.from, requested).await {
+                    if let Some(replies) = exchange.return_copies(request.from, payload).await {
                         let _ = request.respond.respond(cbor::encode(&replies));
                     }
                 });
             }
-            Ok(PeerRequest::ReclaimChunk(requested)) => {
+            Ok(PeerRequest::ReclaimChunk(payload)) => {
                 tokio::spawn(async move {
-                    if let Some(chunk) = exchange.return_chunk(request.from, requested).await {
+                    if let Some(chunk) = exchange.return_chunk(request.from, payload).await {
                         let _ = request.respond.respond(cbor::encode(&chunk));
                     }
                 });

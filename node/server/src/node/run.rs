@@ -143,7 +143,7 @@ impl RunningChannel {
         };
         let peers = contacts.peers(&nodes, executor.membership());
         let (network, inbox) = start_network(&config, hello, peers).await?;
-        let (nodes, registered) = watch::channel(Arc::new(nodes));
+        let (nodes_sender, registered) = watch::channel(Arc::new(nodes));
         let (heights, height_receiver) = watch::channel(head.block.height);
         let code = Arc::new(CodeDirectory(config.code.clone()));
         let modules =
@@ -184,7 +184,7 @@ impl RunningChannel {
             replica,
             raft_inbox,
             heights,
-            registered: nodes,
+            registered: nodes_sender,
         });
         owner::spawn_task("roster", allow_list.run());
         owner::spawn_task("introductions", shared.introducer(contact_reports.clone()).run());
@@ -362,9 +362,9 @@ impl Shared {
         };
         let exchange = self.exchange(&config, calls.clone())?;
         let tlog = self.tlog(&config)?;
-        let peers = (&submitter, &endorser, &exchange, &tlog);
-        let gossip = self.serve_peers(inbox, peers, snapshots);
-        let signed = self.attest(gossip, contact_reports, &config)?;
+        let handlers = (&submitter, &endorser, &exchange, &tlog);
+        let gossip = self.serve_peers(inbox, handlers, snapshots);
+        let signed = self.start_attestation(gossip, contact_reports, &config)?;
         let evidence_store = self.start_governance_tasks(&config, calls);
         let signatures = clients::Signatures { signed, evidence_store };
         self.api_router(&config, (submitter, endorser), (registry, signatures), (exchange, tlog))
@@ -401,8 +401,8 @@ impl Shared {
         let sealer = Sealer { provable: self.provable.clone() };
         owner::spawn_task("seals", runner.clone().run(sealer));
         owner::spawn_task("proposals", runner.clone().run(ProposalAdvancer));
-        let recoverer = RecoveryPublisher(config.contacts.with_file_name(RECOVERY_FILE));
-        owner::spawn_task("recovery", runner.clone().run(recoverer));
+        let recovery_publisher = RecoveryPublisher(config.contacts.with_file_name(RECOVERY_FILE));
+        owner::spawn_task("recovery", runner.clone().run(recovery_publisher));
         let (evidence_store, receiver) = watch::channel(EvidenceStore::default());
         let reporter = Reporter {
             channel: self.origin.channel,
@@ -464,7 +464,7 @@ impl Shared {
         (submitter, endorser, exchange, tlog): (&Submitter, &Endorser, &Arc<Exchange>, &Arc<Tlog>),
         snapshots: Arc<Snapshots>,
     ) -> tokio::sync::mpsc::Receiver<Frame> {
-        let Inbox { raft, gossip, requests, snapshots: chunks, mut events } = inbox;
+        let Inbox { raft, gossip, requests, snapshots: snapshot_requests, mut events } = inbox;
         owner::spawn_task("raft inbox", forward_to_raft(raft, self.raft.clone()));
         owner::spawn_task(
             "requests",
@@ -478,7 +478,7 @@ impl Shared {
                 self.history.clone(),
             ),
         );
-        owner::spawn_task("snapshots", snapshots.serve(chunks));
+        owner::spawn_task("snapshots", snapshots.serve(snapshot_requests));
         owner::spawn_task("resend", submitter.clone().resend());
         let replica = self.raft.clone();
         owner::spawn_task("peer events", async move {
@@ -493,7 +493,7 @@ impl Shared {
     }
 
     /// Starts attestation, and returns a receiver for the progress of the members' signatures.
-    fn attest(
+    fn start_attestation(
         &self,
         gossip: tokio::sync::mpsc::Receiver<Frame>,
         contact_reports: ContactSender,

@@ -80,10 +80,10 @@ impl Governance {
         owner::blocking(move || {
             // The compilation continues if the client disconnects, so this thread holds the permit.
             let _permit = permit;
-            let stored = fs::read_dir(&modules.code.0).map_or(0, Iterator::count);
-            if stored >= MAX_STORED_MODULES && modules.read(&sha256(&[&module])).is_none() {
+            let file_count = fs::read_dir(&modules.code.0).map_or(0, Iterator::count);
+            if file_count >= MAX_STORED_MODULES && modules.read(&sha256(&[&module])).is_none() {
                 let message = format!(
-                    "the node's code directory has {stored} files; its operator must delete modules that were never installed"
+                    "the node's code directory has {file_count} files; its operator must delete modules that were never installed"
                 );
                 return Err(NodeError::new(codes::MODULE_REFUSED, message));
             }
@@ -95,7 +95,9 @@ impl Governance {
         .await
     }
 
-    async fn check(&self, signed: SignedStatement) -> Result<(), NodeError> {
+    /// Checks a root statement before it is submitted: the statement is valid, its module (if any)
+    /// is usable, and the other nodes support its protocol version.
+    async fn validate_statement(&self, signed: SignedStatement) -> Result<(), NodeError> {
         let action = signed.statement.action.clone();
         if let RootAction::Recover(_) = action {
             let message =
@@ -105,8 +107,9 @@ impl Governance {
             return Err(NodeError { hint: Some(hint), ..refused });
         }
         let node = self.node;
-        let configuration =
-            self.read(move |state, channel| verify(state, (channel, node), &signed)).await??;
+        let configuration = self
+            .read(move |state, channel| verify_statement(state, (channel, node), &signed))
+            .await??;
         if let Some(installation) = action.module() {
             let hash = installation.code_hash;
             let modules = self.modules.clone();
@@ -120,7 +123,9 @@ impl Governance {
             };
             self.store(module).await?;
             let checked = self.modules.check_methods(installation.clone());
-            checked.await.map_err(|it| NodeError::new(codes::MODULE_REFUSED, it.to_string()))?;
+            checked
+                .await
+                .map_err(|error| NodeError::new(codes::MODULE_REFUSED, error.to_string()))?;
         }
         if configuration.protocol >= action.protocol() {
             return Ok(());
@@ -128,9 +133,13 @@ impl Governance {
         self.check_peers(configuration.nodes, action.protocol()).await
     }
 
-    /// Checks that all other active nodes support protocol version `needed`. A node of an earlier
-    /// release would reject the statement, and so compute a different state.
-    async fn check_peers(&self, mut nodes: Vec<Node>, needed: u32) -> Result<(), NodeError> {
+    /// Checks that all other active nodes support protocol version `required_version`. A node of an
+    /// earlier release would reject the statement, and so compute a different state.
+    async fn check_peers(
+        &self,
+        mut nodes: Vec<Node>,
+        required_version: u32,
+    ) -> Result<(), NodeError> {
         nodes.retain(|node| node.is_active() && node.id != self.node);
         let mut requests = Vec::new();
         for node in &nodes {
@@ -140,14 +149,14 @@ impl Governance {
         let unready: Vec<String> = nodes
             .iter()
             .zip(versions)
-            .filter(|(_, version)| version.is_none_or(|it| it < needed))
+            .filter(|(_, version)| version.is_none_or(|it| it < required_version))
             .map(|(node, _)| format!("node {} ({})", node.id, node.member))
             .collect();
         if unready.is_empty() {
             return Ok(());
         }
         let message = format!(
-            "every node must be upgraded and running; no confirmation of protocol version {needed} from {}",
+            "every node must be upgraded and running; no confirmation of protocol version {required_version} from {}",
             unready.join(", ")
         );
         Err(NodeError::new(codes::NODES_NOT_READY, message))
@@ -160,7 +169,7 @@ impl GovernancePort for Governance {
     }
 
     fn proposals(&self, query: ProposalQuery) -> PortFuture<'_, ProposalPage> {
-        self.read(move |state, channel| page(state, channel, query)).boxed()
+        self.read(move |state, channel| proposal_page(state, channel, query)).boxed()
     }
 
     fn root_statements(&self) -> PortFuture<'_, Vec<AppliedStatement>> {
@@ -182,7 +191,7 @@ impl GovernancePort for Governance {
     }
 
     fn check_statement(&self, signed: SignedStatement) -> PortFuture<'_, ()> {
-        self.check(signed).boxed()
+        self.validate_statement(signed).boxed()
     }
 }
 
@@ -200,17 +209,20 @@ fn governance_state(state: &StatePort, genesis: Hash) -> anyhow::Result<Governan
     })
 }
 
-fn page(state: &StatePort, channel: Hash, query: ProposalQuery) -> anyhow::Result<ProposalPage> {
+fn proposal_page(
+    state: &StatePort,
+    channel: Hash,
+    query: ProposalQuery,
+) -> anyhow::Result<ProposalPage> {
     let registry = Registry::new(state);
     let end = registry.proposal_count()?.saturating_add(1).min(query.before.unwrap_or(u64::MAX));
     let mut proposals = Vec::new();
     let mut next = None;
     for id in (1..end).rev().take(MAX_EXAMINED) {
         let proposal = registry.proposal(id)?;
-        proposals.extend(
-            proposal
-                .filter(|it| query.status.is_none_or(|wanted_status| it.status == wanted_status)),
-        );
+        proposals.extend(proposal.filter(|proposal| {
+            query.status.is_none_or(|wanted_status| proposal.status == wanted_status)
+        }));
         next = (id > 1).then_some(id);
         if proposals.len() >= query.limit {
             break;
@@ -230,19 +242,20 @@ fn applied_statements(state: &StatePort) -> anyhow::Result<Vec<AppliedStatement>
     Ok(statements)
 }
 
-/// Checks a statement that an admin submits at `node` against the state and the history, and
-/// returns the configuration.
-fn verify(
+/// Checks a root statement that an admin submits at `node` against the ledger's state and history,
+/// and returns the channel's configuration. The outer error is a failure to read the ledger. The
+/// inner error is a refusal of the statement.
+fn verify_statement(
     state: &StatePort,
     (channel, node): (Hash, NodeId),
     signed: &SignedStatement,
 ) -> anyhow::Result<Result<Configuration, NodeError>> {
     let current = governance_state(state, channel)?;
     let member = current.configuration.node(node).map(|it| it.member.as_str());
-    if let Err(it) =
+    if let Err(refusal) =
         verify_root_statement(&cbor::encode(signed), member, state, &channel, current.time_ms)?
     {
-        return Ok(Err(NodeError::new(it.code, it.message)));
+        return Ok(Err(NodeError::new(refusal.code, refusal.message)));
     }
     let checkpoint = &signed.statement.checkpoint;
     let cause = match boundary(&state.0, checkpoint.size)? {

@@ -40,12 +40,12 @@ use crate::node::{
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// If a peer refuses a poll, wait this long before the next one, unless the peer reconnects. Older
 /// releases do not support the poll, and log a warning each time.
-const POLL_REFUSED_EVERY: Duration = Duration::from_secs(300);
+const PAUSE_AFTER_REFUSED_POLL: Duration = Duration::from_secs(300);
 /// Time for a peer's reply. The network extends it while blocks arrive.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Pause while there is nothing to do. It doubles after each failure, up to [`MAX_PAUSE`].
-const PAUSE: Duration = Duration::from_millis(500);
+const IDLE_PAUSE: Duration = Duration::from_millis(500);
 const MAX_PAUSE: Duration = Duration::from_secs(60);
 /// Time that the thread works before it sleeps.
 const WORK_SLICE: Duration = Duration::from_millis(20);
@@ -113,7 +113,7 @@ impl History {
         self.is_stalled.load(Ordering::Relaxed)
     }
 
-    fn holders(&self) -> PeerHistories {
+    fn peer_histories(&self) -> PeerHistories {
         let connected = self.network.peers().into_iter().filter(|peer| peer.connected);
         connected.filter_map(|peer| Some((peer.node, self.of(peer.node)?))).collect()
     }
@@ -125,12 +125,14 @@ impl History {
             self.reports.lock().retain(|node, _| peers.iter().any(|it| it.node == *node));
             peers.retain(|it| it.connected);
             refused.retain(|node, refused_at| {
-                refused_at.elapsed() < POLL_REFUSED_EVERY && peers.iter().any(|it| it.node == *node)
+                refused_at.elapsed() < PAUSE_AFTER_REFUSED_POLL
+                    && peers.iter().any(|it| it.node == *node)
             });
             peers.retain(|it| !refused.contains_key(&it.node));
-            let results =
-                join_all(peers.iter().map(|it| timeout(REPLY_TIMEOUT, self.poll_peer(it.node))))
-                    .await;
+            let results = join_all(
+                peers.iter().map(|peer| timeout(REPLY_TIMEOUT, self.poll_peer(peer.node))),
+            )
+            .await;
             for (peer, result) in peers.iter().zip(results) {
                 // Back off only if there is no earlier report. A peer that has replied before
                 // supports the poll, and is only busy.
@@ -151,7 +153,8 @@ impl History {
             self.network.request(node, RequestLane::Request, request, REPLY_TIMEOUT).await?;
         let mut reports = self.reports.lock();
         let elapsed = sent_at.elapsed();
-        let round_trip = reports.get(&node).map_or(elapsed, |it| it.round_trip.min(elapsed));
+        let round_trip =
+            reports.get(&node).map_or(elapsed, |report| report.round_trip.min(elapsed));
         reports
             .insert(node, Report { history_from: cbor::decode(&reply).ok().flatten(), round_trip });
         Ok(())
@@ -169,6 +172,14 @@ pub(in crate::node) fn serve(ledger: &LedgerCell, request: Request, from: u64, m
     }
 }
 
+/// The progress of the backfill.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct Progress {
+    missing_blocks: u64,
+    /// The height that the replay of the fetched blocks has reached, or 0 if no replay is running.
+    replayed_height: u64,
+}
+
 /// The parts of the history thread.
 pub(in crate::node) struct Fetcher {
     pub history: Arc<History>,
@@ -184,6 +195,8 @@ pub(in crate::node) struct Fetcher {
 impl Fetcher {
     /// Starts the polls and the thread. Both end with the channel's runtime.
     pub(in crate::node) fn start(self) {
+        // Nothing is ever sent. The polling task holds the sender, so the thread sees a
+        // disconnection when the runtime drops that task.
         let (running, stopped) = mpsc::channel::<()>();
         let history = self.history.clone();
         owner::spawn_task("history polls", async move {
@@ -199,36 +212,40 @@ impl Fetcher {
     /// still running.
     fn run(mut self, sleep_while_running: &dyn Fn(Duration) -> bool) {
         let mut pause = Duration::ZERO;
-        let mut backoff = PAUSE;
+        let mut backoff = IDLE_PAUSE;
         let mut request_sizes = BTreeMap::new();
-        let mut position = (0, 0);
+        let mut progress = Progress::default();
         let mut last_progress = Instant::now();
         while sleep_while_running(pause) {
             let started = Instant::now();
-            let step = self.work(&mut request_sizes, sleep_while_running);
-            let missing = self.history.ledger.view().base().unwrap_or(position.0);
-            match (position.0, missing) {
+            let step = self.run_slice(&mut request_sizes, sleep_while_running);
+            // The ledger's base is the height of its snapshot. The blocks up to that height are
+            // missing.
+            let missing = self.history.ledger.view().base().unwrap_or(progress.missing_blocks);
+            match (progress.missing_blocks, missing) {
                 (0, 1..) => tracing::info!(blocks = missing, "fetching the earlier history"),
                 (1.., 0) => tracing::info!("the history is complete"),
                 _ => {}
             }
-            if missing < position.0 {
-                backoff = PAUSE;
+            if missing < progress.missing_blocks {
+                backoff = IDLE_PAUSE;
             }
-            let reached = (missing, self.backfill.replayed());
-            if missing == 0 || reached != position {
-                position = reached;
+            let new_progress =
+                Progress { missing_blocks: missing, replayed_height: self.backfill.replayed() };
+            if missing == 0 || new_progress != progress {
+                progress = new_progress;
                 last_progress = Instant::now();
             }
-            self.metrics.ledger.history(position.0, position.1);
+            self.metrics.ledger.history(progress.missing_blocks, progress.replayed_height);
             let is_stalled = last_progress.elapsed() >= STALLED_AFTER;
             let was_stalled = self.history.is_stalled.swap(is_stalled, Ordering::Relaxed);
             if is_stalled && !was_stalled {
-                let reason = if let Ok(Step::Waiting(it)) = step { it } else { "the sources fail" };
+                let reason =
+                    if let Ok(Step::Waiting(reason)) = step { reason } else { "the sources fail" };
                 tracing::warn!(reason, missing, "the earlier history is not arriving");
             }
             pause = match step {
-                Ok(Step::Complete | Step::Waiting(_)) => PAUSE,
+                Ok(Step::Complete | Step::Waiting(_)) => IDLE_PAUSE,
                 Ok(_) => started.elapsed(),
                 Err(_) if !sleep_while_running(Duration::ZERO) => return,
                 Err(error) => {
@@ -243,7 +260,7 @@ impl Fetcher {
 
     /// Runs backfill steps for one [`WORK_SLICE`], and returns the last step. `request_sizes` holds
     /// the number of bytes to request from each peer.
-    fn work(
+    fn run_slice(
         &mut self,
         request_sizes: &mut BTreeMap<NodeId, u32>,
         sleep_while_running: &dyn Fn(Duration) -> bool,
@@ -257,11 +274,11 @@ impl Fetcher {
         if raft.commit.saturating_sub(raft.applied) >= MAX_LAG || ledger.metrics().write_stalled {
             return Ok(Step::Waiting("the node is busy with new blocks"));
         }
-        let holders = self.history.holders();
+        let peer_histories = self.history.peer_histories();
         // Stopping the channel also aborts the copying of a large state.
         let has_space = || self.disk.has_spare_space() && sleep_while_running(Duration::ZERO);
         loop {
-            let step = self.backfill.step(&ledger, &holders, &has_space)?;
+            let step = self.backfill.step(&ledger, &peer_histories, &has_space)?;
             match step {
                 Step::Complete | Step::Waiting(_) => return Ok(step),
                 Step::Progressed => {}

@@ -20,7 +20,7 @@ const UPDATE_EVERY: Duration = Duration::from_secs(1);
 
 /// Time without a reachable leader after which unknown peers may introduce themselves. It is longer
 /// than a usual election.
-const LEADERLESS_FOR: Duration = Duration::from_secs(5);
+const ACCEPT_INTRODUCTIONS_AFTER: Duration = Duration::from_secs(5);
 
 /// Keeps this node's introduction current, and verifies those of unknown peers.
 pub(in crate::node) struct Introducer {
@@ -54,11 +54,12 @@ impl Introducer {
                 _ = timer.tick() => {}
                 Some(bytes) = received.recv() => self.verify(bytes).await,
             }
-            if let Some(signed) = self.provable.proven() {
+            // Rebuild this node's introduction when the node list or the signer set has changed.
+            if let Some(signed_state) = self.provable.proven() {
                 let keys = [RegistryKey::nodes(), RegistryKey::signer_set()];
-                let registry_hashes = keys.map(|key| signed.version.trie.prefix_hash(&key));
+                let registry_hashes = keys.map(|key| signed_state.version.trie.prefix_hash(&key));
                 if built_from_hashes.replace(registry_hashes) != Some(registry_hashes) {
-                    match owner::blocking(move || introduction::build(&signed)).await {
+                    match owner::blocking(move || introduction::build(&signed_state)).await {
                         Ok(built) => own_introduction = built.into(),
                         Err(error) => {
                             // Retry on the next tick. After a snapshot, the log leaf that the proof
@@ -72,7 +73,8 @@ impl Introducer {
             if self.reaches_leader() {
                 leader_seen_at = Instant::now();
             }
-            let incoming = (leader_seen_at.elapsed() >= LEADERLESS_FOR).then(|| sender.clone());
+            let incoming =
+                (leader_seen_at.elapsed() >= ACCEPT_INTRODUCTIONS_AFTER).then(|| sender.clone());
             if self
                 .network
                 .set_introductions(Introductions { own: own_introduction.clone(), incoming })
@@ -87,7 +89,7 @@ impl Introducer {
     fn reaches_leader(&self) -> bool {
         self.raft.status().leader.is_some_and(|leader| {
             leader == self.node
-                || self.network.peers().iter().any(|it| it.node == leader && it.connected)
+                || self.network.peers().iter().any(|peer| peer.node == leader && peer.connected)
         })
     }
 

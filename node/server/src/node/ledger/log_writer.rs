@@ -154,9 +154,9 @@ mod tests {
             margin: Margin { entries: 8, ..Margin::default() },
             timing: Timing::default(),
         };
-        let nothing =
+        let nothing_applied =
             precinto_consensus::Applied { index: 0, term: 0, content: Hash::ZERO, time_ms: 0 };
-        Replica::new(config, LogPort(log.clone()), nothing).unwrap()
+        Replica::new(config, LogPort(log.clone()), nothing_applied).unwrap()
     }
 
     #[test]
@@ -185,8 +185,8 @@ mod tests {
         for task in [task(1, None), task(2, Some(SnapshotMark { index: 9, term: 1 }))] {
             sender.send(LogJob::Write(task)).unwrap();
         }
-        let ended = Writer { parts, install: |_| Err(NotInstalled) }.run(&jobs);
-        assert!(ended.is_err());
+        let result = Writer { parts, install: |_| Err(NotInstalled) }.run(&jobs);
+        assert!(result.is_err());
         assert_eq!((log.mark().index, log.last_index()), (0, 1));
     }
 }

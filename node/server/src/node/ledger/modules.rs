@@ -66,8 +66,9 @@ impl Modules {
             let file = self.code.file(&hash);
             // Use a random temporary name: other channels, or other nodes of a development network,
             // may write the same module here.
-            let draft = file.with_extension(hex::encode(keyfile::random::<8>()));
-            let stored = fs::write(&draft, module).and_then(|()| files::publish(&draft, &file));
+            let temporary_file = file.with_extension(hex::encode(keyfile::random::<8>()));
+            let stored = fs::write(&temporary_file, module)
+                .and_then(|()| files::publish(&temporary_file, &file));
             stored.map_err(|error| ModuleError::Storage(error.to_string()))?;
         }
         Ok(hash)

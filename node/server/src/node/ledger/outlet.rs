@@ -46,12 +46,12 @@ pub(in crate::node) struct NodeOutlet {
     /// All nodes of the channel.
     pub nodes: RegisteredNodes,
     /// The time of the last log line for each alarm kind and node. The map needs no cleanup,
-    /// because both sets are small.
+    /// because there are few kinds and few nodes.
     pub logged: BTreeMap<(&'static str, NodeId), Instant>,
 }
 
 /// Minimum time between log lines for the same kind of alarm about the same node.
-const ALARM_PAUSE: Duration = Duration::from_secs(10);
+const ALARM_LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 impl Outlet for NodeOutlet {
     fn send(&mut self, to: NodeId, bytes: Vec<u8>) -> bool {
@@ -81,7 +81,7 @@ impl Outlet for NodeOutlet {
         let runtime = self.runtime.clone();
         let _runtime = runtime.enter();
         for returned in &output.returned {
-            self.returned(returned);
+            self.log_returned(returned);
         }
         if let Some(leadership) = output.leadership {
             let term = leadership.term;
@@ -104,7 +104,7 @@ impl Outlet for NodeOutlet {
             owner::halt("the log writer thread stopped unexpectedly");
         }
         for alarm in &output.alarms {
-            self.alarm(alarm);
+            self.handle_alarm(alarm);
         }
     }
 }
@@ -112,7 +112,7 @@ impl Outlet for NodeOutlet {
 impl NodeOutlet {
     /// Logs a transaction that the replica did not append. The transaction stays pending at the
     /// node that accepted it, which sends it again.
-    fn returned(&self, returned: &Returned) {
+    fn log_returned(&self, returned: &Returned) {
         tracing::debug!(reason = ?returned.reason, "a transaction was not taken into the log");
     }
 
@@ -129,7 +129,7 @@ impl NodeOutlet {
 
     /// Counts every alarm, but rate-limits the log lines for each kind and peer, because a peer
     /// resends a refused message with every heartbeat.
-    fn alarm(&mut self, alarm: &Alarm) {
+    fn handle_alarm(&mut self, alarm: &Alarm) {
         let (kind, from) = match alarm {
             Alarm::Message { from, .. } => ("raft-message", *from),
             Alarm::Block { from, .. } => ("block", *from),
@@ -163,7 +163,7 @@ impl NodeOutlet {
         }
         let now = Instant::now();
         let logged = self.logged.get(&(kind, from));
-        if logged.is_some_and(|logged_at| now - *logged_at < ALARM_PAUSE) {
+        if logged.is_some_and(|logged_at| now - *logged_at < ALARM_LOG_INTERVAL) {
             return;
         }
         self.logged.insert((kind, from), now);

@@ -46,11 +46,11 @@ impl GovernanceTask for ProposalAdvancer {
             return Ok(TaskAction::Nothing);
         };
         let configuration = registry.configuration()?;
-        let due_proposal = pending
-            .iter()
-            .find(|it| it.is_due(&configuration, head.block.time_ms, head.block.height));
-        let call = |it: &Proposal| {
-            TaskAction::Call(GovernanceCall { method: "advance", args: cbor::encode(&it.id) })
+        let due_proposal = pending.iter().find(|proposal| {
+            proposal.is_due(&configuration, head.block.time_ms, head.block.height)
+        });
+        let call = |proposal: &Proposal| {
+            TaskAction::Call(GovernanceCall { method: "advance", args: cbor::encode(&proposal.id) })
         };
         Ok(due_proposal.map_or(TaskAction::Nothing, call))
     }
@@ -107,14 +107,15 @@ impl Installer {
                 Vec::new()
             });
             for proposal in pending.iter().filter(|it| it.needs_installs()) {
-                let reported = proposal.installs.iter().find(|report| report.node == self.node);
-                let reported = reported.map(|report| &report.problem);
-                if reported == Some(&None) || last_attempts.contains_key(&proposal.id) {
+                let own_report = proposal.installs.iter().find(|report| report.node == self.node);
+                let reported_problem = own_report.map(|report| &report.problem);
+                let has_reported_success = reported_problem == Some(&None);
+                if has_reported_success || last_attempts.contains_key(&proposal.id) {
                     continue;
                 }
                 let problem = self.install(proposal).await.err();
                 last_attempts.insert(proposal.id, Instant::now());
-                if reported != Some(&problem) {
+                if reported_problem != Some(&problem) {
                     let calls = self.calls.clone();
                     let report = Installed { proposal: proposal.id, problem };
                     owner::blocking(move || {
@@ -170,9 +171,9 @@ pub(in crate::node) async fn export_configuration(
             ];
             for (name, bytes) in current.iter().filter(|it| !exported.contains(*it)) {
                 let file = dir.join(name);
-                let draft = file.with_extension("draft");
-                if let Err(error) =
-                    fs::write(&draft, bytes).and_then(|()| files::publish(&draft, &file))
+                let temporary_file = file.with_extension("draft");
+                if let Err(error) = fs::write(&temporary_file, bytes)
+                    .and_then(|()| files::publish(&temporary_file, &file))
                 {
                     tracing::error!(%error, file = %file.display(), "failed to export the channel's configuration");
                 }
@@ -185,12 +186,12 @@ pub(in crate::node) async fn export_configuration(
 
 /// Reads a member's admin identities through its index, which maps key ids to roles.
 fn admins(state: &dyn StateView, member: &str) -> Result<Vec<Identity>, ViewError> {
-    const PAGE: usize = 256;
+    const PAGE_SIZE: usize = 256;
     let mut identities = Vec::new();
     let mut cursor = None;
     let Ok(index) = RegistryKey::member_identities(member) else { return Ok(identities) };
     loop {
-        let mut page = state.scan(&index, cursor.as_ref(), PAGE)?;
+        let mut page = state.scan(&index, cursor.as_ref(), PAGE_SIZE)?;
         for (key, roles) in &page {
             if cbor::decode::<Vec<Role>>(roles).is_ok_and(|it| it.contains(&Role::Admin))
                 && let Some(Ok(id)) = key.components().last().map(TryInto::try_into)
@@ -198,7 +199,7 @@ fn admins(state: &dyn StateView, member: &str) -> Result<Vec<Identity>, ViewErro
                 identities.extend(Registry::new(state).identity(&KeyId(Hash(id)))?);
             }
         }
-        if page.len() < PAGE {
+        if page.len() < PAGE_SIZE {
             return Ok(identities);
         }
         cursor = page.pop().map(|(key, _)| key);

@@ -24,7 +24,7 @@ use crate::node::{health::clock::wall_clock_ms, owner};
 /// Maximum number of queued inputs from peers and clients. Further inputs are refused, and the
 /// senders retry. Inputs from this node's own threads are always accepted, so that these threads
 /// cannot deadlock.
-const MAX_WAITING: usize = 16_384;
+const MAX_QUEUED: usize = 16_384;
 
 /// Maximum number of inputs handled before the outputs are forwarded, to batch Raft's `Ready`s.
 const MAX_BATCH: usize = 256;
@@ -51,7 +51,7 @@ enum Event {
 #[derive(Clone)]
 pub(in crate::node) struct RaftHandle {
     events: mpsc::Sender<Event>,
-    waiting: Arc<AtomicUsize>,
+    queued_count: Arc<AtomicUsize>,
     status: watch::Receiver<Arc<Status>>,
     slow_link: Arc<AtomicBool>,
 }
@@ -85,8 +85,8 @@ impl RaftHandle {
                 {
                     return false;
                 }
-                // A read is refused immediately while there is no leader. An election soon ends
-                // that, so retry.
+                // The replica refuses a read immediately while there is no leader. Retry, because a
+                // leader is usually elected soon.
                 match receiver.await {
                     Ok(false) => sleep(RETRY_AFTER).await,
                     reply => return reply.is_ok(),
@@ -121,8 +121,8 @@ impl RaftHandle {
     }
 
     fn reserve_queue_slot(&self) -> Result<(), Busy> {
-        if self.waiting.fetch_add(1, Ordering::Relaxed) >= MAX_WAITING {
-            self.waiting.fetch_sub(1, Ordering::Relaxed);
+        if self.queued_count.fetch_add(1, Ordering::Relaxed) >= MAX_QUEUED {
+            self.queued_count.fetch_sub(1, Ordering::Relaxed);
             return Err(Busy);
         }
         Ok(())
@@ -162,20 +162,24 @@ pub(in crate::node) trait Outlet: Send + 'static {
 /// Creates the handle and the inbox before the raft thread starts, because its outlets need the
 /// handle.
 pub(in crate::node) fn channel(replica: &Replica<LogPort>) -> (RaftHandle, RaftInbox) {
-    let (events, inbox) = mpsc::channel();
-    let (publish, status) = watch::channel(Arc::new(replica.status()));
-    let waiting = Arc::new(AtomicUsize::new(0));
+    let (events, receiver) = mpsc::channel();
+    let (status_sender, status) = watch::channel(Arc::new(replica.status()));
+    let queued_count = Arc::new(AtomicUsize::new(0));
     let slow_link = Arc::new(AtomicBool::new(false));
-    let handle =
-        RaftHandle { events, waiting: waiting.clone(), status, slow_link: slow_link.clone() };
-    (handle, RaftInbox { inbox, waiting, publish, slow_link })
+    let handle = RaftHandle {
+        events,
+        queued_count: queued_count.clone(),
+        status,
+        slow_link: slow_link.clone(),
+    };
+    (handle, RaftInbox { receiver, queued_count, status_sender, slow_link })
 }
 
 /// The receiving end of a [`RaftHandle`].
 pub(in crate::node) struct RaftInbox {
-    inbox: mpsc::Receiver<Event>,
-    waiting: Arc<AtomicUsize>,
-    publish: watch::Sender<Arc<Status>>,
+    receiver: mpsc::Receiver<Event>,
+    queued_count: Arc<AtomicUsize>,
+    status_sender: watch::Sender<Arc<Status>>,
     slow_link: Arc<AtomicBool>,
 }
 
@@ -191,7 +195,7 @@ struct Driver<O> {
     replica: Replica<LogPort>,
     outlet: O,
     next_tick: Instant,
-    next_read: u64,
+    next_read_id: u64,
     reads: std::collections::BTreeMap<u64, oneshot::Sender<bool>>,
 }
 
@@ -202,7 +206,7 @@ impl<O: Outlet> Driver<O> {
             replica,
             outlet,
             next_tick: Instant::now(),
-            next_read: 1,
+            next_read_id: 1,
             reads: Default::default(),
         }
     }
@@ -211,7 +215,7 @@ impl<O: Outlet> Driver<O> {
         loop {
             self.tick();
             let until_tick = self.next_tick.saturating_duration_since(Instant::now());
-            match self.inbox.inbox.recv_timeout(until_tick) {
+            match self.inbox.receiver.recv_timeout(until_tick) {
                 Ok(event) => {
                     if !self.handle(event) {
                         return;
@@ -221,7 +225,7 @@ impl<O: Outlet> Driver<O> {
                 Err(mpsc::RecvTimeoutError::Disconnected) => return,
             }
             for _ in 1..MAX_BATCH {
-                let Ok(event) = self.inbox.inbox.try_recv() else { break };
+                let Ok(event) = self.inbox.receiver.try_recv() else { break };
                 if !self.handle(event) {
                     return;
                 }
@@ -253,14 +257,14 @@ impl<O: Outlet> Driver<O> {
         match event {
             Event::Internal(input) => self.replica.feed(now_ms, input),
             Event::External(input) => {
-                self.inbox.waiting.fetch_sub(1, Ordering::Relaxed);
+                self.inbox.queued_count.fetch_sub(1, Ordering::Relaxed);
                 self.replica.feed(now_ms, input);
             }
             Event::Read(reply) => {
-                self.inbox.waiting.fetch_sub(1, Ordering::Relaxed);
-                self.reads.insert(self.next_read, reply);
-                self.replica.feed(now_ms, Input::Read(self.next_read));
-                self.next_read += 1;
+                self.inbox.queued_count.fetch_sub(1, Ordering::Relaxed);
+                self.reads.insert(self.next_read_id, reply);
+                self.replica.feed(now_ms, Input::Read(self.next_read_id));
+                self.next_read_id += 1;
             }
             Event::Stop => {
                 self.forward_outputs();
@@ -292,7 +296,7 @@ impl<O: Outlet> Driver<O> {
         self.outlet.handle_other(output);
         self.inbox.slow_link.store(self.replica.has_slow_link(), Ordering::Relaxed);
         let status = self.replica.status();
-        self.inbox.publish.send_if_modified(|current| {
+        self.inbox.status_sender.send_if_modified(|current| {
             let changed = **current != status;
             if changed {
                 *current = Arc::new(status);

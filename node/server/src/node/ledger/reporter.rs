@@ -100,7 +100,7 @@ impl GovernanceTask for Reporter {
         evidence_store.proven_faulty.clear();
         for node in evidence_store.nodes.iter().filter(|it| it.is_active()) {
             let proves_misconduct =
-                |it: &EvidenceEntry| it.node == node.id && it.misconduct.is_some();
+                |entry: &EvidenceEntry| entry.node == node.id && entry.misconduct.is_some();
             if evidence_store.entries.iter().any(proves_misconduct)
                 || evidence::is_reported(view, node.id)?
             {
@@ -152,9 +152,8 @@ impl Reporter {
         for node in evidence_store.nodes.iter() {
             let labels = [&node.id.to_string(), &node.member];
             if node.is_active() {
-                let misconduct_counts =
-                    misconduct_counts.get(&node.id).copied().unwrap_or_default();
-                self.metrics.misconduct.with_label_values(&labels).set(misconduct_counts);
+                let count = misconduct_counts.get(&node.id).copied().unwrap_or_default();
+                self.metrics.misconduct.with_label_values(&labels).set(count);
             } else {
                 // Remove the series of a retired node, so that its alert ends. Ignore the error if
                 // the series does not exist.
@@ -167,7 +166,7 @@ impl Reporter {
 /// Writes the file atomically, so that an existing file is always complete.
 fn write(directory: &Path, file: &Path, bytes: &[u8]) -> io::Result<()> {
     fs::create_dir_all(directory)?;
-    let draft = file.with_extension("draft");
-    fs::write(&draft, bytes)?;
-    files::publish(&draft, file)
+    let temporary_file = file.with_extension("draft");
+    fs::write(&temporary_file, bytes)?;
+    files::publish(&temporary_file, file)
 }

@@ -33,7 +33,7 @@ pub(in crate::node) fn start(
             let peers = network.peers().into_iter().filter(|it| it.connected);
             let connected: Vec<NodeId> = peers.map(|it| it.node).chain([node]).collect();
             let state = StatePort(ledger.view());
-            let mut seal = match owner::blocking(move || pending(&state, &connected)).await {
+            let mut seal = match owner::blocking(move || pending_seal(&state, &connected)).await {
                 Ok(seal) => seal,
                 Err(error) => {
                     tracing::error!(%error, "failed to read the signer set");
@@ -61,7 +61,7 @@ pub(in crate::node) fn start(
     receiver
 }
 
-fn pending(state: &StatePort, connected: &[NodeId]) -> Result<Option<PendingSeal>, ViewError> {
+fn pending_seal(state: &StatePort, connected: &[NodeId]) -> Result<Option<PendingSeal>, ViewError> {
     let registry = Registry::new(state);
     if registry.next_signer_set()?.is_none() {
         return Ok(None);

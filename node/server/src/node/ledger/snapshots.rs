@@ -80,17 +80,17 @@ pub(in crate::node) struct Snapshots {
 /// The mutable state of [`Snapshots`].
 #[derive(Default)]
 pub(in crate::node) struct SnapshotState {
-    building: AtomicBool,
+    is_building: AtomicBool,
     serving: SnapshotServer,
     staging: Staging<Executor>,
-    refused: RefusedPeers,
+    refused_peers: RefusedPeers,
 }
 
 impl Snapshots {
     /// Builds a snapshot of the current ledger and offers it to the replica, unless a build is
     /// already running.
     pub(in crate::node) fn build(self: &Arc<Self>) {
-        if self.state.building.swap(true, Ordering::AcqRel) {
+        if self.state.is_building.swap(true, Ordering::AcqRel) {
             return;
         }
         let this = self.clone();
@@ -101,7 +101,7 @@ impl Snapshots {
                 this.raft.send_internal(Input::TransferLeadership);
                 sleep(BUILD_AGAIN_AFTER).await;
             }
-            this.state.building.store(false, Ordering::Release);
+            this.state.is_building.store(false, Ordering::Release);
         });
     }
 
@@ -136,9 +136,9 @@ impl Snapshots {
             tokio::select! {
                 request = requests.recv() => {
                     let Some(request) = request else { return };
-                    self.blocking(|this| this.answer(request)).await;
+                    self.blocking(|this| this.handle_request(request)).await;
                 }
-                _ = sweep.tick() => self.blocking(Self::sweep).await,
+                _ = sweep.tick() => self.blocking(Self::remove_leftovers).await,
             }
         }
     }
@@ -151,13 +151,13 @@ impl Snapshots {
         }
     }
 
-    fn sweep(self: &Arc<Self>) {
+    fn remove_leftovers(self: &Arc<Self>) {
         if let Err(error) = self.state.staging.sweep(&self.directory, GRACE) {
             tracing::error!(%error, "failed to remove an obsolete ledger");
         }
     }
 
-    fn answer(self: &Arc<Self>, request: Request) {
+    fn handle_request(self: &Arc<Self>, request: Request) {
         let (index, chunk) = match cbor::decode(&request.body) {
             Ok(SnapshotRequest::Chunk { index, chunk }) => (index, chunk),
             Ok(SnapshotRequest::Blocks { from, max_bytes }) => {
@@ -204,7 +204,7 @@ impl Snapshots {
                     this.raft.send_internal(Input::SnapshotStaged(applied));
                 }
                 Err(error) => {
-                    this.failed(&offer, &error);
+                    this.record_failure(&offer, &error);
                     this.raft.send_internal(Input::SnapshotFailed(index));
                 }
             }
@@ -213,13 +213,13 @@ impl Snapshots {
 
     /// Records a failed download. An invalid snapshot means a malicious peer or a damaged disk, so
     /// it raises an alarm and logs the peer for the operator. Any other failure is temporary.
-    fn failed(&self, offer: &SnapshotOffer, error: &anyhow::Error) {
+    fn record_failure(&self, offer: &SnapshotOffer, error: &anyhow::Error) {
         self.state.staging.failed();
         let index = offer.mark.index;
         let from = offer.from;
         let text = format!("{error:#}");
         if matches!(error.downcast_ref(), Some(StorageError::BadSnapshot(_))) {
-            self.state.refused.record(from);
+            self.state.refused_peers.record(from);
             self.metrics.alarm("snapshot");
             tracing::error!(index, from, error = text, "refused a peer's snapshot");
         } else {
@@ -232,7 +232,10 @@ impl Snapshots {
         offer: &SnapshotOffer,
     ) -> anyhow::Result<(Applied, Staged<Executor>)> {
         ensure!(self.halt.reason().is_none(), "this node halted");
-        ensure!(!self.state.refused.is_recent(offer.from), "this peer's last snapshot was refused");
+        ensure!(
+            !self.state.refused_peers.is_recent(offer.from),
+            "this peer's last snapshot was refused"
+        );
         let manifest = manifest_of(offer)?;
         let bytes = manifest.chunks.len() as u64 * SNAPSHOT_CHUNK_BYTES as u64;
         ensure!(self.disk.has_space_for(bytes), "not enough free disk space for {bytes} bytes");
@@ -257,9 +260,9 @@ impl Snapshots {
         let modules = self.modules.clone();
         let runtime = tokio::runtime::Handle::current();
         // A failed fetch is ignored here: the verification reports any module that is missing.
-        let fetch = move |hash: &Hash| drop(modules.install_blocking(*hash, &runtime));
+        let fetch_module = move |hash: &Hash| drop(modules.install_blocking(*hash, &runtime));
         let verified =
-            spawn_blocking(move || open::verify_fetching(install, &genesis, &tools, &fetch))
+            spawn_blocking(move || open::verify_fetching(install, &genesis, &tools, &fetch_module))
                 .await??;
         let (ledger, executor) = verified;
         Ok((Applied { index, term, content, time_ms }, Staged { ledger, executor }))

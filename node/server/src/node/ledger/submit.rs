@@ -177,9 +177,9 @@ async fn forward(parts: &SubmitterParts, leader: NodeId, request: Batch) {
     let reply = parts.network.request(leader, RequestLane::Request, body, FORWARD_TIMEOUT).await;
     let reply = match reply.map(|bytes| cbor::decode::<ForwardReply>(&bytes)) {
         Ok(Ok(reply)) => {
-            let taken = reply.accepted;
-            let put_off = reply.deferred.len();
-            tracing::trace!(leader, count, taken, put_off, "forwarded");
+            let accepted = reply.accepted;
+            let deferred = reply.deferred.len();
+            tracing::trace!(leader, count, taken = accepted, put_off = deferred, "forwarded");
             Some(reply)
         }
         Ok(Err(error)) => {

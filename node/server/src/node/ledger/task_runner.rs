@@ -67,7 +67,7 @@ impl TaskRunner {
     pub(in crate::node) async fn run(self: Arc<Self>, task: impl GovernanceTask) {
         let task = Arc::new(task);
         let mut timer = interval(POLL_INTERVAL);
-        let mut pending_checks = 0;
+        let mut checks_while_pending = 0;
         let mut last_submitted = None;
         loop {
             timer.tick().await;
@@ -76,17 +76,17 @@ impl TaskRunner {
             let action = owner::blocking(move || shared_task.due(&view)).await;
             match action {
                 Ok(TaskAction::Nothing) => {
-                    pending_checks = 0;
+                    checks_while_pending = 0;
                     last_submitted = None;
                     continue;
                 }
                 Ok(TaskAction::NotYet) => {}
-                Ok(TaskAction::Soon(_)) if pending_checks < GRACE_CHECKS => {}
+                Ok(TaskAction::Soon(_)) if checks_while_pending < GRACE_CHECKS => {}
                 Ok(TaskAction::Call(call) | TaskAction::Soon(call)) => {
-                    let should_submit = pending_checks >= TAKEOVER_CHECKS
+                    let should_submit = checks_while_pending >= TAKEOVER_CHECKS
                         || self.raft.status().leader == Some(self.node);
                     if should_submit
-                        && (pending_checks % TAKEOVER_CHECKS == 0
+                        && (checks_while_pending % TAKEOVER_CHECKS == 0
                             || last_submitted.as_ref() != Some(&call))
                     {
                         last_submitted = Some(call.clone());
@@ -100,7 +100,7 @@ impl TaskRunner {
                     tracing::error!(%error, "failed to determine the pending governance tasks")
                 }
             }
-            pending_checks += 1;
+            checks_while_pending += 1;
         }
     }
 }

@@ -19,14 +19,14 @@ const MAX_HELPERS: usize = 7;
 /// whenever the helpers' queue is full.
 pub(super) fn on_all_cores(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
     let cores = thread::available_parallelism().map_or(1, NonZero::get);
-    let helpers = (cores - 1).clamp(1, MAX_HELPERS);
-    let (sender, receiver) = sync_channel::<TreePart>(2 * helpers);
+    let helper_count = (cores - 1).clamp(1, MAX_HELPERS);
+    let (sender, receiver) = sync_channel::<TreePart>(2 * helper_count);
     let receiver = Mutex::new(receiver);
     let run_helper = || -> Vec<BuiltPart> {
         iter::from_fn(|| receiver.lock().recv().ok()).map(TreePart::build).collect()
     };
     thread::scope(|scope| {
-        let helpers: Vec<_> = (0..helpers).map(|_| scope.spawn(run_helper)).collect();
+        let helpers: Vec<_> = (0..helper_count).map(|_| scope.spawn(run_helper)).collect();
         let mut built = Vec::new();
         for part in parts {
             if let Err(TrySendError::Full(part) | TrySendError::Disconnected(part)) =

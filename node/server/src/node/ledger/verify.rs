@@ -29,7 +29,7 @@ static HELPERS: LazyLock<ThreadPool> = LazyLock::new(|| {
         .num_threads((cores - 1).max(1))
         .thread_name(|_| "verify".into())
         .build()
-        .expect("a system that cannot start a thread cannot run a node")
+        .expect("failed to start the verify thread pool")
 });
 
 /// An item in the ordered queue to the apply thread.
@@ -61,18 +61,18 @@ pub(in crate::node) fn start(
 
 fn prepare(entry: Committed, keys: &KeyCache) -> Job {
     let bytes = entry.block.len();
-    Job::Entry { job: apply::prepare(entry, |items| check(items, keys)), bytes }
+    Job::Entry { job: apply::prepare(entry, |items| precheck_in_parallel(items, keys)), bytes }
 }
 
 /// Decodes a block that is to be executed again, and checks the signatures of its items.
 pub fn prepare_again(bytes: &[u8], keys: &KeyCache) -> Result<PreparedBlock, BlockError> {
     let block = Block::decode(bytes)?;
-    Ok(PreparedBlock::prechecked_by(block, |items| check(items, keys)))
+    Ok(PreparedBlock::prechecked_by(block, |items| precheck_in_parallel(items, keys)))
 }
 
 /// Splits the items into chunks and prechecks them in parallel: the first chunk on this thread, and
 /// the others on [`HELPERS`].
-fn check(items: &[ByteVec], keys: &KeyCache) -> Vec<PrecheckedItem> {
+fn precheck_in_parallel(items: &[ByteVec], keys: &KeyCache) -> Vec<PrecheckedItem> {
     let precheck_all = |items: &[ByteVec]| -> Vec<PrecheckedItem> {
         items.iter().map(|item| precheck(item, keys)).collect()
     };
@@ -124,7 +124,7 @@ mod tests {
         };
         let items: Vec<ByteVec> = (0..101).map(item).collect();
         for count in [0, 1, 31, 32, 33, 101] {
-            let checked: Vec<ByteVec> = check(&items[..count], &keys)
+            let checked: Vec<ByteVec> = precheck_in_parallel(&items[..count], &keys)
                 .iter()
                 .map(|item| item.transaction().unwrap().1.encode().into())
                 .collect();

@@ -21,7 +21,7 @@ const LOAD_WINDOW: Duration = Duration::from_millis(100);
 const MAX_LINGER: Duration = Duration::from_millis(25);
 
 /// A group closes at this many transactions, which is the most that fit in one endorsement request.
-const MAX_GROUP: usize = 64;
+const MAX_GROUP_TRANSACTIONS: usize = 64;
 
 /// The time and size limits at which a group closes.
 #[derive(Clone, Copy)]
@@ -39,16 +39,25 @@ struct State<R> {
     remaining: usize,
     /// Dropping this sender closes the open group.
     close_signal: Option<oneshot::Sender<()>>,
-    /// The highest load of the previous period and of the current period, which began at `since`.
-    peaks: [usize; 2],
-    since: Instant,
+    /// The highest load of the previous [`LOAD_WINDOW`].
+    previous_peak: usize,
+    /// The highest load since `window_start`.
+    current_peak: usize,
+    window_start: Instant,
 }
 
 impl<R> Default for Batcher<R> {
     fn default() -> Self {
         let requests = Vec::new();
-        let since = Instant::now();
-        let state = State { requests, remaining: 0, close_signal: None, peaks: [0; 2], since };
+        let window_start = Instant::now();
+        let state = State {
+            requests,
+            remaining: 0,
+            close_signal: None,
+            previous_peak: 0,
+            current_peak: 0,
+            window_start,
+        };
         Batcher(Arc::new(Mutex::new(state)))
     }
 }
@@ -62,16 +71,16 @@ impl<R: Send + 'static> Batcher<R> {
     /// responses, so few further requests would arrive.
     pub(super) fn limits(&self, now: Instant, load: usize, interval: Duration) -> Option<Limits> {
         let mut state = self.0.lock();
-        let age = now.saturating_duration_since(state.since);
+        let age = now.saturating_duration_since(state.window_start);
         if age >= LOAD_WINDOW {
-            let previous = if age < 2 * LOAD_WINDOW { state.peaks[1] } else { 0 };
-            state.peaks = [previous, 0];
-            state.since = now;
+            state.previous_peak = if age < 2 * LOAD_WINDOW { state.current_peak } else { 0 };
+            state.current_peak = 0;
+            state.window_start = now;
         }
-        state.peaks[1] = state.peaks[1].max(load);
-        let peak = state.peaks[0].max(state.peaks[1]);
+        state.current_peak = state.current_peak.max(load);
+        let peak = state.previous_peak.max(state.current_peak);
         let linger = MAX_LINGER.min(interval / 2);
-        let transactions = MAX_GROUP.min(peak / 2);
+        let transactions = MAX_GROUP_TRANSACTIONS.min(peak / 2);
         (peak >= LOAD_THRESHOLD).then_some(Limits { linger, transactions })
     }
 
@@ -116,17 +125,17 @@ mod tests {
     fn batching_starts_under_load_and_stops_soon_after_the_load_ends() {
         let batcher = Batcher::<()>::default();
         let start = Instant::now();
-        let at = |ms, load, interval_ms| {
+        let limits_at = |ms, load, interval_ms| {
             let [after, interval] = [ms, interval_ms].map(Duration::from_millis);
             let limits = batcher.limits(start + after, load, interval)?;
             Some((limits.linger.as_millis(), limits.transactions))
         };
-        assert_eq!(at(1_000, 15, 20), None);
-        assert_eq!(at(1_001, 40, 20), Some((10, 20)));
-        assert_eq!(at(1_150, 0, 60_000), Some((25, 20)), "the clients of a block return");
-        assert_eq!(at(1_250, 0, 20), None);
-        assert_eq!(at(1_251, 5_000, 20), Some((10, MAX_GROUP)));
-        assert_eq!(at(1_450, 0, 20), None, "a lone request after a pause");
+        assert_eq!(limits_at(1_000, 15, 20), None);
+        assert_eq!(limits_at(1_001, 40, 20), Some((10, 20)));
+        assert_eq!(limits_at(1_150, 0, 60_000), Some((25, 20)), "a recent peak keeps batching on");
+        assert_eq!(limits_at(1_250, 0, 20), None);
+        assert_eq!(limits_at(1_251, 5_000, 20), Some((10, MAX_GROUP_TRANSACTIONS)));
+        assert_eq!(limits_at(1_450, 0, 20), None, "an old peak is forgotten");
     }
 
     #[tokio::test]

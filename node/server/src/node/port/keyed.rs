@@ -46,17 +46,17 @@ struct Call {
 /// The index of the member's recent keyed calls, by nonce.
 #[derive(Default)]
 pub(in crate::node) struct KeyIndex {
-    /// The ledger stores every block after this one. It is the snapshot's block, or all zeros if
-    /// the history is complete. `None` before the first request.
+    /// The block of the snapshot from which the ledger starts; all later blocks are stored. The
+    /// mark is all zeros if the history is complete, and `None` before the first request.
     base: Option<BlockMark>,
     /// The last block that was examined.
     last_indexed: BlockMark,
     /// The call of each nonce. A committed call is never replaced.
     calls: BTreeMap<Nonce, Call>,
     /// The nonces with their ledger times, oldest first.
-    order: VecDeque<(u64, Nonce)>,
+    eviction_queue: VecDeque<(u64, Nonce)>,
     /// Ledger time of the last call that was evicted, because it expired or the index was full.
-    dropped_ms: u64,
+    last_evicted_ms: u64,
 }
 
 impl KeyIndex {
@@ -122,19 +122,19 @@ impl KeyIndex {
     }
 
     fn add(&mut self, time_ms: u64, nonce: Nonce, call: Call) {
-        while let Some(&(oldest_ms, oldest)) = self.order.front()
-            && (oldest_ms + RETENTION_MS < time_ms || self.order.len() >= MAX_CALLS)
+        while let Some(&(oldest_ms, oldest)) = self.eviction_queue.front()
+            && (oldest_ms + RETENTION_MS < time_ms || self.eviction_queue.len() >= MAX_CALLS)
         {
-            self.order.pop_front();
+            self.eviction_queue.pop_front();
             self.calls.remove(&oldest);
-            self.dropped_ms = oldest_ms;
+            self.last_evicted_ms = oldest_ms;
         }
-        let known = self.calls.entry(nonce).or_insert_with(|| {
-            self.order.push_back((time_ms, nonce));
+        let indexed_call = self.calls.entry(nonce).or_insert_with(|| {
+            self.eviction_queue.push_back((time_ms, nonce));
             call
         });
-        if !known.is_committed {
-            *known = call;
+        if !indexed_call.is_committed {
+            *indexed_call = call;
         }
     }
 
@@ -146,7 +146,7 @@ impl KeyIndex {
         let base_ms = self.base.map_or(0, |base| base.time_ms);
         KeyedCalls {
             calls: calls.map(|(nonce, call)| (*nonce, call.id)).collect(),
-            since_ms: start_ms.max(base_ms).max(self.dropped_ms),
+            since_ms: start_ms.max(base_ms).max(self.last_evicted_ms),
             unseen: (base_ms > start_ms).then_some(start_ms..=base_ms),
         }
     }

@@ -12,11 +12,11 @@ use crate::node::ledger::attest::SignatureProgress;
 
 /// Writes are delayed when more than this many log leaves still lack a majority's signatures. That
 /// equals 8,000 transactions, more than are normally in flight.
-const MAX_UNSIGNED: u64 = 16_000;
+const MAX_UNSIGNED_LEAVES: u64 = 16_000;
 
 /// Time without progress after which the lagging members count as offline. Waiting for offline
 /// members would not help.
-const ABSENT_AFTER: Duration = Duration::from_secs(5);
+const OFFLINE_AFTER: Duration = Duration::from_secs(5);
 
 /// A request is delayed by at most this much per transaction, so that an officer's single write is
 /// not noticeably slower.
@@ -26,23 +26,26 @@ const DELAY_PER_TRANSACTION: Duration = Duration::from_millis(4);
 /// writes.
 const MAX_DELAY: Duration = Duration::from_secs(2);
 
-fn is_lagging(signed: &SignatureProgress, log_size: u64, now: Instant) -> bool {
-    log_size.saturating_sub(signed.by_majority) > MAX_UNSIGNED
-        && signed.advanced.is_some_and(|advanced_at| now.duration_since(advanced_at) < ABSENT_AFTER)
+fn is_lagging(progress: &SignatureProgress, log_size: u64, now: Instant) -> bool {
+    log_size.saturating_sub(progress.by_majority) > MAX_UNSIGNED_LEAVES
+        && progress
+            .advanced
+            .is_some_and(|advanced_at| now.duration_since(advanced_at) < OFFLINE_AFTER)
 }
 
 impl SharedPort {
     /// Waits before a request with `count` transactions is signed or admitted.
     pub(super) async fn pace(&self, count: usize) {
         let log_size = || self.0.provable.newest().map_or(0, |it| it.block.log_size);
-        let keeps_up = |signed: &SignatureProgress| !is_lagging(signed, log_size(), Instant::now());
+        let keeps_up =
+            |progress: &SignatureProgress| !is_lagging(progress, log_size(), Instant::now());
         if keeps_up(&self.0.signed.borrow()) {
             return;
         }
-        let mut signed = self.0.signed.clone();
+        let mut progress = self.0.signed.clone();
         let limit = DELAY_PER_TRANSACTION * count as u32;
         // Ignore a timeout: the request is only delayed, never refused.
-        let _ = timeout(limit.min(MAX_DELAY), signed.wait_for(keeps_up)).await.is_ok();
+        let _ = timeout(limit.min(MAX_DELAY), progress.wait_for(keeps_up)).await.is_ok();
     }
 }
 
@@ -53,14 +56,14 @@ mod tests {
     #[test]
     fn only_members_that_lag_and_still_sign_delay_writes() {
         let now = Instant::now();
-        let signed = SignatureProgress {
+        let progress = SignatureProgress {
             by_majority: 100,
             advanced: Some(now),
             ..SignatureProgress::default()
         };
-        assert!(!is_lagging(&signed, 100 + MAX_UNSIGNED, now));
-        assert!(is_lagging(&signed, 101 + MAX_UNSIGNED, now));
-        assert!(!is_lagging(&signed, 101 + MAX_UNSIGNED, now + ABSENT_AFTER));
-        assert!(!is_lagging(&SignatureProgress::default(), 101 + MAX_UNSIGNED, now));
+        assert!(!is_lagging(&progress, 100 + MAX_UNSIGNED_LEAVES, now));
+        assert!(is_lagging(&progress, 101 + MAX_UNSIGNED_LEAVES, now));
+        assert!(!is_lagging(&progress, 101 + MAX_UNSIGNED_LEAVES, now + OFFLINE_AFTER));
+        assert!(!is_lagging(&SignatureProgress::default(), 101 + MAX_UNSIGNED_LEAVES, now));
     }
 }

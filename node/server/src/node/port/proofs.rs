@@ -27,10 +27,10 @@ impl Port {
         // block could never be proven.
         let minimum_state = self.provable.newest().ok_or_else(not_attested)?;
         let proof_queries = proof_queries(&minimum_state, subjects)?;
-        let mut signed = self.signed.clone();
+        let mut signature_progress = self.signed.clone();
         let deadline = Instant::now() + SIGNATURE_TIMEOUT;
         loop {
-            signed.mark_unchanged();
+            signature_progress.mark_unchanged();
             let result = self.provable.proven().ok_or_else(not_attested).and_then(|proven| {
                 proven
                     .prove_current(&proof_queries, &minimum_state, &self.ledger.view())
@@ -39,7 +39,7 @@ impl Port {
             let awaits_signatures = result.as_ref().is_err_and(|it| it.code == codes::NOT_ATTESTED);
             if !awaits_signatures
                 || Instant::now() >= deadline
-                || matches!(timeout_at(deadline, signed.changed()).await, Ok(Err(_)))
+                || matches!(timeout_at(deadline, signature_progress.changed()).await, Ok(Err(_)))
             {
                 return result;
             }
@@ -71,8 +71,12 @@ impl ProofPort for SharedPort {
     fn state_values(&self, contract: &str, prefix: &[&[u8]]) -> Result<Vec<Vec<u8>>, NodeError> {
         let newest = self.0.provable.newest().ok_or_else(not_attested)?;
         let prefix = state_key(&newest, contract, prefix)?;
-        let found = newest.view.state_scan(prefix.as_bytes(), None, MAX_READ_ITEMS);
-        Ok(found.map_err(|error| internal(&error.into()))?.into_iter().map(|it| it.1).collect())
+        let entries = newest.view.state_scan(prefix.as_bytes(), None, MAX_READ_ITEMS);
+        Ok(entries
+            .map_err(|error| internal(&error.into()))?
+            .into_iter()
+            .map(|(_, value)| value)
+            .collect())
     }
 
     fn seals(&self) -> Result<Vec<DatedSeal>, NodeError> {

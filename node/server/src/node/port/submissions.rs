@@ -57,10 +57,10 @@ mod tests {
     fn transactions_count_as_backlog_while_they_are_prepared() {
         let submissions = Submissions::default();
         let pending = Pending::default();
-        let held = (submissions.submit(5), submissions.submit(100));
+        let guards = (submissions.submit(5), submissions.submit(100));
         let busy = Backlog { unfinished: 105, finished: 0, submitted: 105 };
         assert_eq!(submissions.backlog(&pending), busy);
-        drop(held);
+        drop(guards);
         assert_eq!(submissions.backlog(&pending), Backlog { unfinished: 0, ..busy });
     }
 }

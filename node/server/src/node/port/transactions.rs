@@ -39,40 +39,43 @@ impl SharedPort {
             |_| NodeError::new(codes::OVERLOADED, "too many clients are waiting").retryable();
         // Subscribe before reading the status, so that no completion is missed in between.
         let subscribe = |id: &TransactionId| self.0.waiters.wait(*id).map_err(overloaded_error);
-        let finished: Vec<_> = ids.iter().map(subscribe).collect::<Result<_, _>>()?;
-        let unfinished = self.unfinished(&ids).await?;
-        let finished = finished.into_iter().zip(unfinished).filter(|(_, unfinished)| *unfinished);
+        let receivers: Vec<_> = ids.iter().map(subscribe).collect::<Result<_, _>>()?;
+        let may_finish = self.may_still_finish(&ids).await?;
+        let awaited = receivers.into_iter().zip(may_finish).filter(|(_, may_finish)| *may_finish);
         // Ignore a timeout: the response is the status at that time.
-        let _ = timeout_at(deadline, all(finished.map(|(finished, _)| finished).collect())).await;
+        let _ = timeout_at(deadline, wait_for_all(awaited.map(|(receiver, _)| receiver).collect()))
+            .await;
         let read = |ids: Vec<_>| self.read(move |port, _| views(port, &ids));
         let views = read(ids.clone()).await?;
         let leaves = views.iter().filter_map(|view| Some(view.outcome.as_ref()?.leaf));
         let Some(last_leaf) = leaves.max().filter(|_| wait.attested) else { return Ok(views) };
-        let mut signed = self.0.signed.clone();
-        let _ = timeout_at(deadline, signed.wait_for(|signed| signed.attested > last_leaf)).await;
+        let mut progress = self.0.signed.clone();
+        let _ =
+            timeout_at(deadline, progress.wait_for(|progress| progress.attested > last_leaf)).await;
         read(ids).await
     }
 
     /// Returns, for each transaction, whether it may still finish. A pending transaction will
     /// finish, so the ledger is read only if some are not pending.
-    async fn unfinished(&self, ids: &[TransactionId]) -> Result<Vec<bool>, NodeError> {
+    async fn may_still_finish(&self, ids: &[TransactionId]) -> Result<Vec<bool>, NodeError> {
         let pending: Vec<bool> = ids.iter().map(|id| self.0.pending.contains(id)).collect();
         if pending.iter().all(|pending| *pending) {
             return Ok(pending);
         }
         let ids = ids.to_vec();
         self.read(move |port, _| {
-            let found = look_up_statuses(&port.pending, &port.ledger, &ids)?;
-            let may_finish =
-                |found: &LocalStatus| matches!(found, LocalStatus::Pending | LocalStatus::Unknown);
-            Ok(found.statuses.iter().map(may_finish).collect())
+            let lookup = look_up_statuses(&port.pending, &port.ledger, &ids)?;
+            let may_finish = |local_status: &LocalStatus| {
+                matches!(local_status, LocalStatus::Pending | LocalStatus::Unknown)
+            };
+            Ok(lookup.statuses.iter().map(may_finish).collect())
         })
         .await
     }
 }
 
 /// Completes when all receivers have completed.
-async fn all(receivers: Vec<oneshot::Receiver<()>>) {
+async fn wait_for_all(receivers: Vec<oneshot::Receiver<()>>) {
     for receiver in receivers {
         // A dropped sender can send no notification, so stop waiting for it.
         let _ = receiver.await;
@@ -81,12 +84,12 @@ async fn all(receivers: Vec<oneshot::Receiver<()>>) {
 
 fn views(port: &Port, ids: &[TransactionId]) -> anyhow::Result<Vec<TransactionView>> {
     let StatusLookup { statuses, view } = look_up_statuses(&port.pending, &port.ledger, ids)?;
-    let attested = port.signed.borrow().attested;
-    let mut blocks = Blocks { view: &view, cached: None };
-    let views = ids.iter().zip(statuses).map(|(&id, found)| {
-        let status = match found {
+    let attested_size = port.signed.borrow().attested;
+    let mut blocks = BlockReader { view: &view, cached: None };
+    let views = ids.iter().zip(statuses).map(|(&id, local_status)| {
+        let status = match local_status {
             LocalStatus::Finished(stored) => {
-                return finished_view(&mut blocks, id, &stored, attested);
+                return finished_view(&mut blocks, id, &stored, attested_size);
             }
             LocalStatus::Unknown => Status::Unknown,
             LocalStatus::Pending => Status::Pending,
@@ -98,10 +101,10 @@ fn views(port: &Port, ids: &[TransactionId]) -> anyhow::Result<Vec<TransactionVi
 }
 
 fn finished_view(
-    blocks: &mut Blocks<'_>,
+    blocks: &mut BlockReader<'_>,
     id: TransactionId,
     stored: &StoredOutcome,
-    attested: u64,
+    attested_size: u64,
 ) -> anyhow::Result<TransactionView> {
     let record: OutcomeRecord = cbor::decode(&stored.bytes)?;
     let status = match record.outcome {
@@ -110,18 +113,18 @@ fn finished_view(
     };
     let item = blocks.item(record.height, record.index)?;
     let transaction = item.and_then(|item| Transaction::decode(item).ok());
-    let attested = record.leaf < attested;
+    let attested = record.leaf < attested_size;
     Ok(TransactionView { id, status, outcome: Some(record), attested, transaction })
 }
 
 /// Reads encoded blocks, and caches the last one. Transactions that were submitted together are
 /// usually in one block, which is then read once.
-struct Blocks<'v> {
+struct BlockReader<'v> {
     view: &'v LedgerView,
     cached: Option<(u64, Arc<[u8]>)>,
 }
 
-impl Blocks<'_> {
+impl BlockReader<'_> {
     /// Returns an item of a block, if the ledger has it.
     fn item(&mut self, height: u64, index: u32) -> anyhow::Result<Option<&[u8]>> {
         if self.cached.as_ref().is_none_or(|(cached, _)| *cached != height) {

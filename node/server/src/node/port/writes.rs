@@ -17,7 +17,7 @@ use crate::node::{
 
 /// A request with at least this many transactions forms its own batch, and waits for no other
 /// request.
-const MIN_BULK: usize = 32;
+const MIN_BULK_TRANSACTIONS: usize = 32;
 
 /// One result for each item of a request.
 pub(super) type WriteResults = Vec<Result<TransactionId, NodeError>>;
@@ -35,7 +35,7 @@ pub(super) enum Endorsements {
 pub(in crate::node) struct Write {
     transactions: Vec<Vec<u8>>,
     endorsements: Endorsements,
-    answers: oneshot::Sender<WriteResults>,
+    result_sender: oneshot::Sender<WriteResults>,
 }
 
 /// The items of several requests as one batch, with the item count and the reply channel of each
@@ -67,12 +67,12 @@ impl Port {
             return;
         }
         let (valid, slots) = split_errors(batch.items);
-        let answers = self.submitter.submit_own(valid).into_iter();
-        let answers = answers.map(|answer| answer.map_err(|error| refused(&error)));
-        let mut answers = fill(slots, answers).into_iter();
+        let results = self.submitter.submit_own(valid).into_iter();
+        let results = results.map(|result| result.map_err(|error| submit_error(&error)));
+        let mut results = fill_slots(slots, results).into_iter();
         for (count, client) in batch.clients {
             // A client that disconnected needs no response.
-            let _ = client.send(answers.by_ref().take(count).collect());
+            let _ = client.send(results.by_ref().take(count).collect());
         }
     }
 
@@ -81,9 +81,9 @@ impl Port {
     /// endorsements.
     fn submit_endorsed(&self, writes: Vec<Write>) -> Batch<(Vec<u8>, bool)> {
         let should_collect = |write: &Write| write.endorsements == Endorsements::Collected;
-        let examined =
+        let to_check =
             writes.iter().filter(|it| should_collect(it)).flat_map(|it| &it.transactions);
-        let mut needs_endorsements = self.collector.needs_endorsements(examined).into_iter();
+        let mut needs_endorsements = self.collector.needs_endorsements(to_check).into_iter();
         let mut complete = Batch::new();
         let mut incomplete = Batch::new();
         for write in writes {
@@ -91,9 +91,9 @@ impl Port {
             let is_incomplete: Vec<bool> = needs_endorsements.by_ref().take(count).collect();
             let transactions = write.transactions.into_iter();
             if is_incomplete.contains(&true) {
-                incomplete.push(transactions.zip(is_incomplete), write.answers);
+                incomplete.push(transactions.zip(is_incomplete), write.result_sender);
             } else {
-                complete.push(transactions.map(Ok), write.answers);
+                complete.push(transactions.map(Ok), write.result_sender);
             }
         }
         self.submit_batch(complete);
@@ -140,21 +140,22 @@ impl SharedPort {
         let _preparing = submissions.submit(count);
         self.pace(count).await;
         let (transactions, slots) = split_errors(signed.await);
-        let (answers, result_receiver) = oneshot::channel();
-        let write = Write { transactions, endorsements, answers };
+        let (result_sender, result_receiver) = oneshot::channel();
+        let write = Write { transactions, endorsements, result_sender };
         let port = self.clone();
-        // Do not combine requests while writes are stopped. During a dispute, the node accepts a
-        // batch only if all its transactions replace nodes.
-        if count < MIN_BULK
+        // Do not combine requests while writes are stopped. While the history is disputed, the node
+        // accepts a batch only if all its transactions replace nodes. A node replacement would
+        // therefore be refused if it shared a batch with another request.
+        if count < MIN_BULK_TRANSACTIONS
             && halt.writes_stopped().is_none()
             && let Some(limits) = batcher.limits(Instant::now(), load, pending.block_interval())
         {
             batcher.add((write, count), limits, |writes| port.write_all(writes, true));
         } else {
-            port.write_all(vec![write], count >= MIN_BULK).await;
+            port.write_all(vec![write], count >= MIN_BULK_TRANSACTIONS).await;
         }
         match result_receiver.await {
-            Ok(answers) => fill(slots, answers.into_iter()),
+            Ok(results) => fill_slots(slots, results.into_iter()),
             Err(_) => vec![Err(internal(&anyhow::anyhow!("the node is stopping"))); count],
         }
     }
@@ -167,7 +168,7 @@ impl SharedPort {
             return;
         }
         let collected = self.0.collector.complete(items, is_bulk).await.into_iter();
-        let items: Vec<_> = collected.map(|it| it.map_err(not_endorsed)).collect();
+        let items: Vec<_> = collected.map(|it| it.map_err(endorsement_error)).collect();
         run_batch(items.len(), move || self.0.submit_batch(Batch { items, clients })).await;
     }
 
@@ -178,7 +179,7 @@ impl SharedPort {
     ) -> Vec<Result<(), NodeError>> {
         let (valid, slots) = split_errors(transactions);
         let results = self.0.collector.simulate(valid).await.into_iter();
-        fill(slots, results.map(|result| result.map_err(not_endorsed)))
+        fill_slots(slots, results.map(|result| result.map_err(endorsement_error)))
     }
 
     /// Signs calls with the node's key, on behalf of `officer` if one is specified.
@@ -191,7 +192,7 @@ impl SharedPort {
         let count = calls.len();
         let sign = move || {
             let state = StatePort(port.ledger.view());
-            calls.into_iter().map(|it| port.signer.sign_with(officer, it, &state)).collect()
+            calls.into_iter().map(|call| port.signer.sign_with(officer, call, &state)).collect()
         };
         run_batch(count, sign).await
     }
@@ -217,18 +218,18 @@ fn split_errors(items: Vec<Result<Vec<u8>, NodeError>>) -> (Vec<Vec<u8>>, Slots)
     (valid, slots)
 }
 
-/// Returns one result per position: the item's earlier error, or the next of `answers`.
-fn fill<T>(
+/// Returns one result per position: the item's earlier error, or the next of `results`.
+fn fill_slots<T>(
     slots: Slots,
-    mut answers: impl Iterator<Item = Result<T, NodeError>>,
+    mut results: impl Iterator<Item = Result<T, NodeError>>,
 ) -> Vec<Result<T, NodeError>> {
-    let fill = |slot: Result<(), NodeError>| {
-        slot.and_then(|()| answers.next().expect("one answer per good item"))
+    let fill_slot = |slot: Result<(), NodeError>| {
+        slot.and_then(|()| results.next().expect("every item without an error has a result"))
     };
-    slots.into_iter().map(fill).collect()
+    slots.into_iter().map(fill_slot).collect()
 }
 
-fn not_endorsed(error: CollectError) -> NodeError {
+fn endorsement_error(error: CollectError) -> NodeError {
     let message = error.to_string();
     match error {
         CollectError::Rejected { code, .. } => NodeError::new(code, message),
@@ -240,7 +241,7 @@ fn not_endorsed(error: CollectError) -> NodeError {
     }
 }
 
-fn refused(error: &SubmitError) -> NodeError {
+fn submit_error(error: &SubmitError) -> NodeError {
     let refused = NodeError::new(error.code(), error.to_string());
     match error {
         SubmitError::Refused(IntakeError::Refused(reason)) => {

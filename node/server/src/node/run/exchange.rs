@@ -25,7 +25,7 @@ use crate::{
 
 /// Maximum number of delivery notifications that wait to be counted. If the queue overflows, the
 /// delivery counters are rebuilt from all records.
-const MAX_NOTICES: usize = 4096;
+const MAX_QUEUED_NOTIFICATIONS: usize = 4096;
 
 impl Shared {
     /// Opens the vault, and starts the tasks of the exchange, which fetch the missing records.
@@ -78,7 +78,7 @@ impl Shared {
             metrics: self.metrics.clone(),
             confirmed: tokio::sync::Mutex::default(),
             has_caught_up: AtomicBool::default(),
-            touched: broadcast::Sender::new(MAX_NOTICES),
+            touched: broadcast::Sender::new(MAX_QUEUED_NOTIFICATIONS),
         });
         owner::spawn_task("exchange", exchange::fetch_missing(exchange.clone()));
         owner::spawn_task("recovery", exchange.clone().recover());
@@ -90,7 +90,7 @@ impl Shared {
         owner::spawn_task("indexing", exchange.clone().complete_index());
         owner::spawn_task(
             "backups",
-            serve_copies(
+            serve_backup_copies(
                 exchange.vault.clone(),
                 self.ledger.clone(),
                 ChannelDirectory::new(&config.data),
@@ -106,7 +106,7 @@ impl Shared {
 
 /// Creates and removes the copies of the vault and the ledger for `precinto node backup`, as long
 /// as the node runs.
-async fn serve_copies(
+async fn serve_backup_copies(
     vault: Arc<Vault>,
     ledger: LedgerCell,
     directory: ChannelDirectory,

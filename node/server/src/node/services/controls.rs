@@ -1,4 +1,5 @@
-//! The three projections of control results. They share a single read of each document.
+//! The three projections (in-memory views) of control results: counters, seizures and rates. They
+//! are updated together, so that each document is read only once.
 
 use precinto_api::NodeError;
 use precinto_protocol::records::Version;
@@ -30,43 +31,49 @@ impl Tracker for Controls {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
-        let for_counters = self.counters.review(exchange, agreed, versions, &mut schedule)?;
-        let for_seizures = self.seizures.review(exchange, agreed, versions, &mut schedule)?;
-        let for_rates = match self.has_rates {
-            true => self.rates.review(exchange, agreed, versions, &mut schedule)?,
+        // Each list has one item per version: the basis (ownership or an agreement) on which the
+        // projection may use the document, or `None` if the projection need not read it.
+        let counter_bases =
+            self.counters.review(exchange, agreement_view, versions, &mut schedule)?;
+        let seizure_bases =
+            self.seizures.review(exchange, agreement_view, versions, &mut schedule)?;
+        let rate_bases = match self.has_rates {
+            true => self.rates.review(exchange, agreement_view, versions, &mut schedule)?,
             false => vec![None; versions.len()],
         };
         schedule.extend(each_document(
             exchange,
             versions,
             |index| {
-                for_counters[index].is_some()
-                    || for_seizures[index].is_some()
-                    || for_rates[index].is_some()
+                counter_bases[index].is_some()
+                    || seizure_bases[index].is_some()
+                    || rate_bases[index].is_some()
             },
             |index, copy| {
-                let for_counters = for_counters[index]
+                let for_counters = counter_bases[index]
                     .map(|basis| ParsedDocument::new(basis, &versions[index], copy));
-                let for_seizures = for_seizures[index]
+                let for_seizures = seizure_bases[index]
                     .map(|basis| ParsedDocument::new(basis, &versions[index], copy));
                 (
                     for_counters,
                     for_seizures,
-                    for_rates[index]
+                    rate_bases[index]
                         .map(|basis| ParsedDocument::new(basis, &versions[index], copy)),
                 )
             },
             |index, (for_counters, for_seizures, for_rates)| {
-                let for_seizures =
-                    for_seizures.and_then(|it| self.seizures.add(&versions[index], it));
-                let for_counters =
-                    for_counters.and_then(|it| self.counters.add(&versions[index], it));
-                let for_rates = for_rates.and_then(|it| self.rates.add(&versions[index], it));
-                for_counters.into_iter().chain(for_seizures).chain(for_rates).min()
+                let seizures_recheck =
+                    for_seizures.and_then(|document| self.seizures.add(&versions[index], document));
+                let counters_recheck =
+                    for_counters.and_then(|document| self.counters.add(&versions[index], document));
+                let rates_recheck =
+                    for_rates.and_then(|document| self.rates.add(&versions[index], document));
+                // Return the earliest time at which a projection must reconsider the record.
+                counters_recheck.into_iter().chain(seizures_recheck).chain(rates_recheck).min()
             },
         )?);
         Ok(schedule)

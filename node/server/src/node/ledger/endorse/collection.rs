@@ -60,30 +60,43 @@ pub(in crate::node) struct EndorsementFailed {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::node) struct MissingEndorser {
     pub member: MemberId,
-    /// The code and message of the member's refusal, or the reason why there was no usable reply.
-    pub cause: Result<(String, String), String>,
+    cause: MissingCause,
+}
+
+/// The reason why a member did not endorse.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum MissingCause {
+    /// The member refused.
+    Refused { code: String, message: String },
+    /// There was no usable reply, for this reason.
+    Unavailable(String),
 }
 
 impl EndorsementFailed {
     /// Returns whether a retry may succeed, because a member gave no usable reply.
     pub(in crate::node) fn retryable(&self) -> bool {
-        self.members.iter().any(|missing| missing.cause.is_err())
+        self.members.iter().any(|missing| matches!(missing.cause, MissingCause::Unavailable(_)))
     }
 
     /// Returns whether any member refused because its simulation of the call failed. Refusals under
     /// a member's configured rules do not count.
     pub(super) fn call_failed(&self) -> bool {
-        self.members
-            .iter()
-            .any(|it| it.cause.as_ref().is_ok_and(|(code, _)| code != REFUSED_BY_RULE))
+        self.members.iter().any(|missing| match &missing.cause {
+            MissingCause::Refused { code, .. } => code != REFUSED_BY_RULE,
+            MissingCause::Unavailable(_) => false,
+        })
     }
 }
 
 impl fmt::Display for MissingEndorser {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.cause {
-            Ok((code, message)) => write!(f, "{} refused [{code}] {message}", self.member),
-            Err(reason) => write!(f, "{} did not respond ({reason})", self.member),
+            MissingCause::Refused { code, message } => {
+                write!(f, "{} refused [{code}] {message}", self.member)
+            }
+            MissingCause::Unavailable(reason) => {
+                write!(f, "{} did not respond ({reason})", self.member)
+            }
         }
     }
 }
@@ -112,6 +125,8 @@ impl Collection {
         let collected = self.collected.iter().map(|(signer, _)| signer);
         let remaining = self.candidates.iter().map(|candidate| &candidate.signer);
         let pool: Vec<Signer> = collected.chain(remaining).cloned().collect();
+        // Choose the fewest signers in the pool that satisfy the policy. The result holds indices
+        // into the pool, where the collected endorsements precede the candidates.
         let Some(chosen) = self.proposal.policy.completion(&self.proposal.signers, &pool) else {
             return Step::Failed(self.failure());
         };
@@ -156,12 +171,15 @@ impl Collection {
                 self.missing.retain(|missing| missing.member != signer.member);
                 self.collected.push((signer, endorsement));
             }
-            Reply::Endorsed(_) => self.add_missing(signer.member, Err("invalid signature".into())),
-            Reply::Unavailable(reason) => self.add_missing(signer.member, Err(reason)),
+            Reply::Endorsed(_) => self
+                .add_missing(signer.member, MissingCause::Unavailable("invalid signature".into())),
+            Reply::Unavailable(reason) => {
+                self.add_missing(signer.member, MissingCause::Unavailable(reason))
+            }
             // A refusal counts for the whole member, because its other nodes would refuse too.
             Reply::Refused { code, message } => {
                 self.candidates.retain(|candidate| candidate.signer.member != signer.member);
-                self.add_missing(signer.member, Ok((code, message)));
+                self.add_missing(signer.member, MissingCause::Refused { code, message });
             }
         }
     }
@@ -174,7 +192,7 @@ impl Collection {
     }
 
     /// Records why `member` did not endorse, replacing any earlier reason.
-    fn add_missing(&mut self, member: MemberId, cause: Result<(String, String), String>) {
+    fn add_missing(&mut self, member: MemberId, cause: MissingCause) {
         self.missing.retain(|missing| missing.member != member);
         self.missing.push(MissingEndorser { member, cause });
     }

@@ -46,8 +46,8 @@ const BUSY_LINK_EXTENSION: Duration = Duration::from_secs(20);
 /// Concurrent requests to one node for one collection: enough to keep that node busy.
 const CONCURRENT_REQUESTS: usize = 2;
 
-/// Maximum bytes of transactions in one request: a quarter of the lane's limit.
-const REQUEST_BYTES: usize = 512 * 1024;
+/// Maximum bytes of transactions in one request: a quarter of the network's limit for a request.
+const MAX_REQUEST_BYTES: usize = 512 * 1024;
 
 /// The reason why a transaction's endorsements were not collected.
 #[derive(Debug, thiserror::Error)]
@@ -88,8 +88,8 @@ type CollectResult = Result<Vec<u8>, CollectError>;
 /// A local check of a transaction: either a full simulation, or only the checks that precede the
 /// call.
 type LocalCheck = fn(&mut Simulation<'_>, &[u8]) -> Result<Proposal, SimulationError>;
-const RUN: LocalCheck = |simulation, bytes| simulation.run(bytes);
-const CHECK: LocalCheck = |simulation, bytes| simulation.check(bytes);
+const FULL_SIMULATION: LocalCheck = |simulation, bytes| simulation.run(bytes);
+const PRE_CALL_CHECKS: LocalCheck = |simulation, bytes| simulation.check(bytes);
 
 /// The dependencies of a [`Collector`].
 pub(in crate::node) struct CollectorParts {
@@ -113,11 +113,11 @@ struct Round {
 }
 
 /// The status of a transaction during collection.
-enum Work {
+enum CollectionState {
     /// The collection has ended, or was not needed.
     Done(Result<Vec<u8>, CollectError>),
     /// The transaction still needs endorsements.
-    Open(Box<Collection>),
+    Collecting(Box<Collection>),
 }
 
 impl Collector {
@@ -177,8 +177,9 @@ impl Collector {
         transactions: Vec<(Vec<u8>, bool)>,
         is_bulk: bool,
     ) -> Vec<CollectResult> {
-        let examine = if is_bulk { CHECK } else { RUN };
-        let mut results = self.ask_all(self.prepare(transactions.clone(), examine).await).await;
+        let local_check = if is_bulk { PRE_CALL_CHECKS } else { FULL_SIMULATION };
+        let mut results =
+            self.run_collections(self.prepare(transactions.clone(), local_check).await).await;
         if is_bulk {
             let is_still_unendorsed =
                 |(bytes, lacks_endorsements): &(Vec<u8>, bool), result: &CollectResult| {
@@ -188,11 +189,13 @@ impl Collector {
         }
         // If a call failed only at the endorsers, they may have executed a conflicting transaction
         // first. Catch up and simulate again, to report the call's own error.
-        let failed_at_endorser =
-            |it: &CollectResult| matches!(it, Err(CollectError::Failed(it)) if it.call_failed());
+        let failed_at_endorser = |result: &CollectResult| matches!(result, Err(CollectError::Failed(failure)) if failure.call_failed());
         if results.iter().any(failed_at_endorser) {
             self.parts.endorser.raft().read_barrier(REPLY_TIMEOUT).await;
-            self.recheck_locally(&transactions, &mut results, |_, it| failed_at_endorser(it)).await;
+            self.recheck_locally(&transactions, &mut results, |_, result| {
+                failed_at_endorser(result)
+            })
+            .await;
         }
         results
     }
@@ -212,16 +215,21 @@ impl Collector {
             return;
         }
         let selected = indices.iter().map(|index| transactions[*index].clone()).collect();
-        for (index, work) in indices.into_iter().zip(self.prepare(selected, RUN).await) {
+        for (index, state) in indices.into_iter().zip(self.prepare(selected, FULL_SIMULATION).await)
+        {
             // An unchanged transaction, such as one that is already committed, is left for
             // admission to report on.
-            if let Work::Done(local_result @ (Ok(_) | Err(CollectError::Rejected { .. }))) = work {
+            if let CollectionState::Done(
+                local_result @ (Ok(_) | Err(CollectError::Rejected { .. })),
+            ) = state
+            {
                 results[index] = local_result;
             }
         }
     }
 
-    async fn ask_all(&self, mut states: Vec<Work>) -> Vec<CollectResult> {
+    /// Requests endorsements in rounds, until every collection has ended or the time is up.
+    async fn run_collections(&self, mut states: Vec<CollectionState>) -> Vec<CollectResult> {
         let keys = &self.parts.simulator.tools.keys;
         let deadline = Instant::now() + COLLECTION_TIMEOUT;
         loop {
@@ -232,18 +240,18 @@ impl Collector {
             let round = Round { height: self.parts.simulator.height(), deadline };
             let replies = next_requests
                 .into_iter()
-                .map(|(node, indices)| self.ask(node, round, indices, &states));
+                .map(|(node, indices)| self.request_endorsements(node, round, indices, &states));
             for (node, replies) in join_all(replies).await {
-                for (index, answer) in replies {
-                    if let Work::Open(collection) = &mut states[index] {
-                        collection.add_reply(node, answer, keys);
+                for (index, reply) in replies {
+                    if let CollectionState::Collecting(collection) = &mut states[index] {
+                        collection.add_reply(node, reply, keys);
                     }
                 }
             }
         }
-        let done = states.into_iter().map(|work| match work {
-            Work::Done(result) => result,
-            Work::Open(collection) => Err(collection.failure().into()),
+        let done = states.into_iter().map(|state| match state {
+            CollectionState::Done(result) => result,
+            CollectionState::Collecting(collection) => Err(collection.failure().into()),
         });
         done.collect()
     }
@@ -252,16 +260,16 @@ impl Collector {
     async fn prepare(
         self: &Arc<Self>,
         transactions: Vec<(Vec<u8>, bool)>,
-        examine: LocalCheck,
-    ) -> Vec<Work> {
+        local_check: LocalCheck,
+    ) -> Vec<CollectionState> {
         let permit = self.parts.endorser.slots().clone().acquire_owned().await;
         let permit = permit.expect("the semaphore is never closed");
         let collector = self.clone();
-        let open = move || {
+        let start = move || {
             let _permit = permit;
-            collector.open(transactions, examine)
+            collector.start_collections(transactions, local_check)
         };
-        owner::blocking(open).await
+        owner::blocking(start).await
     }
 
     /// Returns, for each transaction, whether its policy may require more signatures than it has.
@@ -285,40 +293,46 @@ impl Collector {
                         contract.and_then(|contract| contract.policy(&call.method)?.parse().ok());
                     policy.map_or(0, |policy: Policy| policy.most_signatures())
                 });
+            // The author's signature counts as one.
             1 + transaction.endorsements.len() < *max_signatures
         };
         transactions.map(lacks_endorsements).collect()
     }
 
-    fn open(&self, transactions: Vec<(Vec<u8>, bool)>, examine: LocalCheck) -> Vec<Work> {
+    /// The blocking part of [`Self::prepare`].
+    fn start_collections(
+        &self,
+        transactions: Vec<(Vec<u8>, bool)>,
+        local_check: LocalCheck,
+    ) -> Vec<CollectionState> {
         let count = transactions.len();
         let states = self.parts.simulator.simulate(|simulation, state| {
             let nodes = Candidates::read(simulation, state, &self.parts)?;
             let rotation =
                 self.rotation.fetch_add(count.div_ceil(MAX_TRANSACTIONS), Ordering::Relaxed);
-            let work = |(index, (bytes, lacks_endorsements)): (usize, (Vec<u8>, bool))| {
+            let start_one = |(index, (bytes, lacks_endorsements)): (usize, (Vec<u8>, bool))| {
                 match lacks_endorsements {
                     true => {
                         let rotation = rotation.wrapping_add(index / MAX_TRANSACTIONS);
-                        open(examine(simulation, &bytes), (&nodes, rotation), bytes)
+                        initial_state(local_check(simulation, &bytes), (&nodes, rotation), bytes)
                     }
-                    false => Work::Done(Ok(bytes)),
+                    false => CollectionState::Done(Ok(bytes)),
                 }
             };
-            Ok(transactions.into_iter().enumerate().map(work).collect())
+            Ok(transactions.into_iter().enumerate().map(start_one).collect())
         });
         states.unwrap_or_else(Err).unwrap_or_else(|error: ViewError| {
-            (0..count).map(|_| Work::Done(Err(error.clone().into()))).collect()
+            (0..count).map(|_| CollectionState::Done(Err(error.clone().into()))).collect()
         })
     }
 
     /// Asks a node to endorse the transactions with these indices.
-    async fn ask(
+    async fn request_endorsements(
         &self,
         node: NodeId,
         round: Round,
         indices: Vec<usize>,
-        states: &[Work],
+        states: &[CollectionState],
     ) -> (NodeId, Vec<(usize, Reply)>) {
         let batches = batches(&indices, states);
         let replies = stream::iter(batches).map(|batch| async move {
@@ -379,18 +393,18 @@ impl From<EndorseAnswer> for Reply {
 /// Finishes the collections that have succeeded or failed. Returns, for each node, the indices of
 /// the open transactions to request from it. Returns no requests if `is_expired` (the deadline has
 /// passed).
-fn next_requests(states: &mut [Work], is_expired: bool) -> BTreeMap<NodeId, Vec<usize>> {
+fn next_requests(states: &mut [CollectionState], is_expired: bool) -> BTreeMap<NodeId, Vec<usize>> {
     let mut next_requests: BTreeMap<NodeId, Vec<usize>> = BTreeMap::new();
-    for (index, work) in states.iter_mut().enumerate() {
-        let Work::Open(collection) = work else { continue };
+    for (index, state) in states.iter_mut().enumerate() {
+        let CollectionState::Collecting(collection) = state else { continue };
         match collection.step() {
-            Step::Complete(transaction) => *work = Work::Done(Ok(transaction.encode())),
+            Step::Complete(transaction) => *state = CollectionState::Done(Ok(transaction.encode())),
             // No node could satisfy the policy. Pass the transaction on unchanged, so that
             // admission reports what is missing.
             Step::Failed(failed) if failed.members.is_empty() => {
-                *work = Work::Done(Ok(collection.transaction().encode()));
+                *state = CollectionState::Done(Ok(collection.transaction().encode()));
             }
-            Step::Failed(failed) => *work = Work::Done(Err(failed.into())),
+            Step::Failed(failed) => *state = CollectionState::Done(Err(failed.into())),
             Step::Request(_) if is_expired => {}
             Step::Request(nodes) => nodes
                 .into_iter()
@@ -402,16 +416,16 @@ fn next_requests(states: &mut [Work], is_expired: bool) -> BTreeMap<NodeId, Vec<
 
 /// Splits the transactions into requests within the lane's size limit and the endorser's count
 /// limit.
-fn batches(indices: &[usize], states: &[Work]) -> Vec<Vec<(usize, ByteVec)>> {
+fn batches(indices: &[usize], states: &[CollectionState]) -> Vec<Vec<(usize, ByteVec)>> {
     let mut batches: Vec<Vec<(usize, ByteVec)>> = Vec::new();
     let mut bytes = 0;
     for &index in indices {
-        let Work::Open(collection) = &states[index] else { continue };
+        let CollectionState::Collecting(collection) = &states[index] else { continue };
         let transaction = collection.transaction().encode();
         bytes += transaction.len();
         let item = (index, ByteVec::from(transaction));
         match batches.last_mut() {
-            Some(batch) if bytes <= REQUEST_BYTES && batch.len() < MAX_TRANSACTIONS => {
+            Some(batch) if bytes <= MAX_REQUEST_BYTES && batch.len() < MAX_TRANSACTIONS => {
                 batch.push(item)
             }
             _ => {
@@ -423,24 +437,28 @@ fn batches(indices: &[usize], states: &[Work]) -> Vec<Vec<(usize, ByteVec)>> {
     batches
 }
 
-fn open(
-    examined: Result<Proposal, SimulationError>,
+/// Starts the collection for a transaction that passed the local check. Returns the final result
+/// for any other transaction.
+fn initial_state(
+    check_result: Result<Proposal, SimulationError>,
     (candidates, rotation): (&Candidates, usize),
     bytes: Vec<u8>,
-) -> Work {
-    match examined {
+) -> CollectionState {
+    match check_result {
         Ok(proposal) => {
             let candidates = candidates.for_proposal(&proposal, rotation);
-            Work::Open(Box::new(Collection::new(proposal, candidates)))
+            CollectionState::Collecting(Box::new(Collection::new(proposal, candidates)))
         }
         // Pass the transaction on unchanged, so that admission reports the reason.
-        Err(SimulationError::Refused(_)) => Work::Done(Ok(bytes)),
-        Err(SimulationError::Rejected(failure)) => Work::Done(Err(CollectError::Rejected {
-            code: failure.code().to_owned(),
-            message: failure.to_string(),
-        })),
+        Err(SimulationError::Refused(_)) => CollectionState::Done(Ok(bytes)),
+        Err(SimulationError::Rejected(failure)) => {
+            CollectionState::Done(Err(CollectError::Rejected {
+                code: failure.code().to_owned(),
+                message: failure.to_string(),
+            }))
+        }
         Err(SimulationError::Fatal(error)) => {
-            Work::Done(Err(CollectError::Unavailable(error.to_string())))
+            CollectionState::Done(Err(CollectError::Unavailable(error.to_string())))
         }
     }
 }
@@ -448,7 +466,7 @@ fn open(
 /// The nodes that may endorse: those whose identity is currently valid.
 struct Candidates {
     nodes: Vec<(Rank, Candidate)>,
-    members: usize,
+    member_count: usize,
 }
 
 /// The values that determine a node's position in the request order.
@@ -475,7 +493,7 @@ impl Candidates {
         for node in Registry::new(state).nodes()? {
             nodes_by_member.entry(node.member.clone()).or_default().push(node);
         }
-        let members = nodes_by_member.len();
+        let member_count = nodes_by_member.len();
         let mut nodes = Vec::new();
         for (member, member_nodes) in nodes_by_member.into_values().enumerate() {
             for (index_in_member, node) in member_nodes.into_iter().enumerate() {
@@ -487,7 +505,7 @@ impl Candidates {
                 }
             }
         }
-        Ok(Candidates { nodes, members })
+        Ok(Candidates { nodes, member_count })
     }
 
     /// Returns the candidates in request order. The author's member comes last. Connected nodes
@@ -498,7 +516,7 @@ impl Candidates {
         let mut nodes: Vec<&(Rank, Candidate)> = self.nodes.iter().collect();
         nodes.sort_by_key(|(rank, candidate)| {
             let Rank { member, index_in_member, connected } = *rank;
-            let rotation = member.wrapping_add(rotation) % self.members;
+            let rotation = member.wrapping_add(rotation) % self.member_count;
             (candidate.signer.member == *author, !connected, index_in_member, rotation)
         });
         nodes.into_iter().map(|(_, candidate)| candidate.clone()).collect()

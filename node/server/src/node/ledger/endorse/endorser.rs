@@ -77,7 +77,7 @@ impl Endorser {
         request: EndorseRequest,
     ) -> Option<Vec<EndorseAnswer>> {
         let EndorseRequest { height, transactions } = request;
-        let is_refused = |it: &ByteVec| self.halt.refusal(it).is_some();
+        let is_refused = |transaction: &ByteVec| self.halt.refusal(transaction).is_some();
         if transactions.len() > MAX_TRANSACTIONS || transactions.iter().any(is_refused) {
             return None;
         }
@@ -109,7 +109,7 @@ impl Endorser {
 
     fn endorse(&self, simulation: &mut Simulation<'_>, bytes: &[u8]) -> Option<EndorseAnswer> {
         let answer = match simulation.run(bytes) {
-            Ok(proposal) => self.decide(&proposal),
+            Ok(proposal) => self.sign_unless_refused(&proposal),
             Err(SimulationError::Fatal(error)) => {
                 tracing::error!(%error, "failed to simulate a transaction");
                 return None;
@@ -124,7 +124,7 @@ impl Endorser {
         Some(answer)
     }
 
-    fn decide(&self, proposal: &Proposal) -> EndorseAnswer {
+    fn sign_unless_refused(&self, proposal: &Proposal) -> EndorseAnswer {
         let statement = &proposal.transaction.statement;
         let call = statement.call();
         let author = &proposal.signers[0].member;

@@ -51,7 +51,7 @@ impl SnapshotServer {
                 return source(manifest);
             }
             // Remove the oldest snapshot first, to free its disk space.
-            self.keep(MAX_SERVED - 1);
+            self.retain_newest(MAX_SERVED - 1);
             SnapshotFiles::remove_old(parent, MAX_SERVED - 1)?;
             // The new snapshot will be about as large as the last, so fail now, not halfway.
             if !has_space((manifest.chunks.len() * SNAPSHOT_CHUNK_BYTES) as u64) {
@@ -72,12 +72,12 @@ impl SnapshotServer {
     fn serve(&self, files: SnapshotFiles) -> Result<SnapshotSource, StorageError> {
         let source = source(files.manifest())?;
         self.0.lock().insert(source.mark.index, Arc::new(files));
-        self.keep(MAX_SERVED);
+        self.retain_newest(MAX_SERVED);
         Ok(source)
     }
 
     /// Stops serving all but the newest `count` snapshots.
-    fn keep(&self, count: usize) {
+    fn retain_newest(&self, count: usize) {
         let mut serving = self.0.lock();
         while serving.len() > count {
             serving.pop_first();

@@ -17,7 +17,7 @@ use super::*;
 const IDENTITY: StorageIdentity =
     StorageIdentity { storage_id: [1; 16], node: 1, genesis: Hash([7; 32]) };
 
-const NOW: Duration = Duration::ZERO;
+const NO_GRACE: Duration = Duration::ZERO;
 
 /// A channel on disk with its genesis.
 struct TestLedger {
@@ -96,7 +96,7 @@ impl TestLedger {
     }
 }
 
-fn checked(install: LedgerInstall) -> Staged<()> {
+fn verified(install: LedgerInstall) -> Staged<()> {
     Staged { ledger: install.verify(|_| Ok(())).unwrap(), executor: () }
 }
 
@@ -111,7 +111,7 @@ fn mark(index: u64) -> SnapshotMark {
 fn bytes(served: ChunkLookup) -> Vec<u8> {
     match served {
         ChunkLookup::Chunk { bytes, .. } => bytes,
-        ChunkLookup::Gone => panic!("it is served"),
+        ChunkLookup::Gone => panic!("expected a chunk, but the snapshot is gone"),
     }
 }
 
@@ -154,14 +154,14 @@ fn a_snapshot_at_the_same_mark_is_not_rebuilt() {
     storage.advance(1);
     let first = serving.build(&parent, &storage.ledger.view(), |_| true).unwrap();
     // The files must not be rewritten, because a peer may be reading them.
-    fs::write(chunk_file(&parent, 1), b"a mark").unwrap();
+    fs::write(chunk_file(&parent, 1), b"sentinel").unwrap();
     let again = serving.build(&parent, &storage.ledger.view(), |_| true).unwrap();
     assert_eq!((again.mark, again.manifest), (first.mark, first.manifest));
-    assert_eq!(fs::read(chunk_file(&parent, 1)).unwrap(), b"a mark");
+    assert_eq!(fs::read(chunk_file(&parent, 1)).unwrap(), b"sentinel");
 }
 
 #[test]
-fn a_damaged_snapshot_is_an_error_once_and_can_be_made_again() {
+fn a_damaged_snapshot_fails_one_read_and_can_be_rebuilt() {
     let storage = TestLedger::new();
     let parent = storage.directory.snapshots();
     let serving = SnapshotServer::default();
@@ -193,13 +193,13 @@ fn a_staged_snapshot_is_taken_only_once_and_only_by_its_mark() {
     let storage = TestLedger::new();
     let staging = Staging::<()>::default();
     let install = storage.begin(&staging, 5);
-    staging.stage(mark(5), checked(install));
+    staging.stage(mark(5), verified(install));
     assert!(staging.take(SnapshotMark { index: 5, term: 2 }).is_none());
     staging.discard(4);
     assert!(staging.take(mark(5)).is_some());
     assert!(staging.take(mark(5)).is_none());
     let install = storage.begin(&staging, 6);
-    staging.stage(mark(6), checked(install));
+    staging.stage(mark(6), verified(install));
     staging.discard(6);
     assert!(staging.take(mark(6)).is_none());
 }
@@ -216,8 +216,8 @@ fn a_manifest_with_a_different_mark_or_membership_is_refused() {
         manifest: manifest.encode(),
     };
     assert_eq!(manifest_of(&offer(5, 1)).unwrap(), manifest);
-    for false_one in [offer(6, 1), offer(5, 2)] {
-        assert!(matches!(manifest_of(&false_one), Err(StorageError::BadSnapshot(_))));
+    for mismatched_offer in [offer(6, 1), offer(5, 2)] {
+        assert!(matches!(manifest_of(&mismatched_offer), Err(StorageError::BadSnapshot(_))));
     }
 }
 
@@ -236,11 +236,11 @@ fn a_new_download_cancels_and_removes_the_previous_download() {
     drop(storage.begin(&staging, 5));
     assert_eq!(storage.ledgers(), ["ledger-0", "ledger-5.tmp"]);
     let install = storage.begin(&staging, 6);
-    staging.stage(mark(6), checked(install));
+    staging.stage(mark(6), verified(install));
     assert_eq!(storage.ledgers(), ["ledger-0", "ledger-6.tmp"]);
     let install = storage.begin(&staging, 6);
-    assert!(staging.take(mark(6)).is_none(), "an earlier one is over");
-    staging.stage(mark(6), checked(install));
+    assert!(staging.take(mark(6)).is_none(), "a new download drops the staged snapshot");
+    staging.stage(mark(6), verified(install));
     let install = staging.take(mark(6)).unwrap();
     drop(install.ledger.activate(&storage.raft_log, &storage.ledger).unwrap());
 }
@@ -249,7 +249,7 @@ fn a_new_download_cancels_and_removes_the_previous_download() {
 fn leftovers_of_a_failed_download_are_removed() {
     let storage = TestLedger::new();
     let staging = Staging::<()>::default();
-    let sweep = || staging.sweep(&storage.directory, NOW).unwrap();
+    let sweep = || staging.sweep(&storage.directory, NO_GRACE).unwrap();
     drop(storage.begin(&staging, 5));
     staging.failed();
     sweep();
@@ -257,8 +257,12 @@ fn leftovers_of_a_failed_download_are_removed() {
     let install = storage.begin(&staging, 6);
     staging.discard(6);
     sweep();
-    assert_eq!(storage.ledgers(), ["ledger-0", "ledger-6.tmp"], "it is not staged yet");
-    staging.stage(mark(6), checked(install));
+    assert_eq!(
+        storage.ledgers(),
+        ["ledger-0", "ledger-6.tmp"],
+        "a running download is not discarded"
+    );
+    staging.stage(mark(6), verified(install));
     staging.discard(6);
     sweep();
     assert_eq!(storage.ledgers(), ["ledger-0"]);
@@ -270,23 +274,27 @@ fn a_sweep_removes_the_old_ledger_after_the_grace_period_but_no_active_download(
     let staging = Staging::<()>::default();
     let sweep = |grace| staging.sweep(&storage.directory, grace).unwrap();
     let install = storage.begin(&staging, 5);
-    sweep(NOW);
-    staging.stage(mark(5), checked(install));
-    sweep(NOW);
+    sweep(NO_GRACE);
+    staging.stage(mark(5), verified(install));
+    sweep(NO_GRACE);
     assert_eq!(storage.ledgers(), ["ledger-0", "ledger-5.tmp"]);
     let install = staging.take(mark(5)).unwrap();
     let ledger = install.ledger.activate(&storage.raft_log, &storage.ledger).unwrap();
     staging.installed();
     sweep(GRACE);
-    assert_eq!(storage.ledgers(), ["ledger-0", "ledger-5"], "it may still be read");
+    assert_eq!(
+        storage.ledgers(),
+        ["ledger-0", "ledger-5"],
+        "queries may still read the old ledger"
+    );
     // The next download begins within the grace period. The sweep must not remove it.
     let install = storage.begin(&staging, 9);
     assert_eq!(storage.ledgers(), ["ledger-5", "ledger-9.tmp"]);
-    sweep(NOW);
+    sweep(NO_GRACE);
     assert_eq!(storage.ledgers(), ["ledger-5", "ledger-9.tmp"]);
     drop(install);
     staging.installed();
-    sweep(NOW);
+    sweep(NO_GRACE);
     assert_eq!(storage.ledgers(), ["ledger-5"]);
     assert_eq!(ledger.view().state(b"key").unwrap(), Some(b"value".to_vec()));
 }
@@ -306,9 +314,9 @@ async fn network(node: NodeId) -> (NetworkHandle, Inbox) {
 
 #[tokio::test]
 async fn a_chunk_request_is_retried_until_it_succeeds_or_the_snapshot_is_gone() {
-    let (asker, _unread) = network(1).await;
+    let (requester, _unread) = network(1).await;
     let (server, mut inbox) = network(2).await;
-    let peers: Vec<Peer> = [(1, &asker), (2, &server)]
+    let peers: Vec<Peer> = [(1, &requester), (2, &server)]
         .map(|(node, handle)| Peer {
             node,
             network_key: SigningKey::from_seed(&[node as u8; 32]).public().to_bytes(),
@@ -317,22 +325,24 @@ async fn a_chunk_request_is_retried_until_it_succeeds_or_the_snapshot_is_gone() 
         })
         .into();
     server.set_peers(peers.clone()).await.unwrap();
-    asker.set_peers(peers).await.unwrap();
+    requester.set_peers(peers).await.unwrap();
     // The nodes may not be connected yet, so the first attempts may fail.
-    let chunks = Chunks { network: &asker, from: 2, index: 9 };
-    let answers = async {
-        for answer in [None, Some(b"chunk".to_vec()), Some(Vec::new())] {
+    let chunks = Chunks { network: &requester, from: 2, index: 9 };
+    let send_replies = async {
+        for reply in [None, Some(b"chunk".to_vec()), Some(Vec::new())] {
             let request = inbox.snapshots.recv().await.unwrap();
-            let asked: SnapshotRequest = cbor::decode(&request.body).unwrap();
-            assert!(matches!(asked, SnapshotRequest::Chunk { index: 9, chunk: 3 }));
-            if let Some(answer) = answer {
-                request.respond.respond(answer).unwrap();
+            let decoded: SnapshotRequest = cbor::decode(&request.body).unwrap();
+            assert!(matches!(decoded, SnapshotRequest::Chunk { index: 9, chunk: 3 }));
+            if let Some(reply) = reply {
+                request.respond.respond(reply).unwrap();
             }
         }
     };
-    let asking = async {
+    let send_requests = async {
         assert_eq!(chunks.fetch(3).await.unwrap(), &b"chunk"[..]);
         assert!(chunks.fetch(3).await.unwrap_err().to_string().contains("no longer"));
     };
-    timeout(Duration::from_secs(30), async { tokio::join!(answers, asking) }).await.unwrap();
+    timeout(Duration::from_secs(30), async { tokio::join!(send_replies, send_requests) })
+        .await
+        .unwrap();
 }

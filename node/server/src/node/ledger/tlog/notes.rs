@@ -31,14 +31,15 @@ impl Tlog {
     /// the members, or this node's own.
     pub(super) fn best_checkpoint(&self, index: u64) -> Result<CheckpointNote, NodeError> {
         let witnessed = self.witnessed.borrow().clone();
-        let witnessed =
-            witnessed.filter(|it| it.is_recent() && it.signed_note.checkpoint.size > index);
+        let witnessed = witnessed.filter(|witnessed| {
+            witnessed.is_recent() && witnessed.signed_note.checkpoint.size > index
+        });
         if let Some(witnessed) = witnessed {
             return Ok(witnessed.signed_note);
         }
         match self.signed_by_majority(index)? {
             Some(signed_note) => Ok(signed_note),
-            None => self.note(self.checkpoint_covering(index)?),
+            None => self.build_note(self.checkpoint_covering(index)?),
         }
     }
 
@@ -50,14 +51,14 @@ impl Tlog {
     ) -> Result<Option<CheckpointNote>, NodeError> {
         let newest = self.checkpoint_covering(index)?;
         let proven_size =
-            self.provable.proven().map_or(0, |proven_size| proven_size.version.block.log_size);
+            self.provable.proven().map_or(0, |signed_state| signed_state.version.block.log_size);
         // Use only a checkpoint that this node has also signed and persisted.
         let local_checkpoint = or_internal(self.ledger.view().checkpoint(self.node, proven_size))?;
         let local_checkpoint = local_checkpoint
             .filter(|local_checkpoint| (index + 1..=newest.size).contains(&local_checkpoint.size));
         local_checkpoint
             .map(|local_checkpoint| {
-                self.note(Checkpoint {
+                self.build_note(Checkpoint {
                     size: local_checkpoint.size,
                     root: local_checkpoint.root,
                     ..newest
@@ -68,7 +69,7 @@ impl Tlog {
 
     /// Builds the checkpoint's signed note, with this node's log signature and the cosignatures of
     /// all nodes that signed the same size and root.
-    fn note(&self, checkpoint: Checkpoint) -> Result<CheckpointNote, NodeError> {
+    fn build_note(&self, checkpoint: Checkpoint) -> Result<CheckpointNote, NodeError> {
         let view = self.ledger.view();
         let mut signatures = vec![checkpoint.log_signature(&self.key)];
         for signer in signer_set(&view)?.nodes() {
@@ -98,6 +99,7 @@ impl Tlog {
         let signers = signer_set(&self.ledger.view())?;
         let genesis = self.origin.channel;
         let epoch = self.origin.epoch.into();
+        // This empty checkpoint only supplies the log's name for the verifier keys.
         let log = Checkpoint { genesis, epoch, size: 0, root: empty_root() };
         let mut keys = String::new();
         let mut groups = String::new();

@@ -30,6 +30,7 @@ const COLLECTION_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
 impl Tlog {
+    /// Returns a committed transaction's statement with this node's receipt, encoded.
     pub(super) fn receipt_of(&self, id: TransactionId) -> Result<Vec<u8>, NodeError> {
         let (index, leaf) = self.statement(id)?;
         let checkpoint = self.checkpoint_covering(index)?;
@@ -59,9 +60,10 @@ impl Tlog {
             Err(error) => return Err(error),
         };
         let nodes = self.nodes.borrow().clone();
-        let others = nodes.iter().filter(|it| it.is_active() && it.id != self.node);
+        let other_nodes = nodes.iter().filter(|node| node.is_active() && node.id != self.node);
         let replies =
-            join_all(others.map(|it| timeout(COLLECTION_TIMEOUT, self.request(it, id)))).await;
+            join_all(other_nodes.map(|node| timeout(COLLECTION_TIMEOUT, self.request(node, id))))
+                .await;
         let mut statements =
             local_statement.into_iter().chain(replies.into_iter().flatten().flatten());
         let mut combined = statements.next().ok_or_else(not_held)?;
@@ -91,11 +93,12 @@ impl Tlog {
         is_valid.then_some(peer_statement)
     }
 
-    pub(super) fn receipt_since(&self, old: u64) -> Result<Vec<u8>, NodeError> {
-        let checkpoint = self.checkpoint_covering(old)?;
+    /// Returns a receipt that proves that the current log extends the log of `old_size` leaves.
+    pub(super) fn receipt_since(&self, old_size: u64) -> Result<Vec<u8>, NodeError> {
+        let checkpoint = self.checkpoint_covering(old_size)?;
         let view = self.ledger.view();
-        let path = path(&view, |node| consistency_proof(old, checkpoint.size, node))?;
-        let evidence = Evidence::Consistency { old, path };
+        let path = path(&view, |node| consistency_proof(old_size, checkpoint.size, node))?;
+        let evidence = Evidence::Consistency { old: old_size, path };
         Ok(Receipt::sign(&checkpoint, evidence, &self.key).encode())
     }
 

@@ -17,10 +17,11 @@ impl Tlog {
         };
         let first = tile.index.saturating_mul(u64::from(Tile::FULL));
         let end = first.saturating_add(u64::from(tile.width));
-        let leaves = 1_u64.checked_shl(u32::from(level) * u32::from(TILE_HEIGHT));
+        let leaves_per_item = 1_u64.checked_shl(u32::from(level) * u32::from(TILE_HEIGHT));
         // On overflow use `u64::MAX`, which no checkpoint covers.
-        let end = leaves.and_then(|leaves| end.checked_mul(leaves)).unwrap_or(u64::MAX);
-        self.checkpoint_covering(end - 1)?;
+        let end_leaf =
+            leaves_per_item.and_then(|leaves| end.checked_mul(leaves)).unwrap_or(u64::MAX);
+        self.checkpoint_covering(end_leaf - 1)?;
         let view = self.ledger.view();
         let width = usize::from(tile.width);
         let (item_count, bytes) = match tile.kind {

@@ -1,8 +1,8 @@
 //! External witnesses (C2SP tlog-witness), which confirm that the log is append-only.
 //!
 //! Once a minute, every witness gets the newest checkpoint that a majority of the members signed,
-//! with a consistency proof from the last one that it saw. A failing witness is retried with
-//! growing pauses. No other task waits for a witness.
+//! with a consistency proof from the last checkpoint that the witness saw. A failing witness is
+//! retried with growing pauses. No other task waits for a witness.
 
 use std::{path::PathBuf, str::FromStr, sync::Arc, time::Duration};
 
@@ -88,7 +88,7 @@ impl WitnessedCheckpoint {
     fn read(note: &str, witnesses: &[WitnessAddress]) -> Option<WitnessedCheckpoint> {
         let note = Note::parse(note).ok()?;
         let checkpoint = Checkpoint::parse_body(&note.text).ok()?;
-        let times = witnesses.iter().filter_map(|it| checkpoint.cosigned(&it.key, &note));
+        let times = witnesses.iter().filter_map(|witness| checkpoint.cosigned(&witness.key, &note));
         Some(WitnessedCheckpoint {
             time_s: times.max()?,
             signed_note: CheckpointNote { checkpoint, note },
@@ -104,10 +104,10 @@ pub(in crate::node) struct WitnessTask {
     /// The file that stores the newest cosigned note.
     file: PathBuf,
     /// Gauge of the time of the latest cosignature.
-    time: IntGauge,
+    time_gauge: IntGauge,
     /// Gauge of the witnesses that did not cosign in the latest round. Before the first round, it
     /// counts all witnesses.
-    missing: IntGauge,
+    missing_gauge: IntGauge,
 }
 
 impl WitnessTask {
@@ -115,28 +115,28 @@ impl WitnessTask {
     pub(in crate::node) fn new(
         tlog: &Arc<Tlog>,
         config: &NodeConfig,
-        time: IntGauge,
-        missing: IntGauge,
+        time_gauge: IntGauge,
+        missing_gauge: IntGauge,
         http: Outbound,
     ) -> anyhow::Result<WitnessTask> {
         if let Some(witnessed) = &*tlog.witnessed.borrow() {
-            time.set(witnessed.time_s as i64);
+            time_gauge.set(witnessed.time_s as i64);
         }
-        missing.set(config.witnesses.len() as i64);
+        missing_gauge.set(config.witnesses.len() as i64);
         Ok(WitnessTask {
             tlog: tlog.clone(),
             witnesses: config.witnesses.clone(),
             http,
             file: config.witnessed.clone(),
-            time,
-            missing,
+            time_gauge,
+            missing_gauge,
         })
     }
 
     pub(in crate::node) async fn run(self, mut heights: watch::Receiver<u64>) {
         let mut sessions: Vec<Session<'_>> = self.witnesses.iter().map(Session::new).collect();
         loop {
-            while let Err(error) = self.round(&mut sessions).await {
+            while let Err(error) = self.run_round(&mut sessions).await {
                 tracing::debug!(error = format!("{error:#}"), "nothing to be witnessed yet");
                 sleep(FIRST_CHECKPOINT_POLL).await;
             }
@@ -151,7 +151,7 @@ impl WitnessTask {
 
     /// Requests a cosignature from every witness. Fails if there is no checkpoint that a majority
     /// of the members signed.
-    async fn round(&self, sessions: &mut [Session<'_>]) -> anyhow::Result<()> {
+    async fn run_round(&self, sessions: &mut [Session<'_>]) -> anyhow::Result<()> {
         let tlog = self.tlog.clone();
         let signed = spawn_blocking(move || tlog.signed_by_majority(0)).await??;
         let CheckpointNote { checkpoint, mut note } =
@@ -159,12 +159,12 @@ impl WitnessTask {
         let requests = sessions
             .iter_mut()
             .map(|session| session.request_cosignature(self, &checkpoint, &note));
-        let lines = join_all(requests).await;
-        self.missing.set(lines.iter().filter(|it| it.is_none()).count() as i64);
-        note.signatures.extend(lines.into_iter().flatten());
+        let cosignatures = join_all(requests).await;
+        self.missing_gauge.set(cosignatures.iter().filter(|it| it.is_none()).count() as i64);
+        note.signatures.extend(cosignatures.into_iter().flatten());
         let note = note.to_string();
         if let Some(witnessed) = WitnessedCheckpoint::read(&note, &self.witnesses) {
-            self.time.set(witnessed.time_s as i64);
+            self.time_gauge.set(witnessed.time_s as i64);
             self.tlog.witnessed.send_replace(Some(witnessed));
             if let Err(error) = self.store(&note).await {
                 tracing::warn!(%error, "failed to store the cosigned checkpoint");
@@ -247,14 +247,14 @@ impl Session<'_> {
             let (status, response_body) = post(&task.http, &self.witness.url, body).await?;
             match status {
                 StatusCode::OK => {
-                    let response_body = Note::parse(&format!("{}\n{response_body}", note.text))?;
-                    let time = checkpoint.cosigned(&self.witness.key, &response_body);
+                    let cosigned_note = Note::parse(&format!("{}\n{response_body}", note.text))?;
+                    let cosigned_time = checkpoint.cosigned(&self.witness.key, &cosigned_note);
                     ensure!(
-                        time.is_some(),
+                        cosigned_time.is_some(),
                         "the witness's response has no valid signature by its key"
                     );
                     self.last_seen_size = checkpoint.size;
-                    return Ok(self.witness.key.line(&response_body).cloned());
+                    return Ok(self.witness.key.line(&cosigned_note).cloned());
                 }
                 StatusCode::CONFLICT => {
                     let size = response_body.trim_end().parse();

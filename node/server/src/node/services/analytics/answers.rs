@@ -8,10 +8,12 @@ use precinto_api::{
 
 use super::testing::VerdictReport;
 
+/// Converts a declaration's score. `random` is true if the declaration was selected for a random
+/// control.
 pub(super) fn scored(reference: &str, random: bool, score: Score) -> DeclarationScore {
     let Score { score, line, reasons, threats, at_stake, absent, unchecked, later_results, .. } =
         score;
-    let threat = |ThreatScore { threat, score, line, reasons, found_codes }| ThreatAnswer {
+    let convert_threat = |ThreatScore { threat, score, line, reasons, found_codes }| ThreatAnswer {
         threat: threat.name(),
         score,
         line,
@@ -23,7 +25,7 @@ pub(super) fn scored(reference: &str, random: bool, score: Score) -> Declaration
         currency: currency.into(),
         basis,
     };
-    let threats = threats.into_iter().map(threat).collect();
+    let threats = threats.into_iter().map(convert_threat).collect();
     let at_stake = at_stake.map(convert_money);
     let details = ScoreDetails { threats, at_stake, absent, unchecked, later_results };
     DeclarationScore {

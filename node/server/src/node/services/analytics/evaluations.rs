@@ -1,7 +1,8 @@
 //! The evaluations of the member's models: their queue, and the latest outcome of each.
 //!
-//! Like the rates, outcomes are kept in memory only, so that erasures and changes of agreements
-//! also take effect on them.
+//! An evaluation tests a model on the control results in [`Rates`]. It yields metrics and a
+//! *verdict*, which says whether the model still works. Like the rates, these outcomes are kept in
+//! memory only, so that erasures and changes of agreements also take effect on them.
 
 use std::{
     collections::VecDeque,
@@ -27,7 +28,7 @@ const MAX_WAITING: usize = 8;
 
 /// A verdict stays current until this fraction of the control results has changed. It also expires
 /// after [`MAX_VERDICT_AGE`], because the cases that it is based on get older.
-const TOLERATED_CHANGES: f64 = 0.02;
+const TOLERATED_CHANGE_FRACTION: f64 = 0.02;
 const MAX_VERDICT_AGE: Duration = Duration::from_secs(24 * 3600);
 
 /// The pause before a background evaluation is repeated, as a multiple of the evaluation's
@@ -57,8 +58,9 @@ impl EvaluationJob {
 /// A marker of the rates' state, which shows whether an evaluation is outdated.
 #[derive(Clone)]
 pub(super) struct RatesVersion {
+    /// Number of control results that were added or removed since the node started.
     changes: u64,
-    results: u64,
+    labelled_results: u64,
     references: Arc<References>,
 }
 
@@ -67,7 +69,7 @@ impl RatesVersion {
         let references = rates.history.references().clone();
         RatesVersion {
             changes: rates.added + rates.removed,
-            results: rates.history.labelled_count(),
+            labelled_results: rates.history.labelled_count(),
             references,
         }
     }
@@ -98,15 +100,15 @@ struct Evaluation {
     outcome: Outcome,
     /// The state of the evaluated rates; `None` if the evaluation failed before it read them.
     rates_version: Option<RatesVersion>,
-    at: Instant,
-    took: Duration,
+    finished_at: Instant,
+    duration: Duration,
 }
 
 struct Entry {
     key: Key,
-    done: Option<Evaluation>,
+    last_evaluation: Option<Evaluation>,
     /// The query, while it is queued or being evaluated.
-    open: Option<EvaluationJob>,
+    pending_job: Option<EvaluationJob>,
     /// The value of `RatesVersion::changes` when a client first requested the metrics. An
     /// evaluation of at least this version satisfies that client.
     required_changes: Option<u64>,
@@ -121,15 +123,15 @@ pub(super) struct Evaluations {
 }
 
 impl Evaluation {
-    fn meets(&self, freshness: Freshness, current_version: &RatesVersion) -> bool {
+    fn is_fresh_enough(&self, freshness: Freshness, current_version: &RatesVersion) -> bool {
         let Some(rates_version) = self.rates_version.as_ref().filter(|_| self.outcome.is_ok())
         else {
-            return self.at.elapsed() < RETENTION.max(self.took);
+            return self.finished_at.elapsed() < RETENTION.max(self.duration);
         };
         let changes = current_version.changes.saturating_sub(rates_version.changes);
         let is_tolerated = freshness != Freshness::Metrics
-            && changes as f64 <= TOLERATED_CHANGES * rates_version.results as f64;
-        self.at.elapsed() < MAX_VERDICT_AGE
+            && changes as f64 <= TOLERATED_CHANGE_FRACTION * rates_version.labelled_results as f64;
+        self.finished_at.elapsed() < MAX_VERDICT_AGE
             && Arc::ptr_eq(&current_version.references, &rates_version.references)
             && (changes == 0 || is_tolerated)
     }
@@ -146,39 +148,52 @@ impl Evaluations {
     ) -> LatestOutcome {
         let key = job.key();
         let mut entries = self.entries.lock();
-        let queued_count = entries.iter().filter(|it| it.open.is_some()).count();
+        let queued_count = entries.iter().filter(|it| it.pending_job.is_some()).count();
         let index = entries.iter().position(|it| it.key == key).unwrap_or_else(|| {
             if entries.len() >= MAX_CACHED {
-                let oldest = entries.iter().position(|it| it.open.is_none());
+                let oldest = entries.iter().position(|it| it.pending_job.is_none());
                 oldest.and_then(|index| entries.remove(index));
             }
-            entries.push_back(Entry { key, done: None, open: None, required_changes: None });
+            entries.push_back(Entry {
+                key,
+                last_evaluation: None,
+                pending_job: None,
+                required_changes: None,
+            });
             entries.len() - 1
         });
         let entry = &mut entries[index];
-        let mut is_current =
-            entry.done.as_ref().is_some_and(|it| it.meets(freshness, current_version));
+        let mut is_current = entry
+            .last_evaluation
+            .as_ref()
+            .is_some_and(|evaluation| evaluation.is_fresh_enough(freshness, current_version));
         if freshness == Freshness::Metrics {
             // While control results keep arriving, no evaluation includes the newest one. So accept
             // an evaluation that includes the results that existed at the client's first request.
             let required_changes = entry.required_changes.take();
             is_current |=
-                entry.done.as_ref().filter(|it| it.at.elapsed() < RETENTION).is_some_and(|it| {
-                    it.rates_version
-                        .as_ref()
-                        .zip(required_changes)
-                        .is_some_and(|(rates_version, changes)| rates_version.changes >= changes)
-                });
-            let earlier_requirement = required_changes.filter(|_| entry.open.is_some());
+                entry
+                    .last_evaluation
+                    .as_ref()
+                    .filter(|evaluation| evaluation.finished_at.elapsed() < RETENTION)
+                    .is_some_and(|evaluation| {
+                        evaluation.rates_version.as_ref().zip(required_changes).is_some_and(
+                            |(rates_version, changes)| rates_version.changes >= changes,
+                        )
+                    });
+            let earlier_requirement = required_changes.filter(|_| entry.pending_job.is_some());
             entry.required_changes =
                 (!is_current).then_some(earlier_requirement.unwrap_or(current_version.changes));
         }
-        let is_paused = |it: &Evaluation| it.at.elapsed() < MIN_PAUSE.max(it.took * PAUSE_FACTOR);
-        let is_due =
-            freshness != Freshness::Background || !entry.done.as_ref().is_some_and(is_paused);
-        let outcome = entry.done.as_ref().map(|it| it.outcome.clone());
-        if !is_current && is_due && entry.open.is_none() && queued_count < MAX_WAITING {
-            entry.open = Some(job.clone());
+        let is_paused = |evaluation: &Evaluation| {
+            evaluation.finished_at.elapsed() < MIN_PAUSE.max(evaluation.duration * PAUSE_FACTOR)
+        };
+        let is_due = freshness != Freshness::Background
+            || !entry.last_evaluation.as_ref().is_some_and(is_paused);
+        let outcome = entry.last_evaluation.as_ref().map(|it| it.outcome.clone());
+        if !is_current && is_due && entry.pending_job.is_none() && queued_count < MAX_WAITING {
+            entry.pending_job = Some(job.clone());
+            // Move the entry to the back of the queue.
             let entry = entries.remove(index);
             entries.extend(entry);
             self.queued.notify_one();
@@ -206,13 +221,13 @@ impl Evaluations {
 
     /// Whether an evaluation is running or waiting.
     pub(super) fn is_busy(&self) -> bool {
-        self.entries.lock().iter().any(|it| it.open.is_some())
+        self.entries.lock().iter().any(|it| it.pending_job.is_some())
     }
 
     /// Waits until a query is queued, and returns the oldest one.
     pub(super) async fn next(&self) -> EvaluationJob {
         loop {
-            let oldest_job = self.entries.lock().iter().find_map(|it| it.open.clone());
+            let oldest_job = self.entries.lock().iter().find_map(|it| it.pending_job.clone());
             match oldest_job {
                 Some(job) => return job,
                 None => self.queued.notified().await,
@@ -230,13 +245,13 @@ impl Evaluations {
     ) {
         let key = job.key();
         if let Some(entry) = self.entries.lock().iter_mut().find(|it| it.key == key) {
-            entry.done = Some(Evaluation {
+            entry.last_evaluation = Some(Evaluation {
                 outcome,
                 rates_version,
-                at: Instant::now(),
-                took: started.elapsed(),
+                finished_at: Instant::now(),
+                duration: started.elapsed(),
             });
-            entry.open = None;
+            entry.pending_job = None;
         }
         self.finished.send_replace(());
     }

@@ -32,37 +32,43 @@ pub(super) struct ExternalModel {
 }
 
 /// Returns the records on which the member may not train now, each with the cause.
-fn unusable(
+fn unusable_records(
     exchange: &Exchange,
     card: &ExternalCard,
     records: Vec<TrainingRecord>,
 ) -> Result<Vec<(TrainingRecord, &'static str)>, NodeError> {
-    let record_type: RecordType = card.external.record_type.parse().map_err(|it| invalid(&it))?;
-    let agreed = AgreementView::newest(&exchange.ledger, &exchange.member)?;
-    let cause = |it: &TrainingRecord| {
-        let record = RecordRef { owner: it.owner.clone(), record_type, id: it.id };
-        let Some(newest) = agreed.ledger.version(&record)? else {
+    let record_type: RecordType =
+        card.external.record_type.parse().map_err(|error| invalid(&error))?;
+    let agreement_view = AgreementView::newest(&exchange.ledger, &exchange.member)?;
+    let unusable_cause = |training_record: &TrainingRecord| {
+        let record =
+            RecordRef { owner: training_record.owner.clone(), record_type, id: training_record.id };
+        let Some(newest) = agreement_view.ledger.version(&record)? else {
             return Ok(Some("is not on the ledger"));
         };
-        let ledger_commitment = match newest.number == it.version {
+        let ledger_commitment = match newest.number == training_record.version {
             true => Some(newest.commitment),
-            false => {
-                agreed.ledger.version_by_number(&record, it.version)?.map(|it| it.0.commitment)
-            }
+            false => agreement_view
+                .ledger
+                .version_by_number(&record, training_record.version)?
+                .map(|(version, _)| version.commitment),
         };
-        Ok::<_, NodeError>(if ledger_commitment != Some(it.commitment) {
+        Ok::<_, NodeError>(if ledger_commitment != Some(training_record.commitment) {
             Some("has no such version and commitment on the ledger")
         } else if newest.withdrawn.is_some() {
             Some("was withdrawn")
         } else {
-            let basis =
-                exchange.basis(&agreed, (record_type, &newest), Some(Purpose::RiskModels))?;
+            let basis = exchange.basis(
+                &agreement_view,
+                (record_type, &newest),
+                Some(Purpose::RiskModels),
+            )?;
             basis.is_none().then_some("is not shared for risk-model-training")
         })
     };
     let mut unusable = Vec::new();
     for record in records {
-        unusable.extend(cause(&record)?.map(|it| (record, it)));
+        unusable.extend(unusable_cause(&record)?.map(|cause| (record, cause)));
     }
     Ok(unusable)
 }
@@ -70,11 +76,11 @@ fn unusable(
 /// Checks that the uploaded manifest matches the card, and that the member may train on every
 /// record in the manifest.
 pub(super) fn check(exchange: &Exchange, card: &ExternalCard) -> Result<(), NodeError> {
-    let digest: Hash = card.manifest.sha256.parse().map_err(|it| invalid(&it))?;
+    let digest: Hash = card.manifest.sha256.parse().map_err(|error| invalid(&error))?;
     let mut file = Vec::new();
     for index in 0.. {
         let Some(chunk) =
-            exchange.vault.chunk(&digest, index).map_err(|it| internal(&it.into()))?
+            exchange.vault.chunk(&digest, index).map_err(|error| internal(&error.into()))?
         else {
             break;
         };
@@ -91,7 +97,7 @@ pub(super) fn check(exchange: &Exchange, card: &ExternalCard) -> Result<(), Node
         return Err(invalid(&"the manifest does not match the card"));
     }
     let record_count = manifest.records.len();
-    let unusable = unusable(exchange, card, manifest.records)?;
+    let unusable = unusable_records(exchange, card, manifest.records)?;
     let Some((first, cause)) = unusable.first() else { return Ok(()) };
     let problem = format!(
         "{} of its {record_count} records may not be used for training; the first, {} {} of {}, {cause}",
@@ -110,9 +116,10 @@ pub(super) fn health(
     card: &ExternalCard,
     manifest: &[u8],
 ) -> Result<Health, NodeError> {
-    let Manifest { records, .. } = cbor::decode(manifest).map_err(|it| internal(&it.into()))?;
+    let Manifest { records, .. } =
+        cbor::decode(manifest).map_err(|error| internal(&error.into()))?;
     let record_count = records.len() as u64;
-    let unusable = unusable(exchange, card, records)?;
+    let unusable = unusable_records(exchange, card, records)?;
     let warning = unusable.first().map(|(first, cause)| {
         let message = format!(
             "{} of the model's {record_count} training records are withdrawn, erased or no longer covered by an agreement. The \

@@ -33,33 +33,54 @@ const RETRY_AFTER: Duration = Duration::from_secs(10);
 /// The training records of one model.
 pub(super) struct Lineage {
     pub(super) trained_on: TrainingRecords,
-    /// The cached result of the last check: the values of [`Rates::added`] and [`Rates::removed`]
-    /// at that time, and the number of uncovered records per owner.
-    compared: Mutex<Option<([u64; 2], Vec<u64>)>>,
+    last_comparison: Mutex<Option<Comparison>>,
+}
+
+/// The result of comparing a model's training records with the usable control results.
+struct Comparison {
+    /// The value of [`Rates::added`] at the time of the comparison.
+    added_count: u64,
+    /// The value of [`Rates::removed`] at the time of the comparison.
+    removed_count: u64,
+    uncovered_per_owner: Vec<u64>,
 }
 
 impl Lineage {
     pub(super) fn health(&self, rates: &Rates) -> Health {
-        let mut last_comparison = self.compared.lock();
+        let mut last_comparison = self.last_comparison.lock();
         // Reuse the last comparison if no control result was removed. An added result matters only
         // if a training record was uncovered.
-        let still_valid = last_comparison.take().filter(|([added, removed], uncovered)| {
-            *removed == rates.removed
-                && (*added == rates.added || uncovered.iter().all(|it| *it == 0))
+        let still_valid = last_comparison.take().filter(|last| {
+            last.removed_count == rates.removed
+                && (last.added_count == rates.added
+                    || last.uncovered_per_owner.iter().all(|count| *count == 0))
         });
-        let uncovered =
-            still_valid.map_or_else(|| self.trained_on.count_missing(&rates.history), |it| it.1);
-        let (_, uncovered) = last_comparison.insert(([rates.added, rates.removed], uncovered));
-        self.trained_on.health(&rates.history, uncovered)
+        let uncovered_per_owner = still_valid.map_or_else(
+            || self.trained_on.count_missing(&rates.history),
+            |last| last.uncovered_per_owner,
+        );
+        let comparison = last_comparison.insert(Comparison {
+            added_count: rates.added,
+            removed_count: rates.removed,
+            uncovered_per_owner,
+        });
+        self.trained_on.health(&rates.history, &comparison.uncovered_per_owner)
     }
 }
 
 type LineageResult = Result<Arc<Lineage>, NodeError>;
 
-/// A cache of lineages, the most recently used first, each with the time at which it was read.
+#[derive(Clone)]
+struct CacheEntry {
+    model_id: RecordId,
+    lineage: LineageResult,
+    read_at: Instant,
+}
+
+/// A cache of lineages, the most recently used first.
 pub(super) struct Lineages {
     models: Arc<Models>,
-    cache: Mutex<VecDeque<(RecordId, LineageResult, Instant)>>,
+    cache: Mutex<VecDeque<CacheEntry>>,
     /// Held while a manifest is read, so that concurrent requests do not multiply memory use.
     load_lock: Arc<AsyncMutex<()>>,
 }
@@ -89,7 +110,7 @@ impl Lineages {
                 let decode = move || TrainingRecords::read(&file);
                 let trained_on =
                     owner::blocking(decode).await.map_err(|error| unreadable(id, &error))?;
-                Ok(Arc::new(Lineage { trained_on, compared: Mutex::default() }))
+                Ok(Arc::new(Lineage { trained_on, last_comparison: Mutex::default() }))
             };
             let lineage = lineage.await;
             this.insert(id, lineage.clone());
@@ -100,20 +121,20 @@ impl Lineages {
 
     fn cached(&self, id: RecordId) -> Option<LineageResult> {
         let mut cache = self.cache.lock();
-        cache.retain(|(_, lineage, at)| lineage.is_ok() || at.elapsed() < RETRY_AFTER);
-        let at = cache.iter().position(|it| it.0 == id)?;
-        let entry = cache.remove(at)?;
+        cache.retain(|entry| entry.lineage.is_ok() || entry.read_at.elapsed() < RETRY_AFTER);
+        let index = cache.iter().position(|entry| entry.model_id == id)?;
+        let entry = cache.remove(index)?;
         cache.push_front(entry.clone());
-        Some(entry.1)
+        Some(entry.lineage)
     }
 
     fn insert(&self, id: RecordId, lineage: LineageResult) {
         let mut cache = self.cache.lock();
-        cache.push_front((id, lineage, Instant::now()));
+        cache.push_front(CacheEntry { model_id: id, lineage, read_at: Instant::now() });
         let record_count =
             |lineage: &LineageResult| lineage.as_ref().map_or(0, |it| it.trained_on.records());
         while cache.len() > MAX_MODELS
-            || cache.iter().map(|it| record_count(&it.1)).sum::<usize>() > MAX_RECORDS
+            || cache.iter().map(|entry| record_count(&entry.lineage)).sum::<usize>() > MAX_RECORDS
         {
             cache.pop_back();
         }

@@ -1,5 +1,6 @@
 //! Analytics at a node: reads control results for training, and scores declarations with live
-//! rates.
+//! rates. The *rates* say how often past controls found an irregularity, for example for one
+//! operator or one kind of goods.
 //!
 //! Training and evaluation ([`testing`]) run in other processes. The node only loads validated
 //! models ([`models`]) and keeps the rates of all usable results in memory ([`rates`]). It computes
@@ -71,11 +72,19 @@ const CONCURRENT_REQUESTS: usize = 4;
 /// number of declarations times the number of tree nodes that compute the overall score.
 const MAX_EXPLAINED_NODES: usize = 10_000_000;
 
-const WITHOUT_REGISTRY: &str =
+const NO_REGISTRY_HINT: &str =
     "This network has no model registry. Use `precinto score --model-file`.";
 
 /// A read lock on the rates.
 type RatesGuard = OwnedRwLockReadGuard<Follower<Controls>, Rates>;
+
+/// Statistics on the declarations that the active model has scored recently.
+#[derive(Default)]
+struct ModelDrift {
+    /// Commitment of the model to which the statistics belong.
+    commitment: Option<Hash>,
+    monitor: DriftMonitor,
+}
 
 /// The analytics of one channel at a node.
 pub(in crate::node) struct Analytics {
@@ -83,9 +92,7 @@ pub(in crate::node) struct Analytics {
     models: Arc<Models>,
     lineages: Arc<Lineages>,
     evaluations: Evaluations,
-    /// The commitment of the active model, and statistics on the declarations that the model has
-    /// scored recently.
-    observed: Mutex<(Option<Hash>, DriftMonitor)>,
+    drift: Mutex<ModelDrift>,
     tables: Tables,
     controls: Arc<Live<Controls>>,
     /// Whether the rates have been requested since the node started.
@@ -93,7 +100,7 @@ pub(in crate::node) struct Analytics {
     scoring_slots: Arc<Semaphore>,
     /// Held while an external model's manifest is checked, so that concurrent requests do not
     /// multiply memory use.
-    manifests: Arc<tokio::sync::Mutex<()>>,
+    manifest_lock: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl Analytics {
@@ -109,12 +116,12 @@ impl Analytics {
             lineages: Arc::new(Lineages::new(models.clone())),
             models,
             evaluations: Evaluations::default(),
-            observed: Mutex::default(),
+            drift: Mutex::default(),
             tables: Tables::new(exchange.clone(), indexes, lookup_key),
             controls,
             has_rates: AtomicBool::default(),
             scoring_slots: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
-            manifests: Arc::default(),
+            manifest_lock: Arc::default(),
             exchange,
         });
         owner::spawn_task("rates", analytics.clone().keep_rates_current());
@@ -125,7 +132,7 @@ impl Analytics {
     async fn keep_rates_current(self: Arc<Self>) {
         let mut timer = interval(UPDATE_INTERVAL);
         timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-        let mut unloadable: Option<(RecordId, Instant)> = None;
+        let mut last_failed_load: Option<(RecordId, Instant)> = None;
         loop {
             timer.tick().await;
             let exchange = self.exchange.clone();
@@ -149,12 +156,13 @@ impl Analytics {
                 None => None,
             };
             // Pause after a failed load, so that the model is not read again twice a second.
-            let model = match active
-                .filter(|it| unloadable.is_none_or(|(id, at)| id != *it || at.elapsed() > WAIT))
-            {
+            let model = match active.filter(|active_id| {
+                last_failed_load
+                    .is_none_or(|(id, failed_at)| id != *active_id || failed_at.elapsed() > WAIT)
+            }) {
                 Some(id) => {
                     let loaded = self.models.load(id, &id.to_string()).await.ok();
-                    unloadable = loaded.is_none().then(|| (id, Instant::now()));
+                    last_failed_load = loaded.is_none().then(|| (id, Instant::now()));
                     loaded
                 }
                 None => None,
@@ -164,7 +172,7 @@ impl Analytics {
                     self.watch(model.as_ref().zip(Some(&RatesVersion::of(&rates))));
                     let health = owner::blocking(move || lineage.map(|it| it.health(&rates))).await;
                     let (record_count, uncovered) =
-                        health.map_or((0, 0), |it| (it.records, it.uncovered));
+                        health.map_or((0, 0), |health| (health.records, health.uncovered));
                     self.exchange.metrics.training_records(record_count, uncovered);
                 }
                 Err(error) => tracing::error!(%error, "failed to update the rates for scoring"),
@@ -204,6 +212,8 @@ impl Analytics {
             if !Arc::ptr_eq(controls.rates.history.references(), &references) {
                 controls.rates.history.set_references(references);
             }
+            // Return `true` if the rates were disabled until now, so that all control results are
+            // read again.
             !std::mem::replace(&mut controls.has_rates, true)
         };
         self.controls.change(recount).await;
@@ -214,7 +224,7 @@ impl Analytics {
         let busy_error = |_| {
             NodeError::new(codes::OVERLOADED, "the node is checking another manifest").retryable()
         };
-        timeout(WAIT, self.manifests.clone().lock_owned()).await.map_err(busy_error)
+        timeout(WAIT, self.manifest_lock.clone().lock_owned()).await.map_err(busy_error)
     }
 
     /// Waits at most `WAIT` for data that the node loads after a start.
@@ -230,14 +240,14 @@ impl Analytics {
 
     /// Returns the id of the named model, or of the active model, and the name to use in errors.
     fn find(&self, keys: &IdKeys, name: Option<&str>) -> Result<(RecordId, String), NodeError> {
-        let found = match name {
+        let id_and_name = match name {
             Some(name) => LedgerState::newest(&self.exchange.ledger)
-                .and_then(|it| self.exchange.locate((&it, keys), RecordType::Model, name))
-                .map(|it| (it.record.id, name.into())),
+                .and_then(|ledger| self.exchange.locate((&ledger, keys), RecordType::Model, name))
+                .map(|located| (located.record.id, name.into())),
             None => active_model(&self.exchange).map(|id| (id, id.to_string())),
         };
-        found.map_err(|error| match error.code.as_str() {
-            UNKNOWN_CONTRACT => NodeError { hint: Some(WITHOUT_REGISTRY.into()), ..error },
+        id_and_name.map_err(|error| match error.code.as_str() {
+            UNKNOWN_CONTRACT => NodeError { hint: Some(NO_REGISTRY_HINT.into()), ..error },
             _ => error,
         })
     }
@@ -266,7 +276,7 @@ impl Analytics {
             || active_model(&self.exchange).is_ok_and(|it| it == loaded.record.id);
         // This guard is dropped when the request is cancelled, which stops the scoring.
         let request_guard = Arc::new(());
-        let client = Arc::downgrade(&request_guard);
+        let live_request = Arc::downgrade(&request_guard);
         let (scores, results, health) = owner::blocking(move || {
             let _guard = permit;
             let scorer = rates.history.scorer(&model.model, &member);
@@ -274,7 +284,7 @@ impl Analytics {
                 let declaration = read_declaration(text.as_bytes())?;
                 let consignment = Consignment::of_declaration(&declaration, &member);
                 let reference = declaration["reference"].as_str().unwrap_or_default();
-                let random = keys.draw(reference).is_some_and(|it| it < request.random_share);
+                let random = keys.draw(reference).is_some_and(|draw| draw < request.random_share);
                 Ok((
                     reference.to_owned(),
                     random,
@@ -282,7 +292,7 @@ impl Analytics {
                 ))
             };
             let declarations =
-                request.declarations.iter().take_while(|_| client.strong_count() > 0);
+                request.declarations.iter().take_while(|_| live_request.strong_count() > 0);
             let scores: Vec<Result<_, _>> = declarations.map(score).collect();
             (scores, scorer.results(), lineage.map(|it| it.health(&rates)))
         })
@@ -300,10 +310,10 @@ impl Analytics {
         {
             warnings.push(warning("unusable-table", "use a published table", cause));
         }
-        let valid_scores = Vec::from_iter(scores.iter().flatten().map(|it| &it.2));
-        let mut observed = DriftMonitor::default();
-        valid_scores.iter().for_each(|it| observed.add(&loaded.model, it));
-        warnings.extend(observed.warnings(&loaded.model));
+        let valid_scores = Vec::from_iter(scores.iter().flatten().map(|(_, _, score)| score));
+        let mut request_drift = DriftMonitor::default();
+        valid_scores.iter().for_each(|score| request_drift.add(&loaded.model, score));
+        warnings.extend(request_drift.warnings(&loaded.model));
         if is_active {
             self.observe(&loaded, &valid_scores);
         }
@@ -346,12 +356,17 @@ impl AnalyticsPort for Analytics {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let model = self.models.evaluable(id, &id.to_string()).await?;
-            if let EvaluableModel::External(it) = model.clone() {
+            if let EvaluableModel::External(external_model) = model.clone() {
                 let permit = self.lock_manifests().await?;
-                let manifest =
-                    self.models.file(&it.record, &it.card.manifest, MAX_MANIFEST_BYTES).await?;
+                let manifest = self
+                    .models
+                    .file(&external_model.record, &external_model.card.manifest, MAX_MANIFEST_BYTES)
+                    .await?;
                 let exchange = self.exchange.clone();
-                let check = move || (external::health(&exchange, &it.card, &manifest), permit).0;
+                let check = move || {
+                    let _permit = permit;
+                    external::health(&exchange, &external_model.card, &manifest)
+                };
                 let health = owner::blocking(check).await?;
                 let rates_version =
                     RatesVersion::of(&self.wait_for_loading(self.current_rates()).await?.0);
@@ -407,7 +422,11 @@ impl AnalyticsPort for Analytics {
             self.exchange.check_caught_up().await?;
             let permit = self.lock_manifests().await?;
             let exchange = self.exchange.clone();
-            owner::blocking(move || (external::check(&exchange, &card), permit).0).await
+            owner::blocking(move || {
+                let _permit = permit;
+                external::check(&exchange, &card)
+            })
+            .await
         })
     }
 
@@ -421,7 +440,8 @@ impl AnalyticsPort for Analytics {
                 HitRateRow { member: member.into(), month, model, controls, findings, unlabelled }
             };
             let rates = controls.rates.history.hit_rates();
-            let rates = rates.filter(|it| member.as_deref().is_none_or(|id| id == it.0));
+            let rates = rates
+                .filter(|(row_member, _)| member.as_deref().is_none_or(|id| id == *row_member));
             Ok((rates.map(row).collect(), is_current))
         })
     }

@@ -47,15 +47,15 @@ impl EvaluableModel {
     /// Returns the commitment of the model's card.
     pub(super) fn commitment(&self) -> Hash {
         match self {
-            EvaluableModel::BuiltIn(it) => it.commitment,
-            EvaluableModel::External(it) => it.commitment,
+            EvaluableModel::BuiltIn(model) => model.commitment,
+            EvaluableModel::External(model) => model.commitment,
         }
     }
 
     pub(super) fn name(&self) -> &str {
         match self {
-            EvaluableModel::BuiltIn(it) => &it.card.reference,
-            EvaluableModel::External(it) => &it.card.reference,
+            EvaluableModel::BuiltIn(model) => &model.card.reference,
+            EvaluableModel::External(model) => &model.card.reference,
         }
     }
 }
@@ -185,10 +185,9 @@ impl Models {
         };
         let first_version =
             LedgerState::newest(&self.exchange.ledger)?.version_by_number(&record, 1)?;
-        let registered_ms = first_version
-            .ok_or_else(|| invalid(&record, &"it has no first version"))?
-            .0
-            .recorded_ms;
+        let (first_version, _) =
+            first_version.ok_or_else(|| invalid(&record, &"it has no first version"))?;
+        let registered_ms = first_version.recorded_ms;
         Ok(EvaluableModel::External(Arc::new(ExternalModel {
             commitment,
             record,
@@ -197,15 +196,15 @@ impl Models {
         })))
     }
 
-    /// Reads a file that a card lists. Fails if the file is larger than `limit` bytes.
+    /// Reads a file that a card lists. Fails if the file is larger than `max_bytes`.
     pub(super) async fn file(
         &self,
         record: &RecordRef,
         listed_file: &File,
-        limit: u64,
+        max_bytes: u64,
     ) -> Result<Vec<u8>, NodeError> {
-        if listed_file.bytes > limit {
-            return Err(invalid(record, &format!("a file of the model exceeds {limit} bytes")));
+        if listed_file.bytes > max_bytes {
+            return Err(invalid(record, &format!("a file of the model exceeds {max_bytes} bytes")));
         }
         let digest: Hash = listed_file.sha256.parse().map_err(|error| invalid(record, &error))?;
         let mut file = Vec::with_capacity(listed_file.bytes as usize);

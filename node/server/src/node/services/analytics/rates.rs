@@ -1,4 +1,5 @@
-//! Live rates: the history of all control results that may be used for training now.
+//! Live rates: how often past controls found an irregularity. They are computed from all control
+//! results that may be used for training now.
 
 use precinto_analytics::{ControlResult, Fingerprint, History, PackedResult};
 use precinto_api::NodeError;
@@ -31,10 +32,12 @@ impl Projection for Rates {
 
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a AgreementView,
+        agreement_view: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        Ok(training_basis(exchange, agreed, version)?.filter(|it| !it.findings_only()))
+        // Skip a result whose agreement shares only findings. Without the conforming results, the
+        // rates would be too high.
+        Ok(training_basis(exchange, agreement_view, version)?.filter(|it| !it.findings_only()))
     }
 
     fn read(version: &Version<Facts>, document: &Value, _: Basis<'_>) -> Self::Read {
@@ -42,14 +45,14 @@ impl Projection for Rates {
     }
 
     fn include(&mut self, version: &Version<Facts>, result: Self::Read) -> Fingerprint {
-        let record = Fingerprint::new(&version.member, version.id);
-        self.history.insert(record, result);
+        let fingerprint = Fingerprint::new(&version.member, version.id);
+        self.history.insert(fingerprint, result);
         self.added += 1;
-        record
+        fingerprint
     }
 
-    fn exclude(&mut self, _: &str, record: Fingerprint) {
-        self.history.remove(record);
+    fn exclude(&mut self, _: &str, fingerprint: Fingerprint) {
+        self.history.remove(fingerprint);
         self.removed += 1;
     }
 }

@@ -19,46 +19,53 @@ const MAX_PAGE_BYTES: usize = 8 * 1024 * 1024;
 /// if training is not permitted now.
 pub(super) fn training_basis<'a>(
     exchange: &Exchange,
-    agreed: &'a AgreementView,
+    agreement_view: &'a AgreementView,
     version: &Version<Facts>,
 ) -> Result<Option<Basis<'a>>, NodeError> {
-    exchange.rate_basis(agreed, version, Some(Purpose::RiskModels))
+    exchange.rate_basis(agreement_view, version, Some(Purpose::RiskModels))
 }
 
 pub(super) fn page(exchange: &Exchange, query: &ResultsQuery) -> Result<ResultsPage, NodeError> {
-    let agreed = AgreementView::newest(&exchange.ledger, &exchange.member)?;
+    let agreement_view = AgreementView::newest(&exchange.ledger, &exchange.member)?;
     let after: Option<RecordKey> = query.after.as_deref().map(str::parse).transpose()?;
     let mut page = ResultsPage { results: Vec::new(), next: None };
     let mut examined_count = 0;
     let mut bytes = 0;
     let member = query.member.as_deref();
-    agreed.ledger.each_after(RecordType::ControlResult, member, after.as_ref(), |version| {
-        let key = RecordKey::of(&version);
-        if let Some(result) = training_result(exchange, &agreed, version, query.outline)? {
-            bytes += result.document.as_ref().map_or(0, String::len);
-            page.results.push(result);
-        }
-        examined_count += 1;
-        if page.results.len() == query.limit
-            || examined_count == MAX_EXAMINED
-            || bytes > MAX_PAGE_BYTES
-        {
-            page.next = Some(key.to_string());
-        }
-        Ok(page.next.is_none())
-    })?;
+    agreement_view.ledger.each_after(
+        RecordType::ControlResult,
+        member,
+        after.as_ref(),
+        |version| {
+            let key = RecordKey::of(&version);
+            if let Some(result) =
+                training_result(exchange, &agreement_view, version, query.outline)?
+            {
+                bytes += result.document.as_ref().map_or(0, String::len);
+                page.results.push(result);
+            }
+            examined_count += 1;
+            if page.results.len() == query.limit
+                || examined_count == MAX_EXAMINED
+                || bytes > MAX_PAGE_BYTES
+            {
+                page.next = Some(key.to_string());
+            }
+            Ok(page.next.is_none())
+        },
+    )?;
     Ok(page)
 }
 
 fn training_result(
     exchange: &Exchange,
-    agreed: &AgreementView,
+    agreement_view: &AgreementView,
     version: Version<Facts>,
-    outline: bool,
+    omit_document: bool,
 ) -> Result<Option<TrainingResult>, NodeError> {
-    let Some(basis) = training_basis(exchange, agreed, &version)? else { return Ok(None) };
+    let Some(basis) = training_basis(exchange, agreement_view, &version)? else { return Ok(None) };
     let Some(mut entry) = exchange.copy_of(&version)? else { return Ok(None) };
-    let document = if outline {
+    let document = if omit_document {
         None
     } else {
         basis.restrict(&mut entry)?;

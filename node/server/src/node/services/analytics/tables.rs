@@ -56,7 +56,7 @@ pub(super) struct Tables {
     exchange: Arc<Exchange>,
     indexes: Arc<Indexes>,
     lookup_key: Zeroizing<[u8; 32]>,
-    known: Mutex<TableState>,
+    state: Mutex<TableState>,
 }
 
 #[derive(Default)]
@@ -67,7 +67,7 @@ struct TableState {
     /// The aliases with which `loaded` was built.
     links: Arc<Links>,
     /// The time of the next attempt, if a file was missing.
-    retry: Option<Instant>,
+    retry_at: Option<Instant>,
     /// The decoded exchange rates by digest and source, so that only the file of a new version
     /// needs decoding.
     decoded: BTreeMap<(Hash, String), Arc<tables::ExchangeRates>>,
@@ -79,13 +79,13 @@ impl Tables {
         indexes: Arc<Indexes>,
         lookup_key: Zeroizing<[u8; 32]>,
     ) -> Tables {
-        Tables { exchange, indexes, lookup_key, known: Mutex::default() }
+        Tables { exchange, indexes, lookup_key, state: Mutex::default() }
     }
 
     /// Returns the currently published tables, and the aliases in force. Returns the same `Arc`
     /// until they change.
     pub(super) async fn current(&self) -> Result<Arc<LoadedTables>, NodeError> {
-        let mut state = self.known.lock().await;
+        let mut state = self.state.lock().await;
         let links = self.indexes.links(&self.lookup_key).await?;
         let tables = self.reload(&mut state).await?.filter(|it| *it != state.loaded.tables);
         let links_unchanged = links == state.links;
@@ -94,7 +94,7 @@ impl Tables {
             let aliases = links.clone();
             let key = self.lookup_key.clone();
             let references = References::new(&tables).with_aliases(move |scheme, identifier| {
-                aliases.firm(scheme, identifier, &|scheme, it| lookup_tag(&key, scheme, it))
+                aliases.firm(scheme, identifier, &|scheme, value| lookup_tag(&key, scheme, value))
             });
             state.loaded = Arc::new(LoadedTables { references: Arc::new(references), tables });
         }
@@ -110,21 +110,22 @@ impl Tables {
         let mut listed = ledger.tables(&self.exchange.member)?;
         listed.extend(ledger.tables(COMMON)?);
         listed.retain(|it| is_exchange_rates(it) || editions(it).is_some());
-        if listed == state.listed && state.retry.is_none_or(|retry_at| Instant::now() < retry_at) {
+        if listed == state.listed && state.retry_at.is_none_or(|retry_at| Instant::now() < retry_at)
+        {
             return Ok(None);
         }
         let versions = versions(&ledger, &listed)?;
         drop(ledger);
         let mut tables = PublishedTables::default();
-        let mut may_arrive = false;
+        let mut should_retry = false;
         for (version, editions) in &versions {
             let digest = version.edition.digest;
             let source = version.edition.source.clone();
             let result = if let Some(editions) = *editions {
                 let read = self.decode(&CORRELATIONS, digest, ReadCorrelation { source, editions });
-                let correlation = |it: Arc<tables::Correlation>| Correlation {
+                let correlation = |table: Arc<tables::Correlation>| Correlation {
                     editions,
-                    changes: it.changes().clone(),
+                    changes: table.changes().clone(),
                 };
                 read.await.map(|it| tables.correlations.push(correlation(it)))
             } else {
@@ -143,18 +144,18 @@ impl Tables {
                 read.map(|rates| drop(state.decoded.insert(key, rates)))
             };
             if let Err(error) = result {
-                may_arrive |= error.retryable;
+                should_retry |= error.retryable;
                 let TableVersion { owner, name, edition, .. } = version;
                 tables
                     .unusable
                     .push(format!("{owner}/{name} {}: {}", edition.label, error.message));
             }
         }
-        state
-            .decoded
-            .retain(|(digest, _), _| versions.iter().any(|it| it.0.edition.digest == *digest));
+        state.decoded.retain(|(digest, _), _| {
+            versions.iter().any(|(version, _)| version.edition.digest == *digest)
+        });
         state.listed = listed;
-        state.retry = may_arrive.then(|| Instant::now() + RETRY_AFTER);
+        state.retry_at = should_retry.then(|| Instant::now() + RETRY_AFTER);
         Ok(Some(tables))
     }
 
@@ -170,7 +171,7 @@ impl Tables {
         T: DeserializeOwned + Send + Sync + 'static,
     {
         let exchange = self.exchange.clone();
-        let content = move || match exchange.stored_bytes(&file) {
+        let read_file = move || match exchange.stored_bytes(&file) {
             None => Err(NodeError::new(codes::FILE_NOT_HERE, "the file has not reached this node")
                 .retryable()),
             Some(bytes) if bytes > MAX_FILE_BYTES => {
@@ -179,7 +180,7 @@ impl Tables {
             }
             Some(_) => read(&exchange.vault, &file).map_err(|error| internal(&error)),
         };
-        cache.get((file, job), async { owner::blocking(content).await }).await
+        cache.get((file, job), async { owner::blocking(read_file).await }).await
     }
 }
 
@@ -195,14 +196,14 @@ fn editions(table: &Table) -> Option<[u16; 2]> {
 }
 
 /// A version of a table, with its editions if it is a correlation.
-type Version = (TableVersion, Option<[u16; 2]>);
+type SelectedVersion = (TableVersion, Option<[u16; 2]>);
 
 /// Returns the versions to load. If two tables have the same name, uses the first that has a
 /// version.
-fn versions(ledger: &LedgerState, tables: &[Table]) -> Result<Vec<Version>, NodeError> {
-    let mut selected: Vec<Version> = Vec::new();
+fn versions(ledger: &LedgerState, tables: &[Table]) -> Result<Vec<SelectedVersion>, NodeError> {
+    let mut selected: Vec<SelectedVersion> = Vec::new();
     for table in tables {
-        if selected.iter().any(|it| it.0.name == table.name) {
+        if selected.iter().any(|(version, _)| version.name == table.name) {
             continue;
         }
         let editions = editions(table);
@@ -210,15 +211,18 @@ fn versions(ledger: &LedgerState, tables: &[Table]) -> Result<Vec<Version>, Node
         let mut months = BTreeMap::new();
         ledger.each_edition(&table.owner, &table.name, |version| {
             let day = version.edition.effective;
-            // Versions come newest first: keep the first one seen for a day, and the last one seen
-            // for a month, which is its earliest day.
+            // Versions come newest first. For a day, keep the first version seen. For a month, keep
+            // the last version seen, which belongs to the month's earliest day.
             if days.insert(day) {
                 if days.len() <= DAILY_VERSIONS {
                     selected.push((version, editions));
                 } else {
-                    months.insert((day.civil().0, day.civil().1), (version, editions));
+                    let (year, month, _) = day.civil();
+                    months.insert((year, month), (version, editions));
                 }
             }
+            // Continue to older versions only for exchange rates. A correlation table needs only
+            // its newest version.
             editions.is_none() && months.len() < MONTHLY_VERSIONS
         })?;
         selected.extend(months.into_values());

@@ -15,7 +15,7 @@ use precinto_protocol::aeo::Date;
 use serde_json::Value;
 
 use super::{
-    Analytics, WAIT,
+    Analytics, ModelDrift, WAIT,
     evaluations::{EvaluationJob, Freshness, LatestOutcome, Outcome, RatesVersion},
     models::{EvaluableModel, LoadedModel},
 };
@@ -45,6 +45,8 @@ impl Analytics {
         }
     }
 
+    /// Runs one evaluation. Sets `rates_version` as soon as the rates are read, even if the
+    /// evaluation then fails.
     async fn run(&self, job: &EvaluationJob, rates_version: &mut Option<RatesVersion>) -> Outcome {
         let mut models = Vec::new();
         for model in &job.models {
@@ -55,15 +57,17 @@ impl Analytics {
         let member = self.exchange.member.clone();
         let period = job.period;
         let today = Date::of_ms(
-            std::time::UNIX_EPOCH.elapsed().map_or(0, |model| model.as_millis() as u64),
+            std::time::UNIX_EPOCH.elapsed().map_or(0, |elapsed| elapsed.as_millis() as u64),
         );
         let build_assignment = move || {
             Assignment::new(&member, (&rates.history, &tables.tables), models, (period, today))
         };
         let assignment = owner::blocking(build_assignment).await;
+        // The assignment is the input of the evaluation. A child process evaluates it, unless it is
+        // empty.
         let review = match assignment.is_empty() {
             true => {
-                owner::blocking(move || assignment.run().map_err(|model| model.to_string())).await
+                owner::blocking(move || assignment.run().map_err(|error| error.to_string())).await
             }
             false => evaluating::evaluate(owner::blocking(move || assignment.encode()).await).await,
         };
@@ -76,20 +80,22 @@ impl Analytics {
         model: &EvaluableModel,
     ) -> Result<(Vec<u8>, ModelDescription), NodeError> {
         match model {
-            EvaluableModel::BuiltIn(it) => {
-                let file =
-                    self.models.file(&it.record, &it.card.file, MAX_MODEL_BYTES as u64).await?;
-                Ok((file, ModelDescription::BuiltIn(Box::new(it.card.clone()))))
+            EvaluableModel::BuiltIn(loaded) => {
+                let file = self
+                    .models
+                    .file(&loaded.record, &loaded.card.file, MAX_MODEL_BYTES as u64)
+                    .await?;
+                Ok((file, ModelDescription::BuiltIn(Box::new(loaded.card.clone()))))
             }
-            EvaluableModel::External(it) => {
-                let lineage = self.lineages.of(it.record.id).await?;
+            EvaluableModel::External(registered) => {
+                let lineage = self.lineages.of(registered.record.id).await?;
                 let (rates, _) = self.current_rates().await?;
                 let unseen_from =
                     owner::blocking(move || lineage.trained_on.unseen_from(&rates.history).0).await;
                 let external = External {
                     name: model.name().into(),
                     unseen_from,
-                    judged_from_ms: it.registered_ms,
+                    judged_from_ms: registered.registered_ms,
                 };
                 Ok((Vec::new(), ModelDescription::External(external)))
             }
@@ -123,7 +129,11 @@ impl Analytics {
         let model = &EvaluableModel::BuiltIn(model.clone());
         verdict_report(
             model,
-            self.evaluations.latest(&since_training(model), Freshness::Background, rates_version),
+            self.evaluations.latest(
+                &since_training_job(model),
+                Freshness::Background,
+                rates_version,
+            ),
         )
     }
 
@@ -135,7 +145,7 @@ impl Analytics {
         rates_version: &RatesVersion,
     ) -> VerdictReport {
         let max_wait = if self.evaluations.is_busy() { VERDICT_WAIT / 5 } else { VERDICT_WAIT };
-        let job = since_training(model);
+        let job = since_training_job(model);
         verdict_report(
             model,
             self.evaluations
@@ -146,13 +156,16 @@ impl Analytics {
 
     /// Adds the active model's scores to the drift monitor, which feeds the metrics.
     pub(super) fn observe(&self, active: &LoadedModel, scores: &[&Score]) {
-        let mut observed = self.observed.lock();
-        if observed.0 != Some(active.commitment) {
-            *observed = (Some(active.commitment), DriftMonitor::default());
+        let mut drift = self.drift.lock();
+        if drift.commitment != Some(active.commitment) {
+            *drift = ModelDrift {
+                commitment: Some(active.commitment),
+                monitor: DriftMonitor::default(),
+            };
         }
         for score in scores {
-            observed.1.fade();
-            observed.1.add(&active.model, score);
+            drift.monitor.fade();
+            drift.monitor.add(&active.model, score);
         }
     }
 
@@ -161,19 +174,19 @@ impl Analytics {
         let mut warnings = Vec::new();
         let mut shares = Vec::new();
         if let Some((active, rates_version)) = active {
-            warnings = self.known_verdict(active, rates_version).1;
-            let observed = self.observed.lock();
-            if observed.0 == Some(active.commitment) {
-                warnings.extend(observed.1.warnings(&active.model));
-                shares =
-                    [observed.1.values(&active.model), observed.1.scores(&active.model)].concat();
+            (_, warnings) = self.known_verdict(active, rates_version);
+            let drift = self.drift.lock();
+            if drift.commitment == Some(active.commitment) {
+                warnings.extend(drift.monitor.warnings(&active.model));
+                shares = [drift.monitor.values(&active.model), drift.monitor.scores(&active.model)]
+                    .concat();
             }
         }
         self.exchange.metrics.model.set(&warnings, &shares);
     }
 }
 
-fn since_training(model: &EvaluableModel) -> EvaluationJob {
+fn since_training_job(model: &EvaluableModel) -> EvaluationJob {
     EvaluationJob { models: vec![model.clone()], period: Period::default() }
 }
 
@@ -183,7 +196,8 @@ fn verdict_report(
     model: &EvaluableModel,
     LatestOutcome { outcome, is_current }: LatestOutcome,
 ) -> VerdictReport {
-    let judgement = outcome.as_ref().and_then(|it| Some(&it.as_ref().ok()?.models[0].judgement));
+    let judgement =
+        outcome.as_ref().and_then(|outcome| Some(&outcome.as_ref().ok()?.models[0].judgement));
     let mut warnings = judgement.map_or_else(Vec::new, |it| it.warnings.clone());
     if let EvaluableModel::BuiltIn(model) = model
         && judgement.is_none_or(|it| it.verdict == Verdict::TooFewCases)
@@ -197,7 +211,7 @@ fn verdict_report(
             warnings.push(Warning::new("not-evaluated", message.clone()));
             ("unknown", message)
         }
-        (_, Some(it)) if is_current => (it.verdict.name(), it.summary.clone()),
+        (_, Some(judgement)) if is_current => (judgement.verdict.name(), judgement.summary.clone()),
         _ => ("pending", "The node is testing the model on the newest control results.".into()),
     };
     let metrics = judgement.filter(|_| is_current).and_then(|it| it.recent.metrics.as_ref());

@@ -26,14 +26,14 @@ use crate::node::{
 };
 
 /// The terms of one read of a partner's copy.
-struct Terms<'a> {
+struct ReadTerms<'a> {
     /// The agreement whose withheld fields apply.
     basis: Option<Basis<'a>>,
     /// The agreements that share every field that is read.
     grants: Vec<Grant<'a>>,
 }
 
-impl Terms<'_> {
+impl ReadTerms<'_> {
     fn purposes(&self) -> BTreeSet<Purpose> {
         self.grants.iter().flat_map(|it| &it.agreement.terms.purposes).copied().collect()
     }
@@ -55,17 +55,17 @@ impl Exchange {
     /// lacks.
     fn terms<'a>(
         &self,
-        agreed: &'a AgreementView,
+        agreement_view: &'a AgreementView,
         Subject { record_type, version, newest }: Subject<'_>,
         mut grants: Vec<Grant<'a>>,
         absent_fields: &[String],
         purpose: Option<Purpose>,
-    ) -> Result<Option<Terms<'a>>, NodeError> {
-        let agreements = agreed.agreements.of(version);
+    ) -> Result<Option<ReadTerms<'a>>, NodeError> {
+        let agreements = agreement_view.agreements.of(version);
         // If no agreement covers an earlier version, apply the agreements of the newest version.
         // Otherwise the earlier version would reveal fields that those agreements withhold.
         if grants.is_empty() && version.number != newest.number {
-            grants = agreed.ledger.grants(agreements, &self.member, record_type, newest)?;
+            grants = agreement_view.ledger.grants(agreements, &self.member, record_type, newest)?;
         }
         let basis = Basis::among(&grants, purpose);
         if purpose.is_some() && basis.is_none() {
@@ -74,31 +74,31 @@ impl Exchange {
         // Fall back to the last signed agreement if it replaced another one. Its withheld fields
         // must stay hidden even after a party suspends or leaves it.
         let basis = basis.or_else(|| {
-            let last_signed = agreed.signed_with(&version.member, record_type)?;
-            let agreement = agreements
-                .iter()
-                .find(|it| it.id == last_signed.id && it.terms.replaces.is_some())?;
+            let last_signed = agreement_view.signed_with(&version.member, record_type)?;
+            let agreement = agreements.iter().find(|agreement| {
+                agreement.id == last_signed.id && agreement.terms.replaces.is_some()
+            })?;
             let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
             Basis::among(&[Grant { agreement, share }], None)
         });
         let is_hidden = |field| {
             absent_fields.contains(field) || basis.is_some_and(|it| it.withheld().contains(field))
         };
-        grants.retain(|it| it.share.withheld.iter().all(is_hidden));
-        Ok(Some(Terms { basis, grants }))
+        grants.retain(|grant| grant.share.withheld.iter().all(is_hidden));
+        Ok(Some(ReadTerms { basis, grants }))
     }
 
     /// Returns the part of a version's copy that may be read for `purpose`, or without a purpose if
     /// that is `None`.
     pub(in crate::node) fn access(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         subject @ Subject { record_type, version, .. }: Subject<'_>,
         mut entry: Entry,
         purpose: Option<Purpose>,
     ) -> Result<Option<Access>, NodeError> {
         let CopyTerms { state, mut grants, mut ends_ms } =
-            agreed.copy_terms(&self.member, subject, Some(&entry))?;
+            agreement_view.copy_terms(&self.member, subject, Some(&entry))?;
         let is_allowed = if purpose.is_some() { state.is_usable() } else { state.is_readable() };
         // Check the owner too, because any member can notarize the commitment of another member's
         // record.
@@ -110,25 +110,33 @@ impl Exchange {
         }
         self.check_owner(&version.member)?;
         if purpose.is_none() && can_have_photos(version) {
-            let combined_agreements = agreed.combined_agreements(&self.member, version)?;
-            grants =
-                agreed.ledger.grants(combined_agreements, &self.member, record_type, version)?;
+            let combined_agreements = agreement_view.combined_agreements(&self.member, version)?;
+            grants = agreement_view.ledger.grants(
+                combined_agreements,
+                &self.member,
+                record_type,
+                version,
+            )?;
         }
-        let Some(terms) = self.terms(agreed, subject, grants, &entry.withheld, purpose)? else {
+        let Some(terms) = self.terms(agreement_view, subject, grants, &entry.withheld, purpose)?
+        else {
             return Ok(None);
         };
-        terms.basis.map_or(Ok(()), |it| it.restrict(&mut entry))?;
+        terms.basis.map_or(Ok(()), |basis| basis.restrict(&mut entry))?;
         // Compute until when the reader may keep the record. An expired copy is fetched again while
         // another agreement shares the same fields, so the longest retention applies. If the read
         // has a purpose, only agreements with that purpose are considered.
         if state.is_usable() && (ends_ms.is_some() || purpose.is_some()) {
-            let filed_ms = agreed.ledger.filing_of(record_type, version)?.recorded_ms;
+            let filed_ms = agreement_view.ledger.filing_of(record_type, version)?.recorded_ms;
             let all_terms = terms.grants.iter().map(|it| &it.agreement.terms);
-            let mut matching_terms =
-                all_terms.filter(|it| purpose.is_none_or(|wanted| it.purposes.contains(&wanted)));
+            let mut matching_terms = all_terms
+                .filter(|terms| purpose.is_none_or(|wanted| terms.purposes.contains(&wanted)));
+            // In the fold below, an agreement without a retention period makes the result `None`:
+            // there is no time limit.
             let min_end_ms = ends_ms.filter(|_| purpose.is_none()).unwrap_or(0);
-            ends_ms = matching_terms
-                .try_fold(min_end_ms, |end, it| Some(end.max(filed_ms + it.kept_ms()?)));
+            ends_ms = matching_terms.try_fold(min_end_ms, |end_ms, terms| {
+                Some(end_ms.max(filed_ms + terms.kept_ms()?))
+            });
         }
         let sharing = Sharing {
             agreements: terms.grants.iter().map(|it| it.agreement.id.clone()).collect(),
@@ -152,19 +160,21 @@ impl Exchange {
         }
         // The ledger and the vault are faster to read in key order.
         records.sort_unstable();
-        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
+        let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
         let mut reads = Vec::new();
         for record in records {
             let mut purposes = Vec::new();
             let mut roles = reader.roles.clone();
-            if let Some(mut version) = agreed.version(&record)? {
+            if let Some(mut version) = agreement_view.version(&record)? {
                 if reader.alerts {
-                    version = self.last_for_alerts(&agreed, version)?;
+                    version = self.last_for_alerts(&agreement_view, version)?;
                 }
-                let versioned = (record.record_type, &version);
+                let typed_version = (record.record_type, &version);
                 let agreements = match content {
-                    Content::Document => agreed.combined_agreements(&self.member, &version)?,
-                    Content::Attachment => agreed.agreements.of(&version),
+                    Content::Document => {
+                        agreement_view.combined_agreements(&self.member, &version)?
+                    }
+                    Content::Attachment => agreement_view.agreements.of(&version),
                 };
                 let mut shares = agreements.iter().flat_map(|it| &it.terms.shares);
                 let withholds_fields = shares.any(|it| !it.withheld.is_empty());
@@ -172,11 +182,21 @@ impl Exchange {
                     withholds_fields.then(|| self.vault.withheld(&version.commitment));
                 let absent_fields =
                     absent_fields.transpose().map_err(vault_error)?.unwrap_or_default();
-                let mut grants =
-                    agreed.ledger.grants(agreements, &self.member, versioned.0, versioned.1)?;
-                grants.retain(|it| content == Content::Document || shares_photos(it));
+                let mut grants = agreement_view.ledger.grants(
+                    agreements,
+                    &self.member,
+                    record.record_type,
+                    &version,
+                )?;
+                grants.retain(|grant| content == Content::Document || shares_photos(grant));
                 let terms = |purpose| {
-                    self.terms(&agreed, versioned.into(), grants.clone(), &absent_fields, purpose)
+                    self.terms(
+                        &agreement_view,
+                        typed_version.into(),
+                        grants.clone(),
+                        &absent_fields,
+                        purpose,
+                    )
                 };
                 if let (Content::Attachment, Some(purpose)) = (content, reader.purpose)
                     && terms(reader.purpose)?.is_none()
@@ -192,7 +212,7 @@ impl Exchange {
                 } else if let Some(purpose) = reader.purpose
                     && terms(reader.purpose)?.is_some()
                     && (content == Content::Document
-                        || self.shares_files_for(&agreed, versioned, purpose)?)
+                        || self.shares_files_for(&agreement_view, typed_version, purpose)?)
                 {
                     purposes.push(purpose);
                     // An empty list of roles marks a read for training; see `Reads::training`.
@@ -213,14 +233,15 @@ impl Exchange {
     /// because a download is not limited to the files of one purpose.
     fn shares_files_for(
         &self,
-        agreed: &AgreementView,
+        agreement_view: &AgreementView,
         record: (RecordType, &Version<Facts>),
         purpose: Purpose,
     ) -> Result<bool, NodeError> {
-        let Some(entry) = self.readable(&record.1.commitment)? else { return Ok(false) };
+        let (_, version) = record;
+        let Some(entry) = self.readable(&version.commitment)? else { return Ok(false) };
         let files = |purpose| {
-            self.access(agreed, record.into(), entry.clone(), purpose)
-                .map(|it| it.map(|it| it.entry.files))
+            self.access(agreement_view, record.into(), entry.clone(), purpose)
+                .map(|access| access.map(|access| access.entry.files))
         };
         Ok(files(Some(purpose))? == files(None)?)
     }

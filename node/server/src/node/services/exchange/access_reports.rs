@@ -76,29 +76,30 @@ impl Exchange {
         let ledger = LedgerState::newest(&self.ledger)?;
         let reporter = (&*self.member, self.node);
         let Some(report_count) = ledger.report_count(reporter)? else { return Ok(()) };
-        let last = match report_count.checked_sub(1) {
+        let last_report = match report_count.checked_sub(1) {
             None => None,
             Some(newest) => ledger.notarized_report(reporter, newest)?,
         };
-        let last_ms = last.map_or(self.created_ms, |(_, entry)| entry.time_ms);
+        let last_notarized_ms = last_report.map_or(self.created_ms, |(_, entry)| entry.time_ms);
         let now_ms = ledger.time_ms()?;
         let period_end_ms = now_ms - now_ms % ledger.reading_period_ms()?;
-        if period_end_ms <= last_ms {
+        if period_end_ms <= last_notarized_ms {
             return Ok(());
         }
         // A report that was built but is not on the ledger yet is submitted again, because the
         // transaction may have been lost.
         let built_report = self.vault.newest_reports().map_err(vault_error)?;
-        let (until_ms, root) = match built_report.filter(|(until_ms, _)| *until_ms > last_ms) {
-            Some(built_report) => built_report,
-            None => {
-                let owners = self.other_members();
-                (
-                    period_end_ms,
-                    self.vault.build_reports(period_end_ms, &owners).map_err(vault_error)?,
-                )
-            }
-        };
+        let (until_ms, root) =
+            match built_report.filter(|(until_ms, _)| *until_ms > last_notarized_ms) {
+                Some(built_report) => built_report,
+                None => {
+                    let owners = self.other_members();
+                    (
+                        period_end_ms,
+                        self.vault.build_reports(period_end_ms, &owners).map_err(vault_error)?,
+                    )
+                }
+            };
         let args = cbor::encode(&Reading { node: self.node, until_ms, root });
         self.calls.submit(agreements::CONTRACT, "reading", args);
         Ok(())
@@ -128,14 +129,14 @@ impl Exchange {
         let ledger = LedgerState::newest(&self.ledger)?;
         let nodes = self.nodes.borrow().clone();
         let mut pending = Vec::new();
-        for node in nodes.iter().filter(|it| it.is_active() && it.member != self.member) {
+        for node in nodes.iter().filter(|node| node.is_active() && node.member != self.member) {
             let reporter = (&*node.member, node.id);
             let Some(mut old_report_count) = ledger.report_count(reporter)? else { continue };
             let Some(progress) = self.vault.report_progress(node.id).map_err(vault_error)? else {
                 while let Some(newest) = old_report_count.checked_sub(1)
                     && ledger
                         .notarized_report(reporter, newest)?
-                        .is_some_and(|(_, it)| it.time_ms >= started_ms)
+                        .is_some_and(|(_, entry)| entry.time_ms >= started_ms)
                 {
                     old_report_count = newest;
                 }
@@ -166,7 +167,7 @@ impl Exchange {
         let Ok(reply) = reply.await else { return };
         let this = self.clone();
         let result = owner::blocking(move || {
-            this.verify_report(pending, cbor::decode(&reply).ok().flatten())
+            this.verify_and_store_report(pending, cbor::decode(&reply).ok().flatten())
         });
         if let Err(error) = result.await {
             tracing::error!(%error, "failed to store an access report");
@@ -174,7 +175,7 @@ impl Exchange {
     }
 
     /// Stores a delivered report if it matches the notarized root, and raises an alarm otherwise.
-    fn verify_report(
+    fn verify_and_store_report(
         &self,
         pending: PendingReport,
         delivered: Option<ToldList>,
@@ -185,9 +186,9 @@ impl Exchange {
         // Accept a report only for the end of a period. Otherwise a node could notarize reports
         // constantly and fill this node's disk.
         let delivered = delivered.filter(|_| is_period_end);
-        let opened = delivered
+        let verified = delivered
             .and_then(|delivered| delivered.open(&self.member, &reading.root).zip(Some(delivered)));
-        let Some((contents, list)) = opened else {
+        let Some((contents, list)) = verified else {
             progress.add_missing_report();
             self.metrics.alarm("reading");
             tracing::error!(member, node = reading.node, %transaction, "a partner node did not deliver its notarized access report");

@@ -57,12 +57,12 @@ impl Collection {
     }
 
     fn refused_by(&mut self, node: NodeId) {
-        let answer = Reply::Refused { code: "no".into(), message: "not by us".into() };
-        self.add_reply(node, answer, &KeyCache::new());
+        let reply = Reply::Refused { code: "no".into(), message: "not by us".into() };
+        self.add_reply(node, reply, &KeyCache::new());
     }
 
     fn unanswered_by(&mut self, node: NodeId) {
-        self.add_reply(node, Reply::Unavailable("away".into()), &KeyCache::new());
+        self.add_reply(node, Reply::Unavailable("offline".into()), &KeyCache::new());
     }
 
     fn completed(&self) -> Vec<Endorsement> {
@@ -82,22 +82,22 @@ impl Collection {
 
 #[test]
 fn requests_go_to_only_as_many_distinct_members_as_the_policy_needs() {
-    let mut two = collection("2 of members", &["br", "br", "py"]);
-    assert_eq!(two.step(), Step::Request(vec![1]));
-    two.endorsed_by(1);
-    assert_eq!(two.completed().len(), 1);
+    let mut needs_two = collection("2 of members", &["br", "br", "py"]);
+    assert_eq!(needs_two.step(), Step::Request(vec![1]));
+    needs_two.endorsed_by(1);
+    assert_eq!(needs_two.completed().len(), 1);
     assert_eq!(collection("3 of members", &["br", "br", "py"]).step(), Step::Request(vec![1, 3]));
 }
 
 #[test]
 fn collected_endorsements_are_sorted_and_the_transaction_round_trips() {
-    let mut three = collection("3 of members", &["br", "py", "bo"]);
-    assert_eq!(three.step(), Step::Request(vec![1, 2]));
-    three.endorsed_by(2);
-    three.endorsed_by(1);
-    let endorsements = three.completed();
+    let mut needs_three = collection("3 of members", &["br", "py", "bo"]);
+    assert_eq!(needs_three.step(), Step::Request(vec![1, 2]));
+    needs_three.endorsed_by(2);
+    needs_three.endorsed_by(1);
+    let endorsements = needs_three.completed();
     assert!(endorsements[0].key_id < endorsements[1].key_id);
-    let complete = Transaction { endorsements, ..three.transaction().clone() };
+    let complete = Transaction { endorsements, ..needs_three.transaction().clone() };
     assert_eq!(Transaction::decode(&complete.encode()), Ok(complete));
 }
 
@@ -132,17 +132,17 @@ fn no_reply_falls_back_to_another_node_and_a_refusal_to_another_member() {
 
 #[test]
 fn a_failure_names_the_failed_members_and_is_retryable_only_after_no_reply() {
-    let mut all = collection("3 of members", &["br", "br", "py", "bo"]);
-    all.unanswered_by(1);
-    all.unanswered_by(2);
-    all.endorsed_by(4);
-    assert_eq!(all.step(), Step::Request(vec![3]));
-    all.refused_by(3);
-    let failed = all.failed();
+    let mut needs_three = collection("3 of members", &["br", "br", "py", "bo"]);
+    needs_three.unanswered_by(1);
+    needs_three.unanswered_by(2);
+    needs_three.endorsed_by(4);
+    assert_eq!(needs_three.step(), Step::Request(vec![3]));
+    needs_three.refused_by(3);
+    let failed = needs_three.failed();
     assert!(failed.retryable());
     assert_eq!(
         failed.to_string(),
-        "the policy `3 of members` of aeo.certify is not met: br did not respond (away); \
+        "the policy `3 of members` of aeo.certify is not met: br did not respond (offline); \
          py refused [no] not by us"
     );
 
@@ -154,26 +154,26 @@ fn a_failure_names_the_failed_members_and_is_retryable_only_after_no_reply() {
 #[test]
 fn a_signature_that_does_not_verify_is_no_endorsement() {
     let mut forged = collection("2 of members", &["br", "py"]);
-    let theirs = Endorsement { key_id: key(1).key_id(), signature: [7; 64] };
-    forged.add_reply(1, Reply::Endorsed(theirs), &KeyCache::new());
+    let bad_signature = Endorsement { key_id: key(1).key_id(), signature: [7; 64] };
+    forged.add_reply(1, Reply::Endorsed(bad_signature), &KeyCache::new());
     assert_eq!(forged.step(), Step::Request(vec![2]));
     // A valid signature, but by another node's key.
     let digest = endorsement_digest(&forged.transaction().id(), 3);
     let signature = key(9).sign(digest.as_bytes());
-    let others = Endorsement { key_id: key(9).key_id(), signature };
-    forged.add_reply(2, Reply::Endorsed(others), &KeyCache::new());
+    let wrong_key = Endorsement { key_id: key(9).key_id(), signature };
+    forged.add_reply(2, Reply::Endorsed(wrong_key), &KeyCache::new());
     assert!(forged.failed().retryable());
 }
 
 #[test]
-fn a_policy_that_no_node_can_meet_fails_at_once() {
+fn a_policy_that_no_node_can_meet_fails_immediately() {
     let failed = collection("owner and owner.supervisor", &["uy", "br"]).failed();
     assert!(failed.members.is_empty() && !failed.retryable());
 }
 
 #[test]
-fn an_outcome_from_an_unrequested_node_is_ignored() {
-    let mut two = collection("2 of members", &["br"]);
-    two.unanswered_by(8);
-    assert_eq!(two.step(), Step::Request(vec![1]));
+fn a_reply_from_an_unrequested_node_is_ignored() {
+    let mut needs_two = collection("2 of members", &["br"]);
+    needs_two.unanswered_by(8);
+    assert_eq!(needs_two.step(), Step::Request(vec![1]));
 }
