@@ -44,7 +44,7 @@ pub(crate) struct DownloadParams {
 }
 
 impl DownloadParams {
-    fn size(&self) -> Result<Option<PreviewSize>, ApiError> {
+    fn preview_size(&self) -> Result<Option<PreviewSize>, ApiError> {
         match (self.width, self.depth) {
             (None, None) => Ok(None),
             (None, Some(_)) => Err(ApiError::parameter("depth", "requires width")),
@@ -90,14 +90,14 @@ pub(crate) async fn download(
     let id = read_id(&id)?;
     let file = digest(&sha256)?;
     check_reader(&caller, record_type)?;
-    let size = params.size()?;
+    let preview_size = params.preview_size()?;
     let width = params.width;
     let owner = params.member.unwrap_or_else(|| state.node.member());
     let audit_params = json!({
         "type": record_type.name(), "id": id.to_string(), "member": owner, "file": sha256, "width": width,
     });
     let record = RecordRef { owner, record_type, id };
-    let response = match size {
+    let response = match preview_size {
         None => stream_file(&state, record.clone(), file).await?,
         Some(size) => {
             let png = state.library.preview(record.clone(), file, size).await?;
@@ -119,9 +119,9 @@ async fn stream_file(
 ) -> Result<Response, ApiError> {
     let records = state.records.clone();
     let first_chunk = records.chunk(record.clone(), file, 0).await?;
-    let stored = records.file_state(file).await?;
-    let erased = || ApiError::new(codes::UNKNOWN_FILE, format!("the file {file} was erased"));
-    let total_bytes = stored.ok_or_else(erased)?.bytes;
+    let file_state = records.file_state(file).await?;
+    let erased_error = || ApiError::new(codes::UNKNOWN_FILE, format!("the file {file} was erased"));
+    let total_bytes = file_state.ok_or_else(erased_error)?.bytes;
     let chunks =
         stream::try_unfold((Some(first_chunk), 0, 0), move |(first_chunk, index, sent_bytes)| {
             let records = records.clone();
@@ -135,8 +135,8 @@ async fn stream_file(
                         error.to_string()
                     })?,
                 };
-                let next = (None, index + 1, sent_bytes + content.len() as u64);
-                Ok::<_, String>(Some((content, next)))
+                let next_state = (None, index + 1, sent_bytes + content.len() as u64);
+                Ok::<_, String>(Some((content, next_state)))
             }
         });
     let headers = [

@@ -113,7 +113,7 @@ struct EventRecord {
 }
 
 impl EventRecord {
-    fn of(event: &Event) -> Option<EventRecord> {
+    fn from_event(event: &Event) -> Option<EventRecord> {
         let record_type =
             NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract))?;
         let version = decode_version(record_type, &event.payload).ok()?;
@@ -127,7 +127,7 @@ impl From<EventView> for EventData {
     fn from(view: EventView) -> EventData {
         let event = view.event;
         let aeo = AeoPayload::decode(&event, view.time_ms);
-        let record = EventRecord::of(&event);
+        let record = EventRecord::from_event(&event);
         EventData {
             height: view.cursor.height,
             index: view.cursor.index,
@@ -208,18 +208,19 @@ pub(crate) async fn follow(
     let credential = caller.login().by.clone();
     let grace = if state.node.cut_off().is_some() { KEEP_ALIVE } else { Duration::ZERO };
     let node = state.node.clone();
-    let outage_from = Instant::now() + grace;
-    let task = StreamTask { accounts, credential, node, outage_from, source, cursor, sender };
+    let outage_grace_end = Instant::now() + grace;
+    let task = StreamTask { accounts, credential, node, outage_grace_end, source, cursor, sender };
     let metrics_guard = state.metrics.stream();
     let task_handle = tokio::spawn(async move {
-        let closing = task.run().await;
+        let closed_data = task.run().await;
         drop((permit, metrics_guard));
-        closing
+        closed_data
     });
-    let closing = stream::once(task_handle).filter_map(|closing| async { closing.ok().flatten() });
+    let closed_data =
+        stream::once(task_handle).filter_map(|closed_data| async { closed_data.ok().flatten() });
     let messages = stream::iter(first_message)
-        .chain(ReceiverStream::new(buffer).map(message))
-        .chain(closing.map(|data| closed(&data)));
+        .chain(ReceiverStream::new(buffer).map(event_message))
+        .chain(closed_data.map(|data| closed_message(&data)));
     let keep_alive = KeepAlive::new().interval(KEEP_ALIVE);
     Ok(Sse::new(messages.map(Ok::<_, Infallible>)).keep_alive(keep_alive).into_response())
 }
@@ -230,9 +231,11 @@ fn start_position(
     params: &EventsParams,
     headers: &HeaderMap,
 ) -> Result<Cursor, ApiError> {
-    if let Some(last) = headers.get(LAST_EVENT_ID) {
-        let last: Result<Cursor, _> = last.to_str().unwrap_or_default().parse();
-        return last.map(Cursor::next).map_err(|error| ApiError::parameter("Last-Event-ID", error));
+    if let Some(last_event_id) = headers.get(LAST_EVENT_ID) {
+        let last_event_id: Result<Cursor, _> = last_event_id.to_str().unwrap_or_default().parse();
+        return last_event_id
+            .map(Cursor::next)
+            .map_err(|error| ApiError::parameter("Last-Event-ID", error));
     }
     match &params.from {
         Some(from) => from.parse().map_err(|error| ApiError::parameter("from", error)),
@@ -240,14 +243,15 @@ fn start_position(
     }
 }
 
-fn message(view: EventView) -> sse::Event {
+fn event_message(view: EventView) -> sse::Event {
     let id = view.cursor.to_string();
-    let data = serde_json::to_string(&EventData::from(view)).expect("plain fields have JSON");
+    let data = serde_json::to_string(&EventData::from(view))
+        .expect("the message data always serializes to JSON");
     sse::Event::default().id(id).data(data)
 }
 
-fn closed(data: &ClosedData) -> sse::Event {
-    let data = serde_json::to_string(data).expect("plain fields have JSON");
+fn closed_message(data: &ClosedData) -> sse::Event {
+    let data = serde_json::to_string(data).expect("the message data always serializes to JSON");
     sse::Event::default().event("closed").data(data)
 }
 
@@ -259,7 +263,7 @@ struct StreamTask {
     node: Arc<dyn NodePort>,
     /// The earliest time at which an outage ends the stream. A stream that opens during an outage
     /// stays open for a while, so that its client does not reconnect in a tight loop.
-    outage_from: Instant,
+    outage_grace_end: Instant,
     source: EventSource,
     /// The position of the next event to read.
     cursor: Cursor,
@@ -271,7 +275,7 @@ struct StreamTask {
 enum StreamEnd {
     /// The client disconnected.
     Disconnected,
-    /// The client does not read.
+    /// The client reads too slowly: the buffer stayed full for too long.
     Slow,
     /// The client's session or token has ended.
     LoggedOut,
@@ -315,12 +319,13 @@ impl StreamTask {
             let caught_up = page.len() < EVENT_PAGE;
             for view in page {
                 let next_cursor = view.cursor.next();
-                if let Err(end) = self.sender.offer(view).await {
+                if let Err(end) = self.sender.send_if_wanted(view).await {
                     return end;
                 }
                 self.cursor = next_cursor;
             }
-            if caught_up && Instant::now() >= self.outage_from && self.node.cut_off().is_some() {
+            if caught_up && Instant::now() >= self.outage_grace_end && self.node.cut_off().is_some()
+            {
                 return StreamEnd::CutOff;
             }
             if caught_up {
@@ -343,8 +348,8 @@ struct EventSender {
 }
 
 impl EventSender {
-    /// Passes an event on if the client wants it.
-    async fn offer(&self, view: EventView) -> Result<(), StreamEnd> {
+    /// Adds an event to the buffer if the event matches the client's filter.
+    async fn send_if_wanted(&self, view: EventView) -> Result<(), StreamEnd> {
         if !self.filter.wants(&view) {
             return Ok(());
         }
@@ -381,9 +386,9 @@ mod tests {
         let (events, buffer) = mpsc::channel(1);
         let send_timeout = Duration::from_millis(1);
         let sender = EventSender { filter: EventsParams::default(), events, send_timeout };
-        assert_eq!(sender.offer(view.clone()).await, Ok(()));
-        assert_eq!(sender.offer(view.clone()).await, Err(StreamEnd::Slow));
+        assert_eq!(sender.send_if_wanted(view.clone()).await, Ok(()));
+        assert_eq!(sender.send_if_wanted(view.clone()).await, Err(StreamEnd::Slow));
         drop(buffer);
-        assert_eq!(sender.offer(view).await, Err(StreamEnd::Disconnected));
+        assert_eq!(sender.send_if_wanted(view).await, Err(StreamEnd::Disconnected));
     }
 }

@@ -94,9 +94,9 @@ pub(crate) async fn file(
     audit: ReadAudit,
     ApiPath(number): ApiPath<u64>,
 ) -> Result<Response, ApiError> {
-    let unknown =
+    let not_found =
         || ApiError::new(codes::UNKNOWN_EVIDENCE, format!("this node has no evidence {number}"));
-    let file = node.evidence_file(number).await?.ok_or_else(unknown)?;
+    let file = node.evidence_file(number).await?.ok_or_else(not_found)?;
     audit.record(json!({ "evidence": number }), None, 1)?;
     Ok(download(&format!("evidence-{number}"), file))
 }

@@ -94,15 +94,15 @@ impl From<Holder> for HolderAnswer {
     fn from(holder: Holder) -> HolderAnswer {
         let Holder { member, node, agreement, given_ms, verified, destroyed_ms, replaced, readers } =
             holder;
-        let answer = |it: ReadBy| {
-            let ReadBy { reads, until_ms, transaction } = it;
+        let to_answer = |read_by: ReadBy| {
+            let ReadBy { reads, until_ms, transaction } = read_by;
             ReadByAnswer {
                 reads: reads_answer(reads),
                 until_ms,
                 transaction: transaction.to_string(),
             }
         };
-        let readers = readers.into_iter().map(answer).collect();
+        let readers = readers.into_iter().map(to_answer).collect();
         HolderAnswer {
             member,
             node,
@@ -142,19 +142,20 @@ pub(crate) async fn holders(
     Ok(Json(HoldersAnswer { holders: holders.into_iter().map(HolderAnswer::from).collect() }))
 }
 
+// `ToldAnswer` is the API's name for an access report, in which a partner's node lists its reads.
 impl From<AccessReport> for ToldAnswer {
     fn from(report: AccessReport) -> ToldAnswer {
         let AccessReport { member, reading, list, reads } = report;
-        let answer = |it: Reads| ToldReadsAnswer {
-            record_type: it.record_type.to_string(),
-            id: it.id.to_string(),
-            reads: reads_answer(it),
+        let to_answer = |record_reads: Reads| ToldReadsAnswer {
+            record_type: record_reads.record_type.to_string(),
+            id: record_reads.id.to_string(),
+            reads: reads_answer(record_reads),
         };
         ToldAnswer {
             member,
             node: reading.node,
             until_ms: reading.until_ms,
-            reads: reads.into_iter().map(answer).collect(),
+            reads: reads.into_iter().map(to_answer).collect(),
             root: reading.root.to_hex(),
             list: hex::encode(&list.list),
             proof: hex::encode(cbor::encode(&list.proof)),

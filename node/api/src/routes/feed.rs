@@ -73,10 +73,12 @@ pub(crate) async fn page(
     let purpose = params.purpose.as_deref().map(|text| read("purpose", text)).transpose()?;
     let selection = Selection::new(&types, purpose, caller.roles().iter().copied().collect());
     let mut selection = selection.map_err(|rule| ApiError::parameter("types", rule))?;
+    // By default, select every type that the caller may read.
     if types.is_empty() {
         selection.records.retain(|it| check_reader(&caller, *it).is_ok());
         selection.findings = selection.records.contains(&RecordType::ControlResult);
     }
+    // Findings come from control results, so the caller must be allowed to read that type too.
     let findings_type = selection.findings.then_some(&RecordType::ControlResult);
     selection.records.iter().chain(findings_type).try_for_each(|it| check_reader(&caller, *it))?;
     if selection.findings {

@@ -51,6 +51,7 @@ impl From<FileState> for FileAnswer {
     }
 }
 
+/// Parses the path parameter `sha256`.
 pub(super) fn digest(text: &str) -> Result<Hash, ApiError> {
     hash("sha256", text).map_err(FieldError::parameter)
 }
@@ -82,8 +83,9 @@ pub(crate) async fn show(
 ) -> Result<Json<FileAnswer>, ApiError> {
     check_author(&caller)?;
     let state = records_port.file_state(digest(&sha256)?).await?;
-    let unknown = || ApiError::new(codes::UNKNOWN_FILE, format!("this node has no file {sha256}"));
-    state.map(|state| Json(state.into())).ok_or_else(unknown)
+    let not_found =
+        || ApiError::new(codes::UNKNOWN_FILE, format!("this node has no file {sha256}"));
+    state.map(|state| Json(state.into())).ok_or_else(not_found)
 }
 
 /// The size of the file to which a chunk belongs.
@@ -179,14 +181,15 @@ pub(crate) async fn read(
     let digest = digest(&sha256)?;
     let content = state.records.chunk(record.clone(), digest, chunk).await?;
     audit.record(audit_params, None, 1)?;
-    let read = FileRead { account: caller.name().to_owned(), record: record.clone(), file: digest };
+    let file_read =
+        FileRead { account: caller.name().to_owned(), record: record.clone(), file: digest };
     // Report one read for each download. A client may start at any chunk, so a later chunk also
     // counts if this account has no download of the file in progress.
-    if chunk == 0 || !state.files_read.is_in_progress(&read) {
-        let reader =
+    if chunk == 0 || !state.files_read.is_in_progress(&file_read) {
+        let read_context =
             if params.training { ReadContext::training(&caller) } else { ReadContext::of(&caller) };
-        state.records.report_reads(reader, Content::Attachment, vec![record]).await?;
+        state.records.report_reads(read_context, Content::Attachment, vec![record]).await?;
     }
-    state.files_read.record_chunk_read(read);
+    state.files_read.record_chunk_read(file_read);
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))
 }

@@ -21,11 +21,11 @@ pub(super) async fn members(node: &dyn NodePort) -> Result<Vec<MemberId>, ApiErr
 /// Refuses a parameter whose value is not the id of a current or former member.
 pub(super) async fn check_member(
     node: &dyn NodePort,
-    name: &str,
+    parameter_name: &str,
     member: Option<&str>,
 ) -> Result<(), ApiError> {
     let Some(member) = member else { return Ok(()) };
-    check_known(name, member, "a member of this channel", &members(node).await?)
+    check_known(parameter_name, member, "a member of this channel", &members(node).await?)
 }
 
 /// Refuses a proposal with a party that is not a present member, and so could never accept.
@@ -52,17 +52,15 @@ pub(super) async fn check_contract(
 /// Refuses a parameter whose value is not in `known`. `expected` describes a valid value, such as
 /// "a member of this channel".
 pub(super) fn check_known(
-    name: &str,
+    parameter_name: &str,
     value: &str,
     expected: &str,
     known: &[impl AsRef<str>],
 ) -> Result<(), ApiError> {
     match known.iter().any(|it| it.as_ref() == value) {
         true => Ok(()),
-        false => {
-            Err(ApiError::parameter(name, unknown(value, expected, known))
-                .because(Cause::UnknownValue))
-        }
+        false => Err(ApiError::parameter(parameter_name, unknown(value, expected, known))
+            .because(Cause::UnknownValue)),
     }
 }
 
@@ -81,8 +79,10 @@ pub(super) fn unknown(value: &str, expected: &str, known: &[impl AsRef<str>]) ->
 /// Refuses an inclusive range of times that ends before it starts. Each bound is a pair of the
 /// parameter's name and its value.
 pub(super) fn check_range(from: (&str, u64), until: (&str, u64)) -> Result<(), ApiError> {
-    if until.1 < from.1 {
-        return Err(ApiError::parameter(until.0, format!("must not be before `{}`", from.0))
+    let (from_name, from_time) = from;
+    let (until_name, until_time) = until;
+    if until_time < from_time {
+        return Err(ApiError::parameter(until_name, format!("must not be before `{from_name}`"))
             .because(Cause::EndsBeforeStart));
     }
     Ok(())

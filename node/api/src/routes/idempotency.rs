@@ -25,6 +25,8 @@ pub(crate) struct IdempotencyAnswer {
 pub(crate) async fn show(
     State(state): State<AppState>,
 ) -> Result<Json<IdempotencyAnswer>, ApiError> {
+    // Idempotency keys are remembered both on the ledger and in this node's own store. Report the
+    // period that both cover.
     let ledger_since_ms = state.node.keyed_calls(Default::default()).await?.since_ms;
     let since_ms = state.keys.since_ms().await?.max(ledger_since_ms);
     Ok(Json(IdempotencyAnswer { remembered_ms: now_ms().saturating_sub(since_ms) }))

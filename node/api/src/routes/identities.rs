@@ -31,7 +31,7 @@ const MAX_IDENTITIES: usize = 10_000;
 
 /// Roles that manage, approve or audit the work of colleagues, and may therefore resolve their
 /// pseudonyms.
-const OVERSEERS: [Role; 3] = [Role::Admin, Role::Supervisor, Role::Auditor];
+const OVERSIGHT_ROLES: [Role; 3] = [Role::Admin, Role::Supervisor, Role::Auditor];
 
 /// Returns the channel's trust file, for verifying proofs offline.
 ///
@@ -85,7 +85,7 @@ pub(crate) async fn pseudonyms(
     caller: Caller,
 ) -> Json<PseudonymsAnswer> {
     let channel = state.node.channel();
-    let accounts = match OVERSEERS.iter().any(|role| caller.roles().contains(role)) {
+    let accounts = match OVERSIGHT_ROLES.iter().any(|role| caller.roles().contains(role)) {
         true => state.accounts.list(),
         false => vec![caller.login().account.clone()],
     };

@@ -59,8 +59,7 @@ pub(crate) async fn query(
     let args = hex::decode(&form.args).map_err(|error| ApiError::field("args", error))?;
     let call = QueryCall { contract: form.contract, method: form.method, args };
     scope::check_query(&caller, &call)?;
-    let audit_params =
-        json!({ "contract": call.contract, "method": call.method, "hashes": hashes(&call.args) });
+    let audit_params = json!({ "contract": call.contract, "method": call.method, "hashes": extract_hashes(&call.args) });
     let answer = node.query(call, form.consistency.into()).await?;
     audit.record(audit_params, answer.height, None)?;
     Ok(Json(QueryResult {
@@ -71,20 +70,20 @@ pub(crate) async fn query(
 
 /// Extracts up to [`MAX_PAGE`] lookup tags and digests from CBOR arguments, for the audit trail.
 /// The other arguments are left out, because they may identify a person.
-fn hashes(args: &[u8]) -> Vec<String> {
+fn extract_hashes(args: &[u8]) -> Vec<String> {
     let mut decoder = Decoder::new(args);
-    let mut found = Vec::new();
-    while found.len() < MAX_PAGE as usize {
-        let read = match decoder.datatype() {
+    let mut hashes = Vec::new();
+    while hashes.len() < MAX_PAGE as usize {
+        let next_item = match decoder.datatype() {
             Ok(Type::Array) => decoder.array().map(|_| None),
             Ok(Type::Map) => decoder.map().map(|_| None),
             Ok(Type::Bytes) => decoder.bytes().map(Some),
             _ => decoder.skip().map(|()| None),
         };
-        let Ok(bytes) = read else { break };
-        found.extend(bytes.filter(|it| it.len() == 32).map(hex::encode));
+        let Ok(bytes) = next_item else { break };
+        hashes.extend(bytes.filter(|it| it.len() == 32).map(hex::encode));
     }
-    found
+    hashes
 }
 
 /// The active contracts.

@@ -33,12 +33,12 @@ use crate::{
     state::AppState,
 };
 
-/// Maximum mappings for one kind of import. Together with [`MAX_BYTES`], this limits a list
+/// Maximum mappings for one kind of import. Together with [`MAX_JSON_BYTES`], this limits a list
 /// response to about 3 MiB.
 const MAX_MAPPINGS: usize = 50;
 
 /// Maximum size of a mapping's JSON, in bytes: enough for a few thousand translated codes.
-const MAX_BYTES: usize = 64 * 1024;
+const MAX_JSON_BYTES: usize = 64 * 1024;
 
 /// Maximum length of a mapping's name, in characters.
 const MAX_NAME_CHARS: usize = 80;
@@ -112,7 +112,7 @@ pub(crate) async fn list(
     ApiPath(KindParam { kind }): ApiPath<KindParam>,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
     check_importer(&kind, &caller)?;
-    respond(move || state.mappings.read(&kind)).await
+    run_and_list_mappings(move || state.mappings.read(&kind)).await
 }
 
 /// Saves a mapping under a name.
@@ -139,11 +139,17 @@ pub(crate) async fn save(
     check_responsible(&kind, &caller)?;
     let name = read_name(&form.name)?;
     check_mapping(form.mapping.get())?;
-    let new = (form.mapping, caller.name().to_owned());
+    let mapping_and_author = (form.mapping, caller.name().to_owned());
     let expected_version = form.follows;
-    let write_audit_entry = recorder(&state, &parts, &caller);
-    respond(move || {
-        state.mappings.replace(&kind, name, expected_version, Some(new), write_audit_entry)
+    let write_audit_entry = audit_writer(&state, &parts, &caller);
+    run_and_list_mappings(move || {
+        state.mappings.replace(
+            &kind,
+            name,
+            expected_version,
+            Some(mapping_and_author),
+            write_audit_entry,
+        )
     })
     .await
 }
@@ -167,8 +173,8 @@ pub(crate) async fn delete(
     check_responsible(&kind, &caller)?;
     let name = read_name(&form.name)?;
     let expected_version = form.follows;
-    let write_audit_entry = recorder(&state, &parts, &caller);
-    respond(move || {
+    let write_audit_entry = audit_writer(&state, &parts, &caller);
+    run_and_list_mappings(move || {
         state.mappings.replace(&kind, name, Some(expected_version), None, write_audit_entry)
     })
     .await
@@ -181,23 +187,23 @@ pub(super) async fn mentioning(
 ) -> Result<Vec<MentioningMapping>, ApiError> {
     let search = move || {
         let directory = &state.mappings.directory;
-        let mut found = Vec::new();
-        let failure = |error| json_file::failure(directory, &error);
-        if !directory.try_exists().map_err(failure)? {
-            return Ok(found);
+        let mut matches = Vec::new();
+        let to_api_error = |error| json_file::failure(directory, &error);
+        if !directory.try_exists().map_err(to_api_error)? {
+            return Ok(matches);
         }
-        for file in directory.read_dir().map_err(failure)? {
-            let file = file.map_err(failure)?.file_name();
+        for file in directory.read_dir().map_err(to_api_error)? {
+            let file = file.map_err(to_api_error)?.file_name();
             let Some(kind) = file.to_str().and_then(|it| it.strip_suffix(".json")) else {
                 continue;
             };
             for SavedMapping { name, mapping, .. } in state.mappings.read(kind)?.mappings {
-                if !query.places(&json!([name, with_keys(json!(mapping))])).is_empty() {
-                    found.push(MentioningMapping { kind: kind.into(), name });
+                if !query.places(&json!([name, objects_to_lists(json!(mapping))])).is_empty() {
+                    matches.push(MentioningMapping { kind: kind.into(), name });
                 }
             }
         }
-        Ok(found)
+        Ok(matches)
     };
     spawn_blocking(search)
         .await
@@ -206,32 +212,34 @@ pub(super) async fn mentioning(
 
 /// Turns each object into a list of its keys and values, so that a search also covers the keys. The
 /// keys of a code translation are texts from an import file.
-fn with_keys(value: Value) -> Value {
+fn objects_to_lists(value: Value) -> Value {
     match value {
-        Value::Object(it) => {
-            it.into_iter().flat_map(|(key, it)| [key.into(), with_keys(it)]).collect()
-        }
-        Value::Array(it) => it.into_iter().map(with_keys).collect(),
+        Value::Object(fields) => fields
+            .into_iter()
+            .flat_map(|(key, value)| [key.into(), objects_to_lists(value)])
+            .collect(),
+        Value::Array(items) => items.into_iter().map(objects_to_lists).collect(),
         other => other,
     }
 }
 
 /// Returns the function that writes the request's line into the audit trail.
-fn recorder(
+fn audit_writer(
     state: &AppState,
     parts: &Parts,
     caller: &Caller,
 ) -> impl FnOnce(Value) -> Result<(), ApiError> + use<> {
     let trail = state.trail.clone();
     let act = act(parts, caller, Kind::Account);
-    move |asked| Ok(trail.record(Act { asked, ..act })?)
+    move |details| Ok(trail.record(Act { asked: details, ..act })?)
 }
 
-async fn respond(
+async fn run_and_list_mappings(
     work: impl FnOnce() -> Result<MappingsFile, ApiError> + Send + 'static,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
-    let done = spawn_blocking(work).await;
-    let stored = done.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))??;
+    let task_result = spawn_blocking(work).await;
+    let stored =
+        task_result.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))??;
     Ok(Json(MappingsAnswer { mappings: stored.mappings }))
 }
 
@@ -247,10 +255,10 @@ fn read_name(text: &str) -> Result<String, ApiError> {
     Err(ApiError::field("name", rule).because(cause))
 }
 
-/// Applies those checks of the importer that need no file.
+/// Validates a mapping as far as that is possible without an import file.
 fn check_mapping(json: &str) -> Result<(), ApiError> {
-    if json.len() > MAX_BYTES {
-        let rule = format!("exceeds {} KiB; keep it in a mapping file", MAX_BYTES >> 10);
+    if json.len() > MAX_JSON_BYTES {
+        let rule = format!("exceeds {} KiB; keep it in a mapping file", MAX_JSON_BYTES >> 10);
         return Err(ApiError::field("mapping", rule).because(Cause::TooLong));
     }
     // Require an object explicitly, because serde would also deserialize a struct from an array.
@@ -307,20 +315,23 @@ impl Mappings {
     ) -> Result<MappingsFile, ApiError> {
         let _guard = self.change_lock.lock();
         let mut stored = self.read(kind)?;
-        let present = stored.mappings.iter().find(|it| it.name == name);
-        if present.map(|it| it.version) != expected_version {
-            let detail = match present {
-                Some(it) => format!("{} saved version {} of this mapping", it.saved_by, it.version),
+        let current = stored.mappings.iter().find(|it| it.name == name);
+        if current.map(|it| it.version) != expected_version {
+            let detail = match current {
+                Some(saved) => {
+                    format!("{} saved version {} of this mapping", saved.saved_by, saved.version)
+                }
                 None => "no mapping has this name any more".to_owned(),
             };
             let hint = "List the mappings again, and name the present version in `follows`, or choose another name.";
             return Err(ApiError::new("not-newest", detail).with_hint(hint));
         }
-        let mut change = json!({ "kind": kind });
-        if let Some(it) = present {
-            change["replaces"] = json!({ "version": it.version, "saved_by": it.saved_by });
+        let mut audit_details = json!({ "kind": kind });
+        if let Some(saved) = current {
+            audit_details["replaces"] =
+                json!({ "version": saved.version, "saved_by": saved.saved_by });
         }
-        stored.mappings.retain(|it| it.name != name);
+        stored.mappings.retain(|saved| saved.name != name);
         if let Some((mapping, saved_by)) = new {
             if stored.mappings.len() >= MAX_MAPPINGS {
                 let detail = format!("this kind of import already has {MAX_MAPPINGS} mappings");
@@ -328,13 +339,13 @@ impl Mappings {
                 return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(hint));
             }
             stored.version += 1;
-            change["version"] = stored.version.into();
+            audit_details["version"] = stored.version.into();
             let version = stored.version;
             let saved_ms = now_ms();
             stored.mappings.push(SavedMapping { name, version, mapping, saved_by, saved_ms });
             stored.mappings.sort_by(|one, other| one.name.cmp(&other.name));
         }
-        write_audit_entry(change)?;
+        write_audit_entry(audit_details)?;
         let path = self.path(kind);
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
         let written = created.and_then(|()| json_file::write(&path, &stored));

@@ -330,7 +330,7 @@ fn login_routes() -> OpenApiRouter<AppState> {
 }
 
 /// The health checks, which need no token and bypass the request limits.
-fn open_routes() -> OpenApiRouter<AppState> {
+fn health_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default().routes(routes!(health::live)).routes(routes!(health::ready))
 }
 
@@ -344,7 +344,7 @@ static DOCUMENT: LazyLock<utoipa::openapi::OpenApi> = LazyLock::new(openapi);
 
 /// The OpenAPI document reduced to the operations that a national system needs.
 /// `scripts/integration_api.py` derives it from [`DOCUMENT`].
-const INTEGRATION: ([(&str, &str); 1], &str) = (
+const INTEGRATION_DOCUMENT: ([(&str, &str); 1], &str) = (
     [("content-type", "application/json")],
     include_str!("../../../../schemas/openapi-integration.json"),
 );
@@ -361,7 +361,7 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
         .into_openapi();
     description::complete(&mut document);
     // Add the health checks last, so that they do not get the common error response.
-    document.merge_from(open_routes().into_openapi())
+    document.merge_from(health_routes().into_openapi())
 }
 
 /// Builds the HTTP API of one node for one channel.
@@ -370,36 +370,38 @@ pub fn router(config: ApiConfig) -> Router {
     router_of(AppState::new(config), tlog_open)
 }
 
-/// Builds the routes over a channel's state.
+/// Builds the router from a channel's state. If `tlog_open` is true, clients can read the
+/// transparency log without a token.
 pub(crate) fn router_of(state: AppState, tlog_open: bool) -> Router {
-    let (public, authenticated, audited) = match tlog_open {
+    let (public_tlog, authenticated_tlog, audited_tlog) = match tlog_open {
         true => (tlog::metadata_routes().merge(tlog::tile_routes()), Router::new(), Router::new()),
         false => (Router::new(), tlog::metadata_routes(), tlog::tile_routes()),
     };
     let writes: Router<AppState> = write_routes().into();
     let writes = writes.route_layer(from_fn_with_state(state.clone(), for_writer));
-    let records = Router::from(record_routes()).merge(audited);
+    let records = Router::from(record_routes()).merge(audited_tlog);
     let previews =
         Router::from(import_routes()).route_layer(from_fn_with_state(state.clone(), for_preview));
     let records =
         records.route_layer(from_fn_with_state(state.clone(), for_reader)).merge(previews);
     let accounts = Router::from(account_routes())
-        .merge(authenticated)
+        .merge(authenticated_tlog)
         .route("/v1/openapi.json", axum::routing::get(|| async { Json(&*DOCUMENT) }))
-        .route("/v1/openapi-integration.json", axum::routing::get(INTEGRATION))
+        .route("/v1/openapi-integration.json", axum::routing::get(INTEGRATION_DOCUMENT))
         .route_layer(from_fn_with_state(state.clone(), for_account));
     let metrics: Router<AppState> = metrics_routes().into();
     let metrics = metrics.route_layer(from_fn_with_state(state.clone(), require_metrics_access));
     let login: Router<AppState> = login_routes().into();
     let login = login.layer(DefaultBodyLimit::max(MAX_LOGIN_BYTES));
-    let public = public.layer(from_fn_with_state(state.clone(), limit_anonymous));
-    let bounded = metrics.merge(login).merge(public);
-    let bounded = bounded.layer(from_fn_with_state(state.clone(), for_anonymous));
-    let open: Router<AppState> = open_routes().into();
-    open.merge(writes)
+    let public_tlog = public_tlog.layer(from_fn_with_state(state.clone(), limit_anonymous));
+    let anonymous = metrics.merge(login).merge(public_tlog);
+    let anonymous = anonymous.layer(from_fn_with_state(state.clone(), for_anonymous));
+    let health_checks: Router<AppState> = health_routes().into();
+    health_checks
+        .merge(writes)
         .merge(accounts)
         .merge(records)
-        .merge(bounded)
+        .merge(anonymous)
         .fallback(unknown_path)
         .method_not_allowed_fallback(method_not_allowed)
         .layer(from_fn_with_state(state.clone(), observe))

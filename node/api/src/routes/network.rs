@@ -68,11 +68,11 @@ pub(crate) async fn members(
 pub(crate) async fn prove_members(
     State(node): State<Arc<dyn NodePort>>,
 ) -> Result<Response, ApiError> {
-    let listing = |kind: &str| ProofOf::Records {
+    let claim_for = |kind: &str| ProofOf::Records {
         contract: governance::CONTRACT.into(),
         components: vec![kind.into()],
     };
-    let claims = vec![listing("member"), listing("former-member")];
+    let claims = vec![claim_for("member"), claim_for("former-member")];
     proof::bundle(&*node, ProofParam::Bundle, "members", claims).await
 }
 
@@ -135,10 +135,14 @@ pub(crate) async fn nodes(
 ) -> Result<Json<NodesAnswer>, ApiError> {
     let as_of = AsOf::newest(&*node).await?;
     let checkpoints = node.checkpoints().await?;
-    let signed_ms =
+    let last_checkpoint_ms =
         |id| Some(checkpoints.iter().find(|it| it.node == id)?.time_s.saturating_mul(1000));
     let nodes = node.nodes().await?.into_iter().map(|view| NodeAnswer {
-        last_contact_ms: if view.connected { Some(now_ms()) } else { signed_ms(view.node.id) },
+        last_contact_ms: if view.connected {
+            Some(now_ms())
+        } else {
+            last_checkpoint_ms(view.node.id)
+        },
         version: view.this.then_some(env!("CARGO_PKG_VERSION")),
         id: view.node.id,
         member: view.node.member,

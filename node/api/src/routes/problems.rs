@@ -22,7 +22,7 @@ use crate::{
     state::{AppState, Shared},
 };
 
-/// The contracts that notarize records. Their outdated modules are recognized by the absence of
+/// The contracts that notarize records. Such a contract is outdated if it lacks the query
 /// [`WithdrawNewest::QUERY`].
 const RECORD_CONTRACTS: [&str; 6] = [
     "aeo-details",
@@ -136,6 +136,8 @@ pub(super) fn known_in_memory(channel: &Shared) -> BTreeMap<Code, String> {
         channel.trail.is_failing(),
         "the audit trail cannot be written".into(),
     );
+    // Misconduct by this node is reported above as `Convicted`. Add `Misconduct` only if the list
+    // includes another node.
     let accused: Vec<_> = health.misconduct.iter().map(|it| format!("node {it}")).collect();
     add(
         Code::Misconduct,
@@ -180,9 +182,11 @@ pub(super) async fn all(app: &AppState) -> Vec<NodeProblem> {
     problems
 }
 
-async fn add_from_ledgers(app: &AppState, found: &mut Vec<NodeProblem>) -> Result<(), ApiError> {
+/// Adds the problems that are found by reading the channels' ledgers. In `main`, also adds the
+/// other problems of the additional channels.
+async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Result<(), ApiError> {
     let mut add = |code, channel: Option<&str>, detail, commands| {
-        found.push(NodeProblem::new(code, channel, detail, commands))
+        problems.push(NodeProblem::new(code, channel, detail, commands))
     };
     if let Some(detail) = unfinished_upgrade(app).await? {
         add(Code::UpgradeUnfinished, None, detail, Vec::new());
@@ -231,12 +235,12 @@ async fn add_from_ledgers(app: &AppState, found: &mut Vec<NodeProblem>) -> Resul
             );
         }
         if is_main {
-            let mut problems = known_in_memory(&channel);
-            problems.remove(&Code::AuditUnavailable);
-            problems.extend(
+            let mut channel_problems = known_in_memory(&channel);
+            channel_problems.remove(&Code::AuditUnavailable);
+            channel_problems.extend(
                 unfinished_upgrade(&channel).await?.map(|it| (Code::UpgradeUnfinished, it)),
             );
-            for (code, detail) in problems {
+            for (code, detail) in channel_problems {
                 add(
                     if code.stops_service() { Code::ChannelStopped } else { code },
                     channel_name,
@@ -248,8 +252,14 @@ async fn add_from_ledgers(app: &AppState, found: &mut Vec<NodeProblem>) -> Resul
     }
     if is_main {
         let differences = differences::of(app, &main, &app.node.member()).await;
-        for it in differences.into_iter().filter(|it| it.code != differences::NOT_COMPARED) {
-            add(Code::ChannelDiffers, Some(&it.channel), it.message, it.commands);
+        for difference in differences.into_iter().filter(|it| it.code != differences::NOT_COMPARED)
+        {
+            add(
+                Code::ChannelDiffers,
+                Some(&difference.channel),
+                difference.message,
+                difference.commands,
+            );
         }
     }
     Ok(())

@@ -31,14 +31,15 @@ pub(crate) struct SealsParams {
 }
 
 impl SealsParams {
+    /// Responds with an encoded statement, and adds the seals if the client requested them.
     fn respond(&self, node: &dyn NodePort, statement: Vec<u8>) -> Result<Response, ApiError> {
         if !self.seals {
-            return Ok(cose(statement));
+            return Ok(cose_response(statement));
         }
-        let mut file = SealedStatement::decode(&statement)
+        let mut sealed_statement = SealedStatement::decode(&statement)
             .map_err(|error| ApiError::undecodable("a receipt", error))?;
-        file.seals = node.seals()?.into_iter().map(|it| it.seal).collect();
-        Ok(cose(file.encode()))
+        sealed_statement.seals = node.seals()?.into_iter().map(|it| it.seal).collect();
+        Ok(cose_response(sealed_statement.encode()))
     }
 }
 
@@ -121,7 +122,7 @@ pub(crate) async fn of_consistency(
             "must be at least 1: every log is consistent with the empty log",
         ));
     }
-    Ok(cose(tlog.consistency(params.from).await?))
+    Ok(cose_response(tlog.consistency(params.from).await?))
 }
 
 /// Two sizes of the log.
@@ -158,6 +159,6 @@ pub(crate) async fn consistency_proof(
     Ok(Json(ConsistencyProofAnswer { path }))
 }
 
-fn cose(bytes: Vec<u8>) -> Response {
+fn cose_response(bytes: Vec<u8>) -> Response {
     ([(header::CONTENT_TYPE, "application/cose")], bytes).into_response()
 }

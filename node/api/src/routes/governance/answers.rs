@@ -216,34 +216,34 @@ impl ProposalPreview {
 impl ProposalDetail {
     pub(super) fn new(proposal: &Proposal, state: &GovernanceState, context: &NodeContext) -> Self {
         let terms = &proposal.terms;
-        let change = |it: &Change| ProposalChange {
-            subject: it.subject.name(),
-            name: it.name.clone(),
-            before: it.before.clone(),
-            after: it.after.clone(),
+        let describe_change = |change: &Change| ProposalChange {
+            subject: change.subject.name(),
+            name: change.name.clone(),
+            before: change.before.clone(),
+            after: change.after.clone(),
         };
         let modules = terms.actions.iter().filter_map(|action| match action {
-            Action::InstallContract(it) => Some(ProposalModule {
-                contract: it.name.clone(),
-                code_hash: it.code_hash.to_hex(),
-                id: it.id,
-                methods: it.policies.iter().map(|it| it.method.clone()).collect(),
+            Action::InstallContract(installation) => Some(ProposalModule {
+                contract: installation.name.clone(),
+                code_hash: installation.code_hash.to_hex(),
+                id: installation.id,
+                methods: installation.policies.iter().map(|policy| policy.method.clone()).collect(),
             }),
             _ => None,
         });
-        let addresses = terms.actions.iter().flat_map(Action::new_nodes).map(|it| {
-            let node = it.node();
+        let addresses = terms.actions.iter().flat_map(Action::new_nodes).map(|new_node| {
+            let node = new_node.node();
             ProposalAddresses { node: node.id, addresses: node.addresses }
         });
-        let ballots = proposal.ballots.iter().map(|it| ProposalBallot {
-            member: it.member.clone(),
-            approve: it.approve,
-            time_ms: it.time_ms,
+        let ballots = proposal.ballots.iter().map(|ballot| ProposalBallot {
+            member: ballot.member.clone(),
+            approve: ballot.approve,
+            time_ms: ballot.time_ms,
         });
         let waiting = proposal
             .waiting(&state.configuration, state.time_ms, state.height)
             .filter(|_| proposal.status == ProposalStatus::Accepted);
-        let cancelled = terms.cancels().into_iter().map(|id| ProposalChange {
+        let cancellations = terms.cancels().into_iter().map(|id| ProposalChange {
             subject: "proposal",
             name: id.to_string(),
             before: Some("pending".into()),
@@ -263,7 +263,7 @@ impl ProposalDetail {
             not_before_height: (terms.not_before_height > 0).then_some(terms.not_before_height),
             closed_ms: proposal.closed_ms,
             failure: proposal.failure.clone(),
-            changes: proposal.changes.iter().map(change).chain(cancelled).collect(),
+            changes: proposal.changes.iter().map(describe_change).chain(cancellations).collect(),
             modules: modules.collect(),
             new_keys: terms.actions.iter().flat_map(new_keys).collect(),
             new_addresses: addresses.collect(),
@@ -273,7 +273,9 @@ impl ProposalDetail {
             yes: proposal.votes(true),
             no: proposal.votes(false),
             ballots: ballots.collect(),
-            installs: proposal.needs_installs().then(|| installs(proposal, &state.configuration)),
+            installs: proposal
+                .needs_installs()
+                .then(|| installation_progress(proposal, &state.configuration)),
             waiting: waiting.map(|it| it.name()),
             cautions: cautions.map(Into::into).collect(),
             warnings: preflight::warnings(proposal, state, context)
@@ -286,28 +288,28 @@ impl ProposalDetail {
 
 fn new_keys(action: &Action) -> Vec<ProposalKey> {
     let mut keys = Vec::new();
-    let mut add = |member: &str, node: Option<u64>, purpose: &'static str, key: &[u8; 32]| {
+    let mut add_key = |member: &str, node: Option<u64>, purpose: &'static str, key: &[u8; 32]| {
         let key_id = KeyId::of(key).to_string();
         keys.push(ProposalKey { member: member.into(), node, purpose, key_id });
     };
-    if let Action::AddMember(it) = action {
-        add(&it.member.id, None, "root", &it.member.root_key);
-        add(&it.member.id, None, "admin", &it.admin_key);
+    if let Action::AddMember(new_member) = action {
+        add_key(&new_member.member.id, None, "root", &new_member.member.root_key);
+        add_key(&new_member.member.id, None, "admin", &new_member.admin_key);
     }
     for node in action.new_nodes().iter().map(|it| it.node()) {
-        add(&node.member, Some(node.id), "identity", &node.identity_key);
-        add(&node.member, Some(node.id), "network", &node.network_key);
-        add(&node.member, Some(node.id), "attestation", &node.attestation_key);
+        add_key(&node.member, Some(node.id), "identity", &node.identity_key);
+        add_key(&node.member, Some(node.id), "network", &node.network_key);
+        add_key(&node.member, Some(node.id), "attestation", &node.attestation_key);
     }
     keys
 }
 
-fn installs(proposal: &Proposal, configuration: &Configuration) -> ProposalInstalls {
+fn installation_progress(proposal: &Proposal, configuration: &Configuration) -> ProposalInstalls {
     let mut configuration = configuration.clone();
     if let Some(closed_ms) = proposal.closed_ms {
-        // For a closed proposal, list the nodes that were active when it closed. The registry
-        // stores no registration times, but ids increase, so leave out nodes with a higher id than
-        // any that reported.
+        // For a closed proposal, list the nodes that were active when the proposal closed. The
+        // registry does not store when a node was registered, but newer nodes have higher ids. So
+        // leave out every node whose id is higher than the ids in all installation reports.
         let highest_node_id = proposal.installs.iter().map(|it| it.node).max().unwrap_or(u64::MAX);
         configuration.nodes.retain(|node| node.id <= highest_node_id);
         for node in &mut configuration.nodes {

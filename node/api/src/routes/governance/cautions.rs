@@ -27,7 +27,7 @@ pub(super) struct NodeContext {
     /// retired in `main` stops serving these channels too.
     channels: Vec<(String, Configuration)>,
     /// For each member that a pending proposal removes, the number of its records at this node.
-    copies: BTreeMap<MemberId, u64>,
+    copy_counts: BTreeMap<MemberId, u64>,
 }
 
 impl NodeContext {
@@ -44,7 +44,7 @@ impl NodeContext {
                 }
             }
         }
-        Ok(NodeContext { nodes: app.node.nodes().await?, channels, copies: BTreeMap::new() })
+        Ok(NodeContext { nodes: app.node.nodes().await?, channels, copy_counts: BTreeMap::new() })
     }
 
     /// Like [`NodeContext::read`], and also counts the records of each member that one of the
@@ -64,7 +64,7 @@ impl NodeContext {
             for member in before.members.iter().filter(|it| after.member(&it.id).is_none()) {
                 // Ignore a failed count, so that a damaged vault does not block governance.
                 if let Ok(count) = app.records.count_copies(member.id.clone()).await {
-                    context.copies.insert(member.id.clone(), count);
+                    context.copy_counts.insert(member.id.clone(), count);
                 }
             }
         }
@@ -73,20 +73,20 @@ impl NodeContext {
 
     /// Returns the cautions about a change.
     pub(super) fn cautions(&self, before: &Configuration, after: &Configuration) -> Vec<Objection> {
-        let write_risk =
-            fault_tolerance_warning(voters(after)).filter(|_| voters(after) != voters(before));
+        let write_risk = fault_tolerance_warning(voter_count(after))
+            .filter(|_| voter_count(after) != voter_count(before));
         let proof_risk = (!has_spare_signer(after) && has_spare_signer(before)).then(|| {
             "no signer is spare: while one node is down, transactions may be neither attested nor provable".to_owned()
         });
-        let tolerance_caution = write_risk.or(proof_risk).map(|it| Objection {
+        let tolerance_caution = write_risk.or(proof_risk).map(|risk| Objection {
             code: NO_FAULT_TOLERANCE,
-            message: format!("after this change, {it}"),
+            message: format!("after this change, {risk}"),
         });
-        let removed =
+        let removed_members =
             || before.members.iter().map(|it| &it.id).filter(|it| after.member(it).is_none());
         let quorum_cautions = self.stopped_channels(before, after, true).map(|(name, channel)| {
             let consequence = match channel.members.len() <= 2
-                && removed().any(|it| channel.member(it).is_some())
+                && removed_members().any(|it| channel.member(it).is_some())
             {
                 true => "cannot continue with one member".to_owned(),
                 false => {
@@ -99,7 +99,7 @@ impl NodeContext {
             Objection { code: STOPS_CHANNEL, message }
         });
         let membership_cautions = self.channels.iter().flat_map(|(name, channel)| {
-            removed().filter(move |it| channel.member(it).is_some()).map(move |member| Objection {
+            removed_members().filter(move |it| channel.member(it).is_some()).map(move |member| Objection {
                 code: STAYS_IN_CHANNEL,
                 message: format!(
                     "{member} stays a member of channel {name}, but receives no records there. To end that, run `{}`",
@@ -107,8 +107,8 @@ impl NodeContext {
                 ),
             })
         });
-        let record_cautions = removed().filter_map(|member| {
-            let count = self.copies.get(member).filter(|it| **it > 0)?;
+        let record_cautions = removed_members().filter_map(|member| {
+            let count = self.copy_counts.get(member).filter(|it| **it > 0)?;
             let message = format!(
                 "records of {member} at this node: {count}. Partners' copies stay readable until their retention period ends, \
                  but leave counts and training, and {member} can no longer correct or erase them. After the removal, a \
@@ -156,15 +156,16 @@ impl NodeContext {
         };
         self.channels
             .iter()
-            .filter(move |(_, it)| (it.protocol >= GOVERNED_VERSION) == recoverable)
-            .filter(move |(_, it)| has_quorum(it, before) && !has_quorum(it, after))
+            .filter(move |(_, channel)| (channel.protocol >= GOVERNED_VERSION) == recoverable)
+            .filter(move |(_, channel)| has_quorum(channel, before) && !has_quorum(channel, after))
     }
 }
 
 /// Returns the commands that remove a member from an additional channel.
 pub(in crate::routes) fn removal(name: &str, channel: &Configuration, member: &str) -> Vec<String> {
-    // Leave the channel if a removal by vote is impossible. A single remaining member cannot govern
-    // a channel, and enabling governance needs every member.
+    // Suggest leaving the channel if the member cannot be removed by vote. In a channel of two
+    // members, the remaining member could not govern alone. In a channel without governance,
+    // enabling governance would need the consent of every member, including the removed one.
     if channel.members.len() <= 2 || channel.protocol < GOVERNED_VERSION {
         return vec![format!("precinto channel leave {name} NODE_DIR")];
     }
@@ -176,7 +177,7 @@ pub(in crate::routes) fn removal(name: &str, channel: &Configuration, member: &s
     ]
 }
 
-/// Describes the risk of a channel with this many voters, if the loss of one would stop it.
+/// Returns a warning if a channel with this many voters would stop when one voter is lost.
 pub fn fault_tolerance_warning(voters: usize) -> Option<String> {
     (voters < 3).then(|| {
         format!(
@@ -186,15 +187,15 @@ pub fn fault_tolerance_warning(voters: usize) -> Option<String> {
     })
 }
 
-fn voters(configuration: &Configuration) -> usize {
+fn voter_count(configuration: &Configuration) -> usize {
     configuration.active_nodes().filter(|it| it.role == NodeRole::Voter).count()
 }
 
 /// Returns whether enough members can still sign checkpoints if any single node is offline.
 fn has_spare_signer(configuration: &Configuration) -> bool {
     let attest_members = configuration.parameter(parameter::ATTEST_MEMBERS);
-    let set = SignerSet::of(0, attest_members, &configuration.nodes);
-    let node_count = |member: &str| set.nodes().filter(|it| it.member == member).count();
-    set.attesting().max(set.majority()) < set.members()
-        || set.nodes().all(|it| node_count(&it.member) > 1)
+    let signer_set = SignerSet::of(0, attest_members, &configuration.nodes);
+    let node_count = |member: &str| signer_set.nodes().filter(|it| it.member == member).count();
+    signer_set.attesting().max(signer_set.majority()) < signer_set.members()
+        || signer_set.nodes().all(|it| node_count(&it.member) > 1)
 }

@@ -27,10 +27,11 @@ use crate::{
     ports::port::{NodePort, OfficerCall, Wait},
 };
 
-/// Maximum time to wait for a call to be executed. It leaves enough of the request's deadline for
-/// the preceding checks and endorsements.
-const COMMIT_WITHIN: Duration = Duration::from_secs(20);
+/// Maximum time to wait for a call to be executed. This is shorter than the HTTP request's
+/// deadline, which must also cover the checks and endorsements before the call.
+const COMMIT_TIMEOUT: Duration = Duration::from_secs(20);
 
+/// Returns whether the channel's governance contract supports proposals.
 fn is_enabled(configuration: &Configuration) -> bool {
     configuration.contract(CONTRACT).is_some_and(|it| it.policy("propose").is_some())
 }
@@ -71,7 +72,7 @@ async fn committed(
 ) -> Result<(TransactionId, OutcomeRecord), ApiError> {
     let missing_result =
         || ApiError::new(codes::INTERNAL, "the node returned no result for the call");
-    let wait = Wait { attested: false, within: COMMIT_WITHIN };
+    let wait = Wait { attested: false, within: COMMIT_TIMEOUT };
     let view = node.wait(vec![id], wait).await?.pop().ok_or_else(missing_result)?;
     if let Some(refusal) = ApiError::of_transaction(&view) {
         return Err(refusal);

@@ -104,7 +104,7 @@ struct RootStatementAnswer {
 impl From<AppliedStatement> for RootStatementAnswer {
     fn from(applied: AppliedStatement) -> RootStatementAnswer {
         let statement = &applied.signed.statement;
-        let cut_off = match &statement.action {
+        let discarded_transactions = match &statement.action {
             RootAction::Recover(recovery) => recovery.cut_off,
             _ => 0,
         };
@@ -114,7 +114,7 @@ impl From<AppliedStatement> for RootStatementAnswer {
             size: statement.checkpoint.size,
             root: statement.checkpoint.root.to_hex(),
             members: applied.signed.signers(),
-            cut_off,
+            cut_off: discarded_transactions,
             height: applied.height,
             time_ms: applied.time_ms,
         }
@@ -132,16 +132,16 @@ pub(crate) async fn show(State(app): State<AppState>) -> Result<Json<GovernanceA
     statements.retain(|it| it.height <= state.height);
     let configuration = &state.configuration;
     let members = configuration.members.len();
-    let quorums = Quorum::ALL.iter().map(|it| QuorumAnswer {
-        name: it.name(),
-        percent: configuration.parameter(it.name()),
-        needed: configuration.needed(*it, members),
+    let quorums = Quorum::ALL.iter().map(|quorum| QuorumAnswer {
+        name: quorum.name(),
+        percent: configuration.parameter(quorum.name()),
+        needed: configuration.needed(*quorum, members),
     });
-    let former = configuration.former.iter().map(|it| FormerMemberAnswer {
-        id: it.member.id.clone(),
-        name: it.member.name.clone(),
-        country: it.member.country.clone(),
-        removed_ms: it.removed_ms,
+    let former = configuration.former.iter().map(|former| FormerMemberAnswer {
+        id: former.member.id.clone(),
+        name: former.member.name.clone(),
+        country: former.member.country.clone(),
+        removed_ms: former.removed_ms,
     });
     let parameters = configuration
         .parameters
@@ -193,10 +193,14 @@ pub(crate) async fn configuration(
     State(app): State<AppState>,
 ) -> Result<Json<ConfigurationAnswer>, ApiError> {
     let state = app.governance.state().await?;
-    let end = &state.checkpoint;
+    let log_end = &state.checkpoint;
     Ok(Json(ConfigurationAnswer {
         configuration: Base64::encode_string(&cbor::encode(&state.configuration)),
-        checkpoint: LogEndAnswer { epoch: end.epoch, size: end.size, root: end.root.to_hex() },
+        checkpoint: LogEndAnswer {
+            epoch: log_end.epoch,
+            size: log_end.size,
+            root: log_end.root.to_hex(),
+        },
         as_of: AsOf::new(&*app.node, state.height, state.time_ms),
     }))
 }

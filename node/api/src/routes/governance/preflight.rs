@@ -47,16 +47,16 @@ pub(crate) async fn replacement(
     let state = app.governance.state().await?;
     let mut after = state.configuration.clone();
     let node = after.nodes.iter_mut().find(|it| it.id == id && it.is_active());
-    let unknown = || ApiError::new("unknown-node", format!("node {id} is not an active node"));
-    node.ok_or_else(unknown)?.retired_ms = Some(state.time_ms);
+    let not_found = || ApiError::new("unknown-node", format!("node {id} is not an active node"));
+    node.ok_or_else(not_found)?.retired_ms = Some(state.time_ms);
     let before = &state.configuration;
     let context = NodeContext::read(&app).await?;
     let mut cautions = context.cautions(before, &after);
-    for it in cautions.iter_mut().filter(|it| it.code == NO_FAULT_TOLERANCE) {
-        it.message += ". This lasts until the successor has taken the node's place";
+    for caution in cautions.iter_mut().filter(|it| it.code == NO_FAULT_TOLERANCE) {
+        caution.message += ". This lasts until the successor has taken the node's place";
     }
     let [warnings, cautions] = [retirement_warnings(before, &after, &context), cautions]
-        .map(|all| all.into_iter().map(Into::into).collect());
+        .map(|objections| objections.into_iter().map(Into::into).collect());
     Ok(Json(ReplacementAnswer { warnings, cautions }))
 }
 
@@ -76,7 +76,8 @@ pub(super) fn warnings(
     let before = &state.configuration;
     match proposal.effect(before, state.time_ms) {
         Ok(after) => {
-            let quorum_warning = lost_quorum(before, &after, &connected(&context.nodes));
+            let quorum_warning =
+                quorum_loss_warning(before, &after, &connected_node_ids(&context.nodes));
             quorum_warning.into_iter().chain(retirement_warnings(before, &after, context)).collect()
         }
         Err(conflict) => vec![conflict],
@@ -99,7 +100,7 @@ pub(super) async fn check(
     combined_warning.map_or(Ok(()), |it| Err(it.into()))
 }
 
-fn connected(nodes: &[NodeView]) -> Vec<NodeId> {
+fn connected_node_ids(nodes: &[NodeView]) -> Vec<NodeId> {
     nodes.iter().filter(|it| it.connected).map(|it| it.node.id).collect()
 }
 
@@ -108,24 +109,24 @@ fn retirement_warnings(
     after: &Configuration,
     context: &NodeContext,
 ) -> Vec<Objection> {
-    lost_seal(before, after, &connected(&context.nodes))
+    seal_warning(before, after, &connected_node_ids(&context.nodes))
         .into_iter()
-        .chain(lost_history(after, &context.nodes))
+        .chain(history_loss_warning(after, &context.nodes))
         .chain(context.lost_channels(before, after))
         .collect()
 }
 
 /// Warns if too few connected signers remain to seal a retirement. The retired node itself can no
 /// longer sign.
-fn lost_seal(
+fn seal_warning(
     before: &Configuration,
     after: &Configuration,
     connected: &[NodeId],
 ) -> Option<Objection> {
-    let retires =
+    let is_being_retired =
         |id| before.node(id).map(|it| it.is_active()) != after.node(id).map(|it| it.is_active());
     let PendingSeal { needed, signing, offline, .. } = PendingSeal::of(after, connected);
-    if signing.len() >= needed || !before.signers.nodes().any(|it| retires(it.node)) {
+    if signing.len() >= needed || !before.signers.nodes().any(|it| is_being_retired(it.node)) {
         return None;
     }
     let offline = if offline.is_empty() {
@@ -133,7 +134,8 @@ fn lost_seal(
     } else {
         format!(" (not connected: {})", offline.join(", "))
     };
-    let remedy = match before.signers.nodes().count() == before.signers.signers.len() {
+    let has_only_node_keys = before.signers.nodes().count() == before.signers.signers.len();
+    let remedy = match has_only_node_keys {
         true => "The signer set has no root keys yet that could complete the seal",
         false => {
             "If you force the change, members must complete the seal with `precinto root seal`"
@@ -149,17 +151,17 @@ fn lost_seal(
 
 /// Warns if no remaining node would hold the whole history. A node that is not connected does not
 /// count, because its disk may be lost too.
-fn lost_history(after: &Configuration, nodes: &[NodeView]) -> Option<Objection> {
-    let stays = |it: &&NodeView| after.node(it.node.id).is_none_or(|it| it.is_active());
+fn history_loss_warning(after: &Configuration, nodes: &[NodeView]) -> Option<Objection> {
+    let stays = |view: &&NodeView| after.node(view.node.id).is_none_or(|node| node.is_active());
     let (staying, leaving): (Vec<_>, Vec<_>) =
         nodes.iter().filter(|it| it.node.is_active()).partition(stays);
     if staying.iter().any(|it| it.connected && it.history_from == Some(0)) {
         return None;
     }
-    let holder = leaving.iter().find(|it| it.history_from.is_none_or(|from| from == 0))?;
+    let history_holder = leaving.iter().find(|it| it.history_from.is_none_or(|from| from == 0))?;
     let message = format!(
         "without node {}, no connected node would hold the whole history, which audits and receipts need",
-        holder.node.id
+        history_holder.node.id
     );
     Some(Objection { code: codes::WOULD_LOSE_HISTORY, message })
 }
@@ -169,7 +171,7 @@ fn lost_history(after: &Configuration, nodes: &[NodeView]) -> Option<Objection> 
 /// A retired voter stops immediately, whereas a demoted voter still helps the old group to commit
 /// the change. A promoted node does not count, because it may catch up only after the others have
 /// left.
-fn lost_quorum(
+fn quorum_loss_warning(
     before: &Configuration,
     after: &Configuration,
     connected: &[NodeId],

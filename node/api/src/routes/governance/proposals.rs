@@ -114,7 +114,7 @@ pub(crate) async fn show(
     State(app): State<AppState>,
     ApiPath(id): ApiPath<u64>,
 ) -> Result<Json<ProposalAnswer>, ApiError> {
-    answer(&app, id).await
+    proposal_response(&app, id).await
 }
 
 /// Checks a proposal and returns its effect, without submitting it.
@@ -127,7 +127,7 @@ pub(crate) async fn preview(
     State(app): State<AppState>,
     ApiJson(form): ApiJson<GovernanceProposalForm>,
 ) -> Result<Json<ProposalPreview>, ApiError> {
-    let (proposal, state) = draft(&app, form).await?;
+    let (proposal, state) = draft_proposal(&app, form).await?;
     let context = NodeContext::of(&app, std::slice::from_ref(&proposal), &state).await?;
     let as_of = AsOf::new(&*app.node, state.height, state.time_ms);
     Ok(Json(ProposalPreview::new(&proposal, &state, &context, as_of)))
@@ -148,19 +148,26 @@ pub(crate) async fn propose(
     ApiJson(form): ApiJson<GovernanceProposalForm>,
 ) -> Result<Json<ProposalAnswer>, ApiError> {
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
+    // If the client repeats a request with the same idempotency key, wait for the transaction of
+    // the first attempt instead of opening a second proposal.
     let (_, outcome) = match earlier_transaction() {
         Some(id) => super::committed(&*app.node, id).await?,
-        None => commit(&*app.node, admin, "propose", checked_terms(&app, form).await?).await?,
+        None => {
+            commit(&*app.node, admin, "propose", check_and_encode_terms(&app, form).await?).await?
+        }
     };
     let id: ProposalId = cbor::decode(&outcome.result)
         .map_err(|error| ApiError::undecodable("the proposal's number", error))?;
-    answer(&app, id).await
+    proposal_response(&app, id).await
 }
 
 /// Checks a new proposal, and returns its encoded terms.
-async fn checked_terms(app: &AppState, form: GovernanceProposalForm) -> Result<Vec<u8>, ApiError> {
+async fn check_and_encode_terms(
+    app: &AppState,
+    form: GovernanceProposalForm,
+) -> Result<Vec<u8>, ApiError> {
     let force = form.force;
-    let (proposal, state) = draft(app, form).await?;
+    let (proposal, state) = draft_proposal(app, form).await?;
     if !force {
         let modules: Vec<Hash> = proposal.modules().copied().collect();
         for hash in modules {
@@ -193,14 +200,14 @@ pub(crate) async fn vote(
 ) -> Result<Json<ProposalAnswer>, ApiError> {
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
     require_enabled(&app.governance.state().await?.configuration)?;
-    let (proposal, state) = find(&app, id).await?;
+    let (proposal, state) = find_proposal(&app, id).await?;
     let has_voted = is_repetition() || proposal.ballot(&app.node.member()).is_some();
     if form.approve && !form.force && !has_voted {
         preflight::check(&app, &proposal, &state).await?;
     }
     let args = cbor::encode(&Vote { proposal: id, approve: form.approve });
     commit(&*app.node, admin, "vote", args).await?;
-    answer(&app, id).await
+    proposal_response(&app, id).await
 }
 
 /// Withdraws an open proposal of the caller's member, and waits for the commit.
@@ -218,13 +225,13 @@ pub(crate) async fn withdraw(
 ) -> Result<Json<ProposalAnswer>, ApiError> {
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
     require_enabled(&app.governance.state().await?.configuration)?;
-    find(&app, id).await?;
+    find_proposal(&app, id).await?;
     commit(&*app.node, admin, "withdraw", cbor::encode(&id)).await?;
-    answer(&app, id).await
+    proposal_response(&app, id).await
 }
 
 /// Checks a request body by the contract's rules, and returns the proposal that it would open.
-async fn draft(
+async fn draft_proposal(
     app: &AppState,
     form: GovernanceProposalForm,
 ) -> Result<(Proposal, GovernanceState), ApiError> {
@@ -234,7 +241,7 @@ async fn draft(
     // a minute old.
     let time_ms = state.time_ms.max(now_ms());
     let mut terms = form.into_terms(time_ms)?;
-    for target in terms.cancels() {
+    for cancelled_id in terms.cancels() {
         // A contract supports cancellations if it has the method `START_SIGNING`: both were added
         // in the same version.
         if state.configuration.contract(CONTRACT).and_then(|it| it.policy(START_SIGNING)).is_none()
@@ -242,8 +249,10 @@ async fn draft(
             let detail = "this channel's governance contract cannot cancel proposals";
             return Err(ApiError::new(codes::CONTRACT_OUTDATED, detail));
         }
-        terms.inherit_quorums(&find(app, target).await?.0, time_ms)?;
+        let (cancelled_proposal, _) = find_proposal(app, cancelled_id).await?;
+        terms.inherit_quorums(&cancelled_proposal, time_ms)?;
     }
+    // The id 0 is a placeholder: the contract assigns the real id.
     let proposal = Proposal::new(
         (0, app.node.member()),
         terms,
@@ -254,7 +263,10 @@ async fn draft(
     Ok((proposal, state))
 }
 
-async fn find(app: &AppState, id: ProposalId) -> Result<(Proposal, GovernanceState), ApiError> {
+async fn find_proposal(
+    app: &AppState,
+    id: ProposalId,
+) -> Result<(Proposal, GovernanceState), ApiError> {
     let query = ProposalQuery { status: None, before: id.checked_add(1), limit: 1 };
     let mut page = app.governance.proposals(query).await?;
     match page.proposals.pop().filter(|it| it.id == id) {
@@ -264,8 +276,11 @@ async fn find(app: &AppState, id: ProposalId) -> Result<(Proposal, GovernanceSta
     }
 }
 
-async fn answer(app: &AppState, id: ProposalId) -> Result<Json<ProposalAnswer>, ApiError> {
-    let (proposal, state) = find(app, id).await?;
+async fn proposal_response(
+    app: &AppState,
+    id: ProposalId,
+) -> Result<Json<ProposalAnswer>, ApiError> {
+    let (proposal, state) = find_proposal(app, id).await?;
     let context = NodeContext::of(app, std::slice::from_ref(&proposal), &state).await?;
     Ok(Json(ProposalAnswer {
         proposal: ProposalDetail::new(&proposal, &state, &context),

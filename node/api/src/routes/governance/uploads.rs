@@ -92,10 +92,12 @@ pub(crate) async fn root_statement(
     ApiJson(form): ApiJson<RootStatementForm>,
 ) -> Result<Json<RootAnswer>, ApiError> {
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
-    let signed: SignedStatement = decode_field("statement", &form.statement)?;
-    let args = cbor::encode(&signed);
+    let signed_statement: SignedStatement = decode_field("statement", &form.statement)?;
+    let args = cbor::encode(&signed_statement);
+    // Skip the check if the client repeats a request with the same idempotency key, because the
+    // first attempt may already have applied the statement.
     if !is_repetition() {
-        app.governance.check_statement(signed).await?;
+        app.governance.check_statement(signed_statement).await?;
     }
     let (id, outcome) = commit(&*app.node, admin, ROOT_STATEMENT, args).await?;
     Ok(Json(RootAnswer { transaction: id.to_string(), height: outcome.height }))

@@ -77,7 +77,7 @@ pub(crate) struct ImportPreviewAnswer {
     pub(super) draft: Option<ImportDraftAnswer>,
     /// The rows by line. For a reference table: only the first 100 rows with codes, and the bad
     /// rows.
-    #[serde(deserialize_with = "no_rows")]
+    #[serde(deserialize_with = "ignore_rows")]
     pub(super) rows: Vec<ImportRowAnswer>,
     /// Number of rows in the file.
     pub(super) total_rows: u64,
@@ -93,7 +93,7 @@ pub(crate) struct ImportPreviewAnswer {
 }
 
 /// Ignores the field `rows` in a message of the decoder process, which sends the rows separately.
-fn no_rows<'de, D: Deserializer<'de>>(list: D) -> Result<Vec<ImportRowAnswer>, D::Error> {
+fn ignore_rows<'de, D: Deserializer<'de>>(list: D) -> Result<Vec<ImportRowAnswer>, D::Error> {
     IgnoredAny::deserialize(list).map(|_| Vec::new())
 }
 
@@ -358,16 +358,21 @@ impl ImportPreviewAnswer {
         }
     }
 
-    /// Sets the preview's fields, each with its column. `known` has the name of each standard
-    /// field, and whether it is required. `bound` maps field names to headings, and may add fields
-    /// for further list entries.
-    pub(super) fn set_fields(&mut self, known: Vec<(String, bool)>, bound: Vec<(String, String)>) {
+    /// Sets the preview's fields, each with its column. `known_fields` has the name of each
+    /// standard field, and whether the field is required. `field_columns` pairs field names with
+    /// column headings. A name that is not a standard field, such as an additional item of a list,
+    /// is added as an optional field.
+    pub(super) fn set_fields(
+        &mut self,
+        known_fields: Vec<(String, bool)>,
+        field_columns: Vec<(String, String)>,
+    ) {
         let field = |(name, required)| ImportFieldAnswer { name, required, column: None };
-        self.fields = known.into_iter().map(field).collect();
-        for (name, heading) in bound {
+        self.fields = known_fields.into_iter().map(field).collect();
+        for (name, heading) in field_columns {
             let column = Some(heading).filter(|it| self.columns.iter().any(|c| c.heading == *it));
             match self.fields.iter_mut().find(|it| it.name == name) {
-                Some(known) => known.column = column,
+                Some(field) => field.column = column,
                 None => self.fields.push(ImportFieldAnswer { name, required: false, column }),
             }
         }
@@ -420,39 +425,44 @@ impl ImportRowAnswer {
 
     /// Adds a field that the import changes.
     pub(super) fn add_difference(&mut self, Change { field, from, to }: Change) {
-        self.describe(format!("{field}: {from:?} to {to:?}"));
+        self.append_change_description(format!("{field}: {from:?} to {to:?}"));
         self.differences.push(ImportDifferenceAnswer { field, from, to });
     }
 
     /// Records that the operator's name in this row already awaits approval.
     pub(super) fn name_is_proposed(&mut self) {
-        self.describe("the name awaits a second person's approval".into());
+        self.append_change_description("the name awaits a second person's approval".into());
         self.name_status = Some("proposed");
     }
 
     /// Records why the operator's name in this row cannot be stored.
     pub(super) fn refuse_name(&mut self, NameRefusal { code, reason, hint }: NameRefusal) {
-        self.describe(format!("the name is not stored: {reason} ({hint})"));
+        self.append_change_description(format!("the name is not stored: {reason} ({hint})"));
         self.name_status = Some("not-stored");
         self.name_refusal =
             Some(ImportProblemAnswer { code, detail: reason, hint: hint.into(), remedy: None });
     }
 
-    fn describe(&mut self, change: String) {
+    fn append_change_description(&mut self, change: String) {
         self.change = self.change.take().into_iter().chain([change]).reduce(|a, b| a + "; " + &b);
     }
 
-    fn bytes(&self) -> usize {
+    fn estimated_bytes(&self) -> usize {
         let documents = self.request.iter().chain(&self.document).map(|it| it.get().len());
-        let understood = self.understood.iter().flatten().map(|(name, it)| name.len() + it.len());
-        let errors = self.errors.iter().map(|it| {
-            let remedy =
-                it.remedy.iter().flat_map(serde_json::to_vec).map(|it| it.len()).sum::<usize>();
+        let understood =
+            self.understood.iter().flatten().map(|(name, value)| name.len() + value.len());
+        let errors = self.errors.iter().map(|error| {
+            let remedy = error
+                .remedy
+                .iter()
+                .flat_map(serde_json::to_vec)
+                .map(|json| json.len())
+                .sum::<usize>();
             ITEM_OVERHEAD_BYTES
-                + it.field.len()
-                + it.value.len()
-                + it.reason.len()
-                + it.hint.len()
+                + error.field.len()
+                + error.value.len()
+                + error.reason.len()
+                + error.hint.len()
                 + remedy
         });
         let comparison = self.comparison.iter().flat_map(serde_json::to_vec).map(|it| it.len());
@@ -488,7 +498,7 @@ pub(super) struct Rows {
 
 impl Rows {
     pub(super) fn push(&mut self, row: ImportRowAnswer) -> Result<(), ApiError> {
-        self.bytes += row.bytes();
+        self.bytes += row.estimated_bytes();
         check_size(self.bytes)?;
         self.rows.push(row);
         Ok(())

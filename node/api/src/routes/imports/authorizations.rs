@@ -33,7 +33,8 @@ pub(super) fn read(
     };
     let mut fields = aeo::fields();
     if survey.head.format == Format::Xml {
-        let optional_in_xml = fields.iter_mut().filter(|it| it.0 == "consent" || it.0 == "publish");
+        let optional_in_xml =
+            fields.iter_mut().filter(|(name, _)| name == "consent" || name == "publish");
         optional_in_xml.for_each(|(_, is_required)| *is_required = false);
     }
     let list = match List::read(Cursor::new(file), mapping, accept_irregular_rfc) {
@@ -46,9 +47,10 @@ pub(super) fn read(
     answer.unread = list.unread;
     answer.sender = list.sender;
     answer.partial = list.is_partial;
-    let unknown = list.unknown.into_iter();
-    answer.unknown =
-        unknown.map(|it| ImportColumnAnswer { heading: it.heading, samples: it.samples }).collect();
+    let unknown_columns = list.unknown.into_iter();
+    answer.unknown = unknown_columns
+        .map(|column| ImportColumnAnswer { heading: column.heading, samples: column.samples })
+        .collect();
     answer.notices = list.notices.into_iter().map(Into::into).collect();
     send_errors(&list.errors, output);
     list.rows.into_iter().for_each(|row| output.message(&Message::Authorization(row)));

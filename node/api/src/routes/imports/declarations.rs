@@ -12,7 +12,8 @@ use serde_json::value::RawValue;
 use super::{answers::ImportPreviewAnswer, decoding::Message, survey::Survey};
 use crate::error::ApiError;
 
-/// Sends the declarations of a table, and returns the preview without rows.
+/// Reads a table in the decoder process, and sends each declaration to the node through `output`.
+/// An invalid declaration is sent as [`Message::Unfit`]. Returns the preview without rows.
 pub(super) fn read(
     file: &[u8],
     mapping: &Mapping,
@@ -21,7 +22,7 @@ pub(super) fn read(
 ) -> Result<ImportPreviewAnswer, ApiError> {
     let survey = Survey::read(file, mapping, field)?;
     let (converted_rows, summary) = match declarations::read(Cursor::new(file), mapping, defaults) {
-        Ok(read) => read,
+        Ok(rows_and_summary) => rows_and_summary,
         Err(error) => {
             let plan = Plan::new(&survey.head, mapping, defaults)?;
             let mut answer = survey.refused(error, &plan.mapping, declarations::fields(), field)?;
@@ -35,7 +36,9 @@ pub(super) fn read(
                 let document = RawValue::from_string(text).expect("a declaration is JSON");
                 Message::Declaration(place, lines, document)
             }
-            Err(it) => Message::Unfit(it.reference, it.place, it.lines, it.errors),
+            Err(invalid) => {
+                Message::Unfit(invalid.reference, invalid.place, invalid.lines, invalid.errors)
+            }
         });
     }
     Ok(survey.build_preview(summary, declarations::fields()))

@@ -49,7 +49,8 @@ pub(super) enum Message {
     Declaration(Place, Vec<u64>, Box<RawValue>),
     /// An invalid declaration: its reference, followed by the same fields as in `Refused`.
     Unfit(Option<String>, Place, Vec<u64>, Vec<RowError>),
-    /// The positions of the records whose reference appears again later in the file.
+    /// The positions of the records that must be refused, because their reference appears again
+    /// later in the file. This message follows the last record.
     Spoiled(BTreeSet<Place>),
     /// The last message: the preview without its rows.
     End(Box<Result<ImportPreviewAnswer, ApiError>>),
@@ -72,7 +73,7 @@ impl Job for ImportJob {
             draft,
             member,
         } = self;
-        let read = |kind, output: &mut Output| match kind {
+        let read_file = |kind, output: &mut Output| match kind {
             Kind::Authorizations => {
                 authorizations::read(file, &mapping, accept_irregular_rfc, output)
             }
@@ -86,11 +87,11 @@ impl Job for ImportJob {
             Kind::Table => table::read(file, &mapping, table, output),
         };
         let answer = Kind::read(&kind).and_then(|kind| {
-            let mut answer = read(kind, output)?;
+            let mut answer = read_file(kind, output)?;
             answer.draft = kind
                 .draft_kind()
                 .filter(|_| draft)
-                .and_then(|it| ImportDraftAnswer::of(file, it, &mapping));
+                .and_then(|draft_kind| ImportDraftAnswer::of(file, draft_kind, &mapping));
             Ok(answer)
         });
         output.message(&Message::End(Box::new(answer)));
@@ -99,8 +100,12 @@ impl Job for ImportJob {
 
 /// Sends one message for each row that has errors. `errors` must be sorted by position.
 pub(super) fn send_errors(errors: &[RowError], output: &mut Output) {
-    for errors in errors.chunk_by(|one, next| one.place() == next.place()) {
-        output.message(&Message::Refused(errors[0].place(), vec![errors[0].line], errors.to_vec()));
+    for row_errors in errors.chunk_by(|one, next| one.place() == next.place()) {
+        output.message(&Message::Refused(
+            row_errors[0].place(),
+            vec![row_errors[0].line],
+            row_errors.to_vec(),
+        ));
     }
 }
 
@@ -160,8 +165,8 @@ pub(super) fn receive(
             Message::Record(record) => {
                 checker.as_mut().ok_or(Failure::Crashed)?.add(record, &mut rows)?
             }
-            Message::Spoiled(lines) => {
-                checker.take().ok_or(Failure::Crashed)?.finish(&lines, &mut rows)?
+            Message::Spoiled(repeated_positions) => {
+                checker.take().ok_or(Failure::Crashed)?.finish(&repeated_positions, &mut rows)?
             }
             Message::End(answer) => return Ok(((*answer)?, rows, authorization_rows)),
         }

@@ -86,11 +86,11 @@ impl ImportDraftAnswer {
     pub(super) fn of(file: &[u8], kind: Kind, mapping: &Mapping) -> Option<ImportDraftAnswer> {
         let Draft { mapping, columns, fields, questions, .. } =
             Draft::new(Cursor::new(file), kind, mapping).ok()?;
-        let field = |draft_field: DraftField| ImportDraftFieldAnswer {
+        let describe_field = |draft_field: DraftField| ImportDraftFieldAnswer {
             name: draft_field.name,
             state: draft_field.state.name().into(),
             column: draft_field.column,
-            allowed: draft_field.allowed.into_iter().map(|it| it.0).collect(),
+            allowed: draft_field.allowed.into_iter().map(|(value, _label)| value).collect(),
             codes: draft_field
                 .codes
                 .into_iter()
@@ -106,9 +106,9 @@ impl ImportDraftAnswer {
             mapping: json!(mapping),
             columns: columns
                 .into_iter()
-                .map(|it| ImportColumnAnswer { heading: it.name, samples: it.samples })
+                .map(|column| ImportColumnAnswer { heading: column.name, samples: column.samples })
                 .collect(),
-            fields: fields.into_iter().map(field).collect(),
+            fields: fields.into_iter().map(describe_field).collect(),
             questions: questions.into_iter().map(Into::into).collect(),
         })
     }

@@ -1,4 +1,5 @@
-//! Reads the entries of a list of operators. The client then sends them to the list check.
+//! Reads the entries of a file that lists operators, such as a manifest. The client then checks
+//! the entries with `POST /v1/aeo/check`.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +21,7 @@ use crate::{codes, error::ApiError, routes::common::fields};
 
 /// The field name under which the preview reports the main column: the column that the user chose,
 /// or else the best match.
-const FIELD: &str = "entry";
+const MAIN_FIELD: &str = "entry";
 
 /// A party of a manifest, such as the shipper.
 #[derive(Serialize, Deserialize, ToSchema)]
@@ -35,7 +36,7 @@ pub(crate) struct ImportPartyAnswer {
     chosen: bool,
 }
 
-/// Sends the entries of a file, and returns the preview without rows.
+/// Sends the entries of a file to `output`, and returns the preview without rows.
 pub(super) fn read(
     file: &[u8],
     mapping: &Mapping,
@@ -47,44 +48,46 @@ pub(super) fn read(
         let rule = "of entries may have only `sheet`, `encoding` and `separator`";
         return Err(ApiError::field("mapping", rule));
     }
-    let sheet = Sheet::read(file, column, &mapping.options()?).map_err(refusal)?;
+    let sheet = Sheet::read(file, column, &mapping.options()?).map_err(to_api_error)?;
     let mut answer = ImportPreviewAnswer::new(&sheet.head);
     for (index, column) in answer.columns.iter_mut().enumerate() {
         let samples = sheet.values(index).take(SAMPLES);
         column.samples = samples.map(|it| it.chars().take(SAMPLE_LENGTH).collect()).collect();
     }
     let mut field_columns = Vec::new();
-    let found = sheet.entries(parts, fields::optional("role", role)?);
+    let selection = sheet.entries(parts, fields::optional("role", role)?);
     let describe_party = |party: Party| ImportPartyAnswer {
         column: sheet.head.headings[party.column].clone(),
         role: party.role.map(|it| it.to_string()),
-        chosen: found.as_ref().is_ok_and(|found| found.party == Some(party)),
+        chosen: selection.as_ref().is_ok_and(|selection| selection.party == Some(party)),
     };
     answer.parties = sheet.parties().into_iter().map(describe_party).collect();
-    match found {
-        Ok(found) => {
-            answer.role = found.role.map(|it| it.to_string());
+    match selection {
+        Ok(selection) => {
+            answer.role = selection.role.map(|it| it.to_string());
             let headings = &sheet.head.headings;
-            let unread =
-                (0..headings.len()).filter(|index| found.columns.iter().all(|it| it.1 != *index));
+            let unread = (0..headings.len())
+                .filter(|index| selection.columns.iter().all(|(_, column)| column != index));
             answer.unread = unread.map(|index| headings[index].clone()).collect();
-            let read = [(FIELD, found.column)].into_iter().chain(found.columns);
-            field_columns
-                .extend(read.map(|(field, index)| (field.to_owned(), headings[index].clone())));
-            answer.notices = found.notices.into_iter().map(Into::into).collect();
-            answer.total_rows = found.entries.len() as u64;
-            found.entries.into_iter().for_each(|it| output.message(&Message::Entry(it)));
+            let used_columns =
+                [(MAIN_FIELD, selection.column)].into_iter().chain(selection.columns);
+            field_columns.extend(
+                used_columns.map(|(field, index)| (field.to_owned(), headings[index].clone())),
+            );
+            answer.notices = selection.notices.into_iter().map(Into::into).collect();
+            answer.total_rows = selection.entries.len() as u64;
+            selection.entries.into_iter().for_each(|it| output.message(&Message::Entry(it)));
         }
         Err(error) => answer.problem = Some(error.into()),
     }
     answer.set_fields(
-        [FIELD].into_iter().chain(PARTS).map(|it| (it.to_owned(), it == FIELD)).collect(),
+        [MAIN_FIELD].into_iter().chain(PARTS).map(|it| (it.to_owned(), it == MAIN_FIELD)).collect(),
         field_columns,
     );
     Ok(answer)
 }
 
-fn refusal(error: Error) -> ApiError {
+fn to_api_error(error: Error) -> ApiError {
     match error.code {
         "too-many-entries" => {
             ApiError::new(codes::TOO_MANY_ITEMS, error.message).with_hint("Split the list.")

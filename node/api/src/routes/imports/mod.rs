@@ -116,6 +116,7 @@ pub(crate) struct ImportForm {
     defaults: Option<Defaults>,
 }
 
+/// Deserializes a JSON value, but refuses one that is larger than [`MAX_MAPPING_BYTES`].
 fn bounded_mapping<'de, D: Deserializer<'de>, T: de::DeserializeOwned>(
     mapping: D,
 ) -> Result<T, D::Error> {
@@ -171,7 +172,7 @@ impl Kind {
             Kind::Declarations => check_reader(caller, RecordType::ControlResult),
             // Any caller may read entries: the result contains only data from the uploaded file.
             Kind::Entries => Ok(()),
-            _ => require_any(caller, self.responsible_roles()),
+            _ => require_any_role(caller, self.responsible_roles()),
         }
     }
 
@@ -188,7 +189,7 @@ impl Kind {
     }
 }
 
-fn require_any(caller: &Caller, roles: &[Role]) -> Result<(), ApiError> {
+fn require_any_role(caller: &Caller, roles: &[Role]) -> Result<(), ApiError> {
     let role = roles.iter().find(|role| caller.roles().contains(role));
     caller.require(*role.unwrap_or(&roles[0]))
 }
@@ -201,10 +202,10 @@ pub(super) fn check_importer(kind: &str, caller: &Caller) -> Result<(), ApiError
 /// Refuses an unknown kind of import, and a caller without a role that is responsible for this
 /// kind.
 pub(super) fn check_responsible(kind: &str, caller: &Caller) -> Result<(), ApiError> {
-    require_any(caller, Kind::read(kind)?.responsible_roles())
+    require_any_role(caller, Kind::read(kind)?.responsible_roles())
 }
 
-/// The right to run one preview.
+/// A permit to run one preview. The node limits the number of concurrent previews.
 pub(super) struct Slot(Arc<OwnedSemaphorePermit>);
 
 impl Slot {
@@ -236,7 +237,7 @@ impl Slot {
     ) -> Result<T, ApiError> {
         let permit = self.0.clone();
         let task = spawn_blocking(move || {
-            let _held = permit;
+            let _permit = permit;
             work()
         });
         task.await.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?
@@ -312,8 +313,9 @@ pub(crate) async fn preview(
         ("reinstate", !reinstate.is_empty()),
         ("keep_suspended", !keep_suspended.is_empty()),
     ];
-    if let Some((name, _)) =
-        authorization_options.into_iter().find(|it| it.1 && !matches!(kind, Kind::Authorizations))
+    if let Some((name, _)) = authorization_options
+        .into_iter()
+        .find(|(_, is_set)| *is_set && !matches!(kind, Kind::Authorizations))
     {
         return Err(ApiError::field(name, "applies only to authorizations"));
     }
@@ -327,7 +329,7 @@ pub(crate) async fn preview(
         return Err(ApiError::field("role", "applies only to entries"));
     }
     let options = planning::options([statuses, suspend_missing, first_day], restore, no_amend)?;
-    let file = slot.run(move || decode(&file)).await?;
+    let file = slot.run(move || decode_file(&file)).await?;
     let audit_params = json!({ "kind": name, "bytes": file.len() });
     let checker = match kind {
         Kind::Records(record_type) => Some(Checker::new(&state, record_type)),
@@ -363,12 +365,15 @@ pub(crate) async fn preview(
         answer.rows = rows.into_sorted();
     }
     audit.record(audit_params, None, answer.rows.len())?;
-    let encode = move || Ok(serde_json::to_vec(&answer).expect("a preview has only text as keys"));
+    let encode = move || {
+        Ok(serde_json::to_vec(&answer)
+            .expect("a preview serializes to JSON, because all its map keys are strings"))
+    };
     let body = slot.run(encode).await?;
     Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())
 }
 
-fn decode(text: &str) -> Result<Vec<u8>, ApiError> {
+fn decode_file(text: &str) -> Result<Vec<u8>, ApiError> {
     let file = Base64::decode_vec(text).map_err(|_| ApiError::field("file", "is not base64"))?;
     if file.len() > MAX_IMPORT_BYTES {
         let detail = format!("the file exceeds {} MiB", MAX_IMPORT_BYTES >> 20);

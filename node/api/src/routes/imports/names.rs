@@ -34,7 +34,7 @@ pub(super) struct Names<'a> {
     /// Whether some of the member's records have not reached this node.
     is_behind: bool,
     /// The reason why the caller cannot store any name through this node.
-    obstacle: Option<NameRefusal>,
+    general_refusal: Option<NameRefusal>,
     /// If `true`, a name that differs from the stored one is reported but not updated.
     no_amend: bool,
 }
@@ -52,12 +52,12 @@ impl<'a> Names<'a> {
             member,
             pending: BTreeMap::new(),
             is_behind: false,
-            obstacle: None,
+            general_refusal: None,
             no_amend,
         };
         match names.load(caller).await {
             Err(error) if error.is_of_node() => return Err(error),
-            loaded => names.obstacle = loaded.err().map(refusal),
+            load_result => names.general_refusal = load_result.err().map(to_name_refusal),
         }
         Ok(names)
     }
@@ -68,7 +68,7 @@ impl<'a> Names<'a> {
         loop {
             let page = self.records_port.pending(AEO, after, MAX_PAGE as usize).await?;
             for proposal in page.pending.into_iter().filter(|it| !it.erases_replaced) {
-                if let Some((number, record)) = parse(proposal.document) {
+                if let Some((number, record)) = parse_aeo_record(proposal.document) {
                     self.pending.insert(number, proposal.withdrawal.is_none().then_some(record));
                 }
             }
@@ -89,10 +89,10 @@ impl<'a> Names<'a> {
         rows: Vec<(&Row, &Facts, &mut ImportRowAnswer)>,
     ) -> Result<(), ApiError> {
         let mut rows_to_check = Vec::new();
-        let mut submitted = Vec::new();
+        let mut submissions = Vec::new();
         for (row, facts, answer) in rows {
             let Some(name) = &row.name else { continue };
-            let change = |from| Change { field: "name", from, to: name.clone() };
+            let name_change = |from| Change { field: "name", from, to: name.clone() };
             let (version, document, change) = match self.decide(&facts.row(row), facts).await? {
                 (_, Ok(Naming::Unchanged)) => continue,
                 (_, Ok(Naming::Proposed)) => {
@@ -100,7 +100,7 @@ impl<'a> Names<'a> {
                     continue;
                 }
                 (_, Ok(Naming::Renamed { from, .. })) if self.no_amend => {
-                    answer.add_difference(change(from));
+                    answer.add_difference(name_change(from));
                     continue;
                 }
                 (_, Ok(Naming::Merged(_))) if self.no_amend => continue,
@@ -118,19 +118,19 @@ impl<'a> Names<'a> {
                 }
                 (version, Ok(Naming::New(document))) => (version, document, None),
                 (version, Ok(Naming::Renamed { from, document })) => {
-                    (version, document, Some(change(from)))
+                    (version, document, Some(name_change(from)))
                 }
             };
-            submitted.push(Submission::new(AEO, &document.to_string(), None, Some(version)));
+            submissions.push(Submission::new(AEO, &document.to_string(), None, Some(version)));
             rows_to_check.push((answer, raw(&document), change));
         }
         if rows_to_check.is_empty() {
             return Ok(());
         }
-        for ((answer, document, change), checked) in
-            rows_to_check.into_iter().zip(self.records_port.check(AEO, submitted).await?)
+        for ((answer, document, change), check_result) in
+            rows_to_check.into_iter().zip(self.records_port.check(AEO, submissions).await?)
         {
-            match checked {
+            match check_result {
                 Ok(comparison) if comparison.verdict == RecordVerdict::Withdrawn => answer
                     .refuse_name(NameRefusal {
                         code: "record-withdrawn".into(),
@@ -142,10 +142,10 @@ impl<'a> Names<'a> {
                     answer.document = Some(document);
                     change.into_iter().for_each(|it| answer.add_difference(it));
                 }
-                Err(FilingError::Invalid(faults)) => {
-                    answer.refuse_name(NameRefusal::of_invalid(&faults[0].pointer, &faults[0].hint))
+                Err(FilingError::Invalid(errors)) => {
+                    answer.refuse_name(NameRefusal::of_invalid(&errors[0].pointer, &errors[0].hint))
                 }
-                Err(other) => answer.refuse_name(refusal(other.into())),
+                Err(other) => answer.refuse_name(to_name_refusal(other.into())),
             }
         }
         Ok(())
@@ -158,28 +158,28 @@ impl<'a> Names<'a> {
         row: &Row,
         facts: &Facts,
     ) -> Result<(u32, Result<Naming, NameRefusal>), ApiError> {
-        if let Some(obstacle) = &self.obstacle {
-            return Ok((0, Err(obstacle.clone())));
+        if let Some(general_refusal) = &self.general_refusal {
+            return Ok((0, Err(general_refusal.clone())));
         }
-        let (version, existing) = self.existing(&row.number).await?.unzip();
-        let named_record = match (self.pending.get(&row.number), &existing) {
+        let (version, existing) = self.find_record(&row.number).await?.unzip();
+        let record_state = match (self.pending.get(&row.number), &existing) {
             (Some(Some(proposed)), _) => DetailsRecordState::Proposed(proposed),
             (Some(None), _) => DetailsRecordState::Withdrawing,
             (None, Some(filed)) => DetailsRecordState::Filed(filed),
             (None, None) => DetailsRecordState::Absent { is_behind: self.is_behind },
         };
-        let mut naming = Naming::of(row, named_record);
+        let mut naming = Naming::of(row, record_state);
         if facts.is_merged() {
             let identifiers: Vec<_> =
                 facts.identifier.iter().chain(&row.identifier).cloned().collect();
-            naming = naming.map(|it| it.with_merged_identifiers(named_record, &identifiers));
+            naming = naming.map(|it| it.with_merged_identifiers(record_state, &identifiers));
         }
         Ok((version.unwrap_or(0), naming))
     }
 
     /// Finds the `aeo` record of the authorization `number`. Returns its newest version number and
     /// that version's document.
-    async fn existing(&self, number: &str) -> Result<Option<(u32, Value)>, ApiError> {
+    async fn find_record(&self, number: &str) -> Result<Option<(u32, Value)>, ApiError> {
         let mut terms = Terms::default();
         terms.member(&self.member);
         terms.reference(number);
@@ -196,19 +196,20 @@ impl<'a> Names<'a> {
         };
         loop {
             let page = self.records_port.find(AEO, search.clone()).await?;
-            let found = page.records.into_iter().find_map(|stored| {
-                let (_, record) = parse(stored.document).filter(|it| it.0 == number)?;
+            let matching_record = page.records.into_iter().find_map(|stored| {
+                let (_, record) = parse_aeo_record(stored.document)
+                    .filter(|(stored_number, _)| stored_number == number)?;
                 Some((stored.version.number, record))
             });
-            if found.is_some() || page.next.is_none() {
-                return Ok(found);
+            if matching_record.is_some() || page.next.is_none() {
+                return Ok(matching_record);
             }
             search.after = page.next;
         }
     }
 }
 
-fn refusal(error: ApiError) -> NameRefusal {
+fn to_name_refusal(error: ApiError) -> NameRefusal {
     let problem = error.problem();
     NameRefusal {
         code: problem.code,
@@ -218,7 +219,7 @@ fn refusal(error: ApiError) -> NameRefusal {
 }
 
 /// Returns the authorization number of an `aeo` record, and the record.
-fn parse(document: Option<String>) -> Option<(String, Value)> {
+fn parse_aeo_record(document: Option<String>) -> Option<(String, Value)> {
     let record: Value = serde_json::from_str(&document?).ok()?;
     let number = record["number"].as_str()?.to_owned();
     Some((number, record))

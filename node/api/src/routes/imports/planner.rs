@@ -35,11 +35,11 @@ use crate::{
 
 /// Number of rows whose requests are simulated together. The number is small, because a simulation
 /// occupies one of the slots that endorsements also need.
-const CHUNK: usize = 64;
+const ROWS_PER_SIMULATION: usize = 64;
 
 /// Maximum attempts to plan a row, if its authorization keeps changing between the plan and the
 /// simulation.
-const ATTEMPTS: usize = 4;
+const MAX_ATTEMPTS: usize = 4;
 
 /// Maximum number of successor authorizations that the planner follows for one row.
 const MAX_SUCCESSORS: usize = 16;
@@ -53,9 +53,9 @@ struct Planner<'a> {
     officer: OnBehalf,
     options: PlanOptions,
     /// Whether the active `aeo` contract supports renewals. See [`Facts::renews`].
-    renews: bool,
+    supports_renewals: bool,
     /// The authorization numbers that have an unexpired proposal.
-    proposed: BTreeSet<String>,
+    proposed_numbers: BTreeSet<String>,
 }
 
 /// Plans the valid rows of a list, and adds the results to `rows` in the same order.
@@ -69,27 +69,39 @@ pub(super) async fn plan_all(
     let Some(first) = import_rows.first() else { return Ok(()) };
     let node = &*state.node;
     let officer = caller.simulation_identity(Role::Officer, &node.channel());
-    let mut planner =
-        Planner { state, caller, node, officer, options, renews: false, proposed: BTreeSet::new() };
-    // After one linearizable read, this node's state is at least as new as the request.
+    let mut planner = Planner {
+        state,
+        caller,
+        node,
+        officer,
+        options,
+        supports_renewals: false,
+        proposed_numbers: BTreeSet::new(),
+    };
+    // Make one linearizable read and discard the result. This node's state is then at least as new
+    // as the request, so the remaining reads can be local.
     planner.facts(first, ConsistencyParam::Linearizable).await?;
-    planner.renews = revision(node).await? >= RENEWING_REVISION;
-    planner.read_proposals().await?;
+    planner.supports_renewals = revision(node).await? >= RENEWING_REVISION;
+    planner.reload_proposals().await?;
     let names = match import_rows.iter().any(|row| row.name.is_some()) {
         true => Some(Names::read(state, caller, options.no_amend).await?),
         false => None,
     };
-    for chunk in import_rows.chunks(CHUNK) {
+    for chunk in import_rows.chunks(ROWS_PER_SIMULATION) {
         let mut answers = Vec::with_capacity(chunk.len());
         let mut has_authorization = Vec::new();
         let (facts, plans) = planner.plan(chunk).await?;
-        for ((row, facts), planned) in chunk.iter().zip(&facts).zip(plans) {
-            has_authorization.push(planned.as_ref().is_ok_and(Plan::has_authorization));
-            answers.push(answer(row, facts, planned));
+        for ((row, facts), plan_result) in chunk.iter().zip(&facts).zip(plans) {
+            has_authorization.push(plan_result.as_ref().is_ok_and(Plan::has_authorization));
+            answers.push(row_answer(row, facts, plan_result));
         }
         if let Some(names) = &names {
-            let authorized_rows =
-                chunk.iter().zip(&facts).zip(&mut answers).zip(has_authorization).filter(|it| it.1);
+            let authorized_rows = chunk
+                .iter()
+                .zip(&facts)
+                .zip(&mut answers)
+                .zip(has_authorization)
+                .filter(|(_, has_authorization)| *has_authorization);
             names
                 .add(
                     authorized_rows
@@ -103,15 +115,15 @@ pub(super) async fn plan_all(
     Ok(())
 }
 
-fn answer(row: &Row, facts: &Facts, planned: PlanResult) -> ImportRowAnswer {
-    let understood = row.parsed_values().into_iter().map(|(name, it)| (name.to_owned(), it));
+fn row_answer(row: &Row, facts: &Facts, plan_result: PlanResult) -> ImportRowAnswer {
+    let understood = row.parsed_values().into_iter().map(|(name, value)| (name.to_owned(), value));
     let mut answer = ImportRowAnswer {
         lines: vec![row.place.line],
         position: row.place.position,
         understood: Some(understood.collect()),
         ..ImportRowAnswer::default()
     };
-    match planned {
+    match plan_result {
         Ok(Plan { verdict, changes, amendment, kept, partner, request, status, standing }) => {
             answer.kept = kept.into_iter().map(Into::into).collect();
             answer.amendment = amendment.and_then(|it| it.name());
@@ -132,7 +144,7 @@ fn answer(row: &Row, facts: &Facts, planned: PlanResult) -> ImportRowAnswer {
                     identifier: facts
                         .identifier
                         .as_ref()
-                        .map(|(scheme, it)| format!("{scheme} {it}")),
+                        .map(|(scheme, value)| format!("{scheme} {value}")),
                     version: timeline.moments.len(),
                     standing: entry.standing.name(),
                 }
@@ -157,28 +169,31 @@ impl Planner<'_> {
         }
         let rejections = self.simulate(&plans).await?;
         if rejections.iter().any(Option::is_some) {
-            self.read_proposals().await?;
+            self.reload_proposals().await?;
         }
+        // A rejection may only mean that the authorization changed after the row was planned. So
+        // plan each rejected row again, and refuse the row if the plan stays the same or no
+        // attempts remain.
         let simulated_rows = rows.iter().zip(&mut all_facts).zip(&mut plans).zip(rejections);
-        for (((row, facts), planned), mut rejection) in simulated_rows {
-            for attempt in 1..=ATTEMPTS {
+        for (((row, facts), plan_result), mut rejection) in simulated_rows {
+            for attempt in 1..=MAX_ATTEMPTS {
                 let Some(error) = rejection else { break };
                 *facts = self.facts(row, ConsistencyParam::Local).await?;
                 let new_plan = Plan::of(row, facts, self.options);
-                if new_plan == *planned || attempt == ATTEMPTS {
+                if new_plan == *plan_result || attempt == MAX_ATTEMPTS {
                     let problem = error.explain_older_contract().problem();
                     let refusal =
                         Refusal::rejected(row, problem.code, problem.detail, problem.hint);
-                    let has_terms = new_plan.is_ok_and(|it| it.request.is_some());
-                    *planned = Err(if has_terms {
+                    let changes_terms = new_plan.is_ok_and(|it| it.request.is_some());
+                    *plan_result = Err(if changes_terms {
                         refusal.with_suspension(row, facts, self.options)
                     } else {
                         refusal
                     });
                     break;
                 }
-                *planned = new_plan;
-                rejection = self.simulate(std::slice::from_ref(planned)).await?.pop().flatten();
+                *plan_result = new_plan;
+                rejection = self.simulate(std::slice::from_ref(plan_result)).await?.pop().flatten();
             }
         }
         Ok((all_facts, plans))
@@ -189,18 +204,19 @@ impl Planner<'_> {
     async fn simulate(&self, plans: &[PlanResult]) -> Result<Vec<Option<ApiError>>, ApiError> {
         let mut calls = Vec::new();
         let mut results = Vec::with_capacity(plans.len());
-        for planned in plans {
-            results.push(match planned.as_ref().ok().and_then(Plan::first_request) {
+        for plan_result in plans {
+            results.push(match plan_result.as_ref().ok().and_then(Plan::first_request) {
                 Some(request) => {
                     Some(read_row(self.node, request.clone()).await.map(|it| calls.push(it)))
                 }
                 None => None,
             });
         }
-        let mut simulated = self.node.simulate_as(self.officer, calls).await.into_iter();
+        let mut simulation_results = self.node.simulate_as(self.officer, calls).await.into_iter();
         let rejection = |result: Option<Result<(), ApiError>>| {
-            let result = result
-                .map(|it| it.and_then(|()| Ok(simulated.next().ok_or_else(missing_result)??)));
+            let result = result.map(|parsed| {
+                parsed.and_then(|()| Ok(simulation_results.next().ok_or_else(missing_result)??))
+            });
             match result.and_then(Result::err) {
                 // An error of the node says nothing about the row, so it fails the whole request.
                 Some(error) if error.is_of_node() => Err(error),
@@ -210,15 +226,16 @@ impl Planner<'_> {
         results.into_iter().map(rejection).collect()
     }
 
-    async fn read_proposals(&mut self) -> Result<(), ApiError> {
-        self.proposed.clear();
+    async fn reload_proposals(&mut self) -> Result<(), ApiError> {
+        self.proposed_numbers.clear();
         let mut query =
             PendingQuery { member: self.node.member(), after: Vec::new(), limit: MAX_PAGE };
+        // Proposals are read only if the import applies statuses. The loop ends at the last page.
         while self.options.statuses.is_some() {
             let (page, as_of): (PendingPage, _) =
                 query_aeo(self.node, "pending", &query, ConsistencyParam::Local).await?;
-            let open = page.items.into_iter().filter(|it| as_of.time_ms <= it.expires_ms);
-            self.proposed.extend(open.map(|it| it.number));
+            let unexpired = page.items.into_iter().filter(|it| as_of.time_ms <= it.expires_ms);
+            self.proposed_numbers.extend(unexpired.map(|it| it.number));
             if page.next.is_empty() {
                 break;
             }
@@ -248,34 +265,40 @@ impl Planner<'_> {
         consistency: ConsistencyParam,
     ) -> Result<Facts, ApiError> {
         let node = self.node;
-        let tag = row.identifier.as_ref().map(|(scheme, it)| node.lookup_tag(*scheme, it));
+        let tag = row.identifier.as_ref().map(|(scheme, value)| node.lookup_tag(*scheme, value));
         let query = NumberQuery { member: node.member(), number, as_of: None };
-        let (present, as_of): (Option<StandingAuthorization>, _) =
+        let (current, as_of): (Option<StandingAuthorization>, _) =
             query_aeo(node, "number", &query, consistency).await?;
-        let mut present = present.map(|it| it.authorization);
-        let mut facts = Facts::new(query.number, tag, as_of.time_ms, self.renews);
-        facts.operator = present.as_ref().map(|it| it.operator);
+        let mut current = current.map(|it| it.authorization);
+        let mut facts = Facts::new(query.number, tag, as_of.time_ms, self.supports_renewals);
+        facts.operator = current.as_ref().map(|it| it.operator);
         if let Some(tag) = facts.row_operator_tag(row).filter(|it| Some(*it) != facts.operator) {
             let find = FindQuery { tag, viewer: None, as_of: None };
-            let (found, _): (FindAnswer, _) =
+            let (find_result, _): (FindAnswer, _) =
                 query_aeo(node, "find", &find, ConsistencyParam::Local).await?;
-            facts.add_operators(&query.member, row, &found.operators);
+            facts.add_operators(&query.member, row, &find_result.operators);
             // Look for a similar authorization number. A spreadsheet may have altered the row's
             // number, for example by dropping zeros, and the altered number may belong to another
             // operator.
             if let Some(similar_number) = facts.similar_number(row).filter(|_| !facts.is_merged()) {
-                let authorizations = found.operators.into_iter().flat_map(|it| it.authorizations);
-                present = authorizations
+                let authorizations =
+                    find_result.operators.into_iter().flat_map(|it| it.authorizations);
+                current = authorizations
                     .map(|it| it.authorization)
                     .find(|it| it.member == query.member && it.number == *similar_number);
                 facts.operator = None;
-            } else if let Some(present) = &present {
-                facts.identifier = self.identifier(present).await;
+            } else if let Some(current) = &current {
+                facts.identifier = self.identifier(current).await;
             }
         }
-        if let Some(Authorization { operator, number, .. }) = present {
+        if let Some(Authorization { operator, number, .. }) = current {
             let history = History::read(node, operator, &query.member, &number).await?;
-            facts.add_history(row, &history.all, as_of.time_ms, self.proposed.contains(&number));
+            facts.add_history(
+                row,
+                &history.all,
+                as_of.time_ms,
+                self.proposed_numbers.contains(&number),
+            );
         }
         Ok(facts)
     }
@@ -284,16 +307,17 @@ impl Planner<'_> {
     /// from the ledger if it is published there, or else from the `aeo` record if the caller may
     /// read that record.
     async fn identifier(&self, authorization: &Authorization) -> Option<(Scheme, String)> {
-        let published = &authorization.terms.identifier;
+        let published_identifier = &authorization.terms.identifier;
         let keys = vec![aeo::names::key(authorization)];
         let names =
-            aeo::names::Names::read(self.state, self.caller, published.is_none(), keys).await;
+            aeo::names::Names::read(self.state, self.caller, published_identifier.is_none(), keys)
+                .await;
         let names = names.reported(self.state, self.caller).await;
-        let private = names
+        let private_identifiers = names
             .get(&authorization.member, &authorization.number)
             .into_iter()
             .flat_map(|it| &it.identifiers);
-        published.iter().chain(private).find_map(|identifier| {
+        published_identifier.iter().chain(private_identifiers).find_map(|identifier| {
             let scheme: Scheme = identifier.scheme.parse().ok()?;
             (self.node.lookup_tag(scheme, &identifier.value) == authorization.operator)
                 .then(|| (scheme, identifier.value.clone()))

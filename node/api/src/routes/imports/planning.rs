@@ -150,7 +150,7 @@ pub(super) fn options(
     restore: bool,
     no_amend: bool,
 ) -> Result<PlanOptions, ApiError> {
-    let reason =
+    let parse_reason =
         |field, text: Option<String>| text.map(|it| named::<ReasonClass>(field, &it)).transpose();
     let first_day = match first_day.as_deref() {
         None => None,
@@ -158,13 +158,13 @@ pub(super) fn options(
         Some("correct") => Some(FirstDay::Correct),
         Some(_) => return Err(ApiError::field("first_day", "must be renew or correct")),
     };
-    let statuses = reason("statuses", statuses)?;
-    let suspend_missing = reason("suspend_missing", suspend_missing)?;
+    let statuses = parse_reason("statuses", statuses)?;
+    let suspend_missing = parse_reason("suspend_missing", suspend_missing)?;
     Ok(PlanOptions { statuses, restore, no_amend, first_day, suspend_missing })
 }
 
-/// Refuses a message that another administration sent: its import would grant that partner's
-/// authorizations again.
+/// Refuses an XML message that another administration sent. Importing the message would grant that
+/// partner's authorizations a second time, in this member's name.
 pub(super) async fn check_sender(state: &AppState, sender: Option<&str>) -> Result<(), ApiError> {
     let Some(sender) = sender else { return Ok(()) };
     let member_id = state.node.member();
@@ -215,8 +215,8 @@ pub(crate) async fn plan(
         .enumerate()
         .map(parse_row)
         .collect::<Result<Vec<Row>, _>>()?;
-    let mut numbers = std::collections::BTreeSet::new();
-    if let Some(row) = import_rows.iter().find(|it| !numbers.insert(&it.number)) {
+    let mut seen_numbers = std::collections::BTreeSet::new();
+    if let Some(row) = import_rows.iter().find(|it| !seen_numbers.insert(&it.number)) {
         return Err(ApiError::field("rows", format!("two rows have the number {}", row.number)));
     }
     let mut rows = Rows::default();

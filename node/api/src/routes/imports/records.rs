@@ -35,14 +35,13 @@ use crate::{
 
 /// Maximum records in one validation batch. The number is small, because parsed records take much
 /// memory.
-const BATCH: usize = 100;
+const BATCH_RECORDS: usize = 100;
 
-/// A batch is validated as soon as it reaches this many bytes, even with fewer than [`BATCH`]
-/// records.
+/// Size at which a batch is validated, even if it has fewer than [`BATCH_RECORDS`] records.
 const BATCH_BYTES: usize = 1 << 20;
 
 /// A placeholder for the author's pseudonym during validation.
-const PSEUDONYM: &str = "00000000000000000000000000000000";
+const PLACEHOLDER_PSEUDONYM: &str = "00000000000000000000000000000000";
 
 /// A record that is not validated yet.
 #[derive(Serialize, Deserialize)]
@@ -50,11 +49,12 @@ pub(super) struct UncheckedRecord {
     place: Place,
     lines: Vec<u64>,
     document: Box<RawValue>,
-    /// The [`Origins`], which are parsed only for an invalid record.
+    /// The [`Origins`] as JSON: the cell from which each field was read. They are parsed only to
+    /// locate the errors of an invalid record.
     origins: Box<RawValue>,
 }
 
-/// Sends the records of a table, and returns the preview without rows.
+/// Sends the records of a table to `output`, and returns the preview without rows.
 pub(super) fn read(
     file: &[u8],
     mapping: &Mapping,
@@ -65,8 +65,8 @@ pub(super) fn read(
     let known_fields = records::fields(record_type);
     let names: BTreeMap<_, _> =
         known_fields.iter().map(|(name, _)| (fold(name), name.clone())).collect();
-    let field = |heading: &str| names.get(&fold(heading)).cloned();
-    let survey = Survey::read(file, mapping, field)?;
+    let field_for_heading = |heading: &str| names.get(&fold(heading)).cloned();
+    let survey = Survey::read(file, mapping, field_for_heading)?;
     let send_record = |record: Result<Record, RefusedRecord>| {
         output.message(&match record.and_then(|it| it.of_member(member)) {
             Ok(record) => {
@@ -85,8 +85,9 @@ pub(super) fn read(
     };
     let mut summary = match records::read(Cursor::new(file), record_type, mapping, send_record) {
         Ok(summary) => summary,
-        Err(error) => return survey.refused(error, mapping, known_fields, field),
+        Err(error) => return survey.refused(error, mapping, known_fields, field_for_heading),
     };
+    // Tell the node which records to refuse because their rows are not adjacent in the file.
     output.message(&Message::Spoiled(take(&mut summary.incomplete)));
     Ok(survey.build_preview(summary, known_fields))
 }
@@ -111,7 +112,7 @@ impl Checker {
     pub(super) fn add(&mut self, record: UncheckedRecord, rows: &mut Rows) -> Result<(), ApiError> {
         self.batch_bytes += record.document.get().len() + record.origins.get().len();
         self.batch.push(record);
-        if self.batch.len() < BATCH && self.batch_bytes < BATCH_BYTES {
+        if self.batch.len() < BATCH_RECORDS && self.batch_bytes < BATCH_BYTES {
             Ok(())
         } else {
             self.check_batch(rows)
@@ -141,29 +142,29 @@ impl Checker {
         self.batch_bytes = 0;
         let now = now_rfc3339();
         let record_type = self.record_type;
-        let completion = Some((now.as_str(), PSEUDONYM));
-        let submitted = batch
+        let completion = Some((now.as_str(), PLACEHOLDER_PSEUDONYM));
+        let submissions = batch
             .iter()
             .map(|it| Submission::new(record_type, it.document.get(), completion, None));
-        let checked =
-            self.runtime.block_on(self.records_port.check(record_type, submitted.collect()))?;
-        for (record, checked) in batch.into_iter().zip(checked) {
+        let check_results =
+            self.runtime.block_on(self.records_port.check(record_type, submissions.collect()))?;
+        for (record, check_result) in batch.into_iter().zip(check_results) {
             let lines = record.lines;
             let position = record.place.position;
             let document = Some(record.document);
             let mut row =
                 ImportRowAnswer { lines, position, document, ..ImportRowAnswer::default() };
-            match checked {
+            match check_result {
                 Ok(comparison) => row.comparison = Some(comparison.into()),
-                Err(FilingError::Invalid(faults)) => {
+                Err(FilingError::Invalid(errors)) => {
                     let origins: Origins =
                         serde_json::from_str(record.origins.get()).map_err(|_| Failure::Crashed)?;
                     let text = row.document.as_ref().map_or("", |it| it.get());
                     let document: Value =
                         serde_json::from_str(text).map_err(|_| Failure::Crashed)?;
-                    for fault in faults {
-                        let cell = origins.locate(&fault.pointer);
-                        row.refuse(RowError::from_validation_error(cell, fault, &document));
+                    for error in errors {
+                        let cell = origins.locate(&error.pointer);
+                        row.refuse(RowError::from_validation_error(cell, error, &document));
                     }
                 }
                 Err(other) => return Err(other.into()),

@@ -18,33 +18,33 @@ pub(super) const SAMPLE_LENGTH: usize = 60;
 pub(super) struct Survey {
     pub(super) head: Head,
     samples: Vec<Vec<String>>,
-    rows: u64,
+    row_count: u64,
 }
 
 impl Survey {
     /// Surveys a file. Fails if the file has too many rows, so that the import never loads them
-    /// into memory. `field` maps a heading to its field name.
+    /// into memory. `field_for_heading` maps a heading to its field name.
     pub(super) fn read(
         file: &[u8],
         mapping: &Mapping,
-        field: impl Fn(&str) -> Option<String>,
+        field_for_heading: impl Fn(&str) -> Option<String>,
     ) -> Result<Survey, ApiError> {
         precinto_tabular::read::<Survey, ApiError>(
             Cursor::new(file),
             &Options { ignores_sheets: true, ..mapping.options()? },
-            |heading| mapping.is_known(heading, &field),
+            |heading| mapping.is_known(heading, &field_for_heading),
             |head| Ok(Survey::new(head)),
             |survey, row| survey.add(&row),
         )
     }
 
     pub(super) fn new(head: Head) -> Survey {
-        Survey { samples: vec![Vec::new(); head.headings.len()], head, rows: 0 }
+        Survey { samples: vec![Vec::new(); head.headings.len()], head, row_count: 0 }
     }
 
     pub(super) fn add(&mut self, row: &Row) -> Result<(), ApiError> {
-        self.rows += 1;
-        if self.rows > MAX_PREVIEW_ROWS {
+        self.row_count += 1;
+        if self.row_count > MAX_PREVIEW_ROWS {
             return Err(limit_exceeded(&format!("{MAX_PREVIEW_ROWS} rows")));
         }
         for (samples, cell) in self.samples.iter_mut().zip(&row.cells) {
@@ -61,7 +61,7 @@ impl Survey {
     /// Returns a preview without rows, for the headings that the import found.
     pub(super) fn answer(self, head: &Head) -> ImportPreviewAnswer {
         let mut answer = ImportPreviewAnswer::new(head);
-        answer.total_rows = self.rows;
+        answer.total_rows = self.row_count;
         if head.headings == self.head.headings {
             for (column, samples) in answer.columns.iter_mut().zip(self.samples) {
                 column.samples = samples;
@@ -92,7 +92,7 @@ impl Survey {
         error: Error,
         mapping: &Mapping,
         known_fields: Vec<(String, bool)>,
-        field: impl Fn(&str) -> Option<String>,
+        field_for_heading: impl Fn(&str) -> Option<String>,
     ) -> Result<ImportPreviewAnswer, ApiError> {
         if !matches!(error.code, "bad-columns" | "mixed-cells" | "other-sheets") {
             return Err(error.into());
@@ -101,11 +101,11 @@ impl Survey {
         let mut answer = self.answer(&head);
         let mut field_columns = Vec::new();
         // Report the columns that do match, so that the user has to map only the others.
-        if let Ok(binding) = mapping.bind_partly(&head, field) {
+        if let Ok(binding) = mapping.bind_partly(&head, field_for_heading) {
             field_columns.extend(binding.fields.into_iter().map(|it| (it.name, it.column)));
-            answer
-                .unread
-                .extend(binding.unread.into_iter().map(|it| it.1).filter(|it| !it.is_empty()));
+            answer.unread.extend(
+                binding.unread.into_iter().map(|(_, heading)| heading).filter(|it| !it.is_empty()),
+            );
         }
         answer.set_fields(known_fields, field_columns);
         let missing = error.remedy.iter().filter(|it| it.option == "fields");

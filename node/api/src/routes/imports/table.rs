@@ -21,7 +21,7 @@ use crate::{
 
 /// With at most this many bad rows, the remedy lists their line numbers. This supports clients that
 /// know `accept_rows` but not `skip_bad`.
-const MAX_LISTED: usize = 20;
+const MAX_LISTED_BAD_ROWS: usize = 20;
 
 /// The table version that publishing the file would create.
 #[derive(Deserialize, ToSchema, Serialize)]
@@ -54,7 +54,8 @@ pub(crate) struct ImportTableForm {
     accept_rows: Vec<u64>,
 }
 
-/// Sends the first codes and the bad rows of a table, and returns the preview without rows.
+/// Sends a table's first rows of codes and its bad rows to `output`. Returns the preview without
+/// rows.
 pub(super) fn read(
     file: &[u8],
     mapping: &Mapping,
@@ -81,7 +82,9 @@ pub(super) fn read(
     };
     let publication = tables::prepare(file, (kind, name, label), &choices)?;
     let table = &publication.table;
-    // A client that sends no source would publish the file without its layout.
+    // The layout (the options needed to read the file) is published as part of `source`. If the
+    // file needs a layout, refuse a client that sends no `source`, because the layout would be
+    // lost.
     if form.source.is_none() && publication.needs_layout && table.errors.is_empty() {
         let hint =
             "Upgrade the client, or send `table.source` and publish the `source` of the response.";
@@ -90,12 +93,13 @@ pub(super) fn read(
     }
     let mut answer = ImportPreviewAnswer::new(&table.head);
     for (place, codes) in &table.preview_rows {
-        // One cell can hold several codes.
-        let understood = match codes.len() == table.columns.len() {
+        // Pair each code with its column. One cell can hold several codes, so the counts may
+        // differ; then show all codes together.
+        let codes_by_column = match codes.len() == table.columns.len() {
             true => table.columns.iter().cloned().zip(codes.iter().cloned()).collect(),
             false => [(table.columns.join(", "), codes.join(", "))].into(),
         };
-        output.message(&Message::Codes(*place, understood));
+        output.message(&Message::Codes(*place, codes_by_column));
     }
     send_errors(&table.errors, output);
     if table.errors.is_empty() {
@@ -104,7 +108,7 @@ pub(super) fn read(
     let bad_lines: BTreeSet<u64> =
         table.accepted.iter().map(|it| it.line).chain(table.bad.iter().copied()).collect();
     let with_line_numbers = |remedy| match bad_lines.len() {
-        ..=MAX_LISTED => {
+        ..=MAX_LISTED_BAD_ROWS => {
             Remedy::new("accept_rows", &Vec::from_iter(bad_lines.iter().map(u64::to_string)))
         }
         _ => remedy,

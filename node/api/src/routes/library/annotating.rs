@@ -60,7 +60,7 @@ pub(crate) async fn annotate(
     ApiJson(form): ApiJson<AnnotationsForm>,
 ) -> Result<Json<FilingAnswer>, ApiError> {
     let AnnotationsForm { version, taxonomy, annotations } = form;
-    change(&state, &caller, (&id, version), &wait, move |document, person| {
+    edit_scan(&state, &caller, (&id, version), &wait, move |document, person| {
         let author = hex::encode(person.pseudonym);
         precinto_library::annotate(document, &author, taxonomy.as_ref(), &annotations)
     })
@@ -111,7 +111,7 @@ pub(crate) async fn adjudicate(
         let detail = "annotations: cannot be combined with `accept` or `reject`";
         return Err(ApiError::new(codes::INVALID_FIELD, detail));
     }
-    change(&state, &caller, (&id, form.version), &wait, move |document, person| {
+    edit_scan(&state, &caller, (&id, form.version), &wait, move |document, person| {
         let choice = Ruling::Choice { accept: &form.accept, reject: &form.reject };
         let decision = Decision {
             by: &hex::encode(person.pseudonym),
@@ -127,7 +127,7 @@ pub(crate) async fn adjudicate(
 }
 
 /// Applies `edit` to a version of a scan, then stores and notarizes the result as the next version.
-async fn change(
+async fn edit_scan(
     state: &AppState,
     caller: &Caller,
     (id, version): (&str, u32),
@@ -136,32 +136,34 @@ async fn change(
 ) -> Result<Json<FilingAnswer>, ApiError> {
     let person = caller.acting_as_one_of(authors(ReferenceData), &state.node.channel())?;
     let id = read_id(id)?;
-    let limit = wait.limit()?;
+    let wait_limit = wait.limit()?;
     let record = RecordRef { owner: state.node.member(), record_type: ReferenceData, id };
     let stored = state.records.show(record, Some(version)).await?;
     let stored = stored.filter(|it| it.document.is_some()).ok_or_else(|| unknown_record(id))?;
     let tables = state.records.label_tables().await;
-    let edited = compute(move || {
+    let edit_task = compute(move || {
         let invalid = |detail| ApiError::new(codes::INVALID_FIELD, detail);
-        let source = document(&stored)?;
-        let edited = edit(&source, person).map_err(|error| invalid(error.to_string()))?;
-        let before = Labelling::of(&stored.version.member, &source, stored.filed_ms);
-        let after = Labelling::of(&stored.version.member, &edited, u64::MAX);
-        // Check only the other annotators' labels. The caller's labels already refer to the new
-        // table.
+        let original = document(&stored)?;
+        let edited = edit(&original, person).map_err(|error| invalid(error.to_string()))?;
+        let old_labelling = Labelling::of(&stored.version.member, &original, stored.filed_ms);
+        let new_labelling = Labelling::of(&stored.version.member, &edited, u64::MAX);
+        // If the edit switches the scan to another label table, the other annotators' labels must
+        // keep their meanings. The caller's labels already refer to the new table.
         let author = hex::encode(person.pseudonym);
         let annotations = edited["annotations"].as_array().into_iter().flatten();
         let labels =
             annotations.filter(|it| it["author"] != author).filter_map(|it| it["label"].as_str());
-        let table_check = tables.check_move(&before, &after, labels);
+        let table_check = tables.check_move(&old_labelling, &new_labelling, labels);
         table_check.map_err(|cause| invalid(format!("taxonomy: {cause}")))?;
         Ok(edited)
     });
-    let edited = Submission::new(ReferenceData, &edited.await?.to_string(), None, Some(version));
+    let submission =
+        Submission::new(ReferenceData, &edit_task.await?.to_string(), None, Some(version));
     let records_port = state.records.clone();
-    let file_record =
-        move |edited| async move { records_port.file(person, ReferenceData, edited, true).await };
-    let filed = change_records(vec![edited], file_record).await.pop();
+    let file_record = move |submissions| async move {
+        records_port.file(person, ReferenceData, submissions, true).await
+    };
+    let filed = change_records(vec![submission], file_record).await.pop();
     let filed = filed.expect("the node returns one result for each document")?;
-    settle_one(&*state.node, &filed, limit).await.map(Json)
+    settle_one(&*state.node, &filed, wait_limit).await.map(Json)
 }

@@ -102,9 +102,9 @@ pub(crate) async fn list(
     if let Some(threat) = threat.as_deref().filter(|it| !["none", "unknown"].contains(it)) {
         read::<Category>("threat", threat)?;
     }
-    let texts =
+    let text_filters =
         [("member", &member), ("label", &label), ("scanner", &scanner), ("reference", &reference)];
-    for (name, text) in texts {
+    for (name, text) in text_filters {
         if text.as_ref().is_some_and(|it| it.len() > MAX_FILTER_BYTES) {
             return Err(ApiError::parameter(name, format!("exceeds {MAX_FILTER_BYTES} bytes")));
         }
@@ -114,12 +114,13 @@ pub(crate) async fn list(
     if let Some(label) = &label {
         check_label(&state, &tables, label).await?;
     }
-    let has_text = label.is_some() || scanner.is_some() || reference.is_some();
+    let has_text_filter = label.is_some() || scanner.is_some() || reference.is_some();
     let mut audit_params =
         json!({ "member": member, "nature": nature, "threat": threat, "review": review });
     let nature = nature.map(|it| read("nature", &it)).transpose()?;
     let after = cursor.map(|it| read("cursor", &it)).transpose()?;
-    let answered = answered.map(|it| (caller.pseudonym(&state.node.channel()), it));
+    let answered =
+        answered.map(|has_answered| (caller.pseudonym(&state.node.channel()), has_answered));
     let control_result = control_result.map(|it| read("control_result", &it)).transpose()?;
     let filter = ScanFilter {
         member,
@@ -133,7 +134,8 @@ pub(crate) async fn list(
         control_result,
     };
     let page = state.library.scans(tables, filter, after, read_limit(limit)? as usize).await?;
-    if has_text {
+    // The audit trail omits free-text filters, so record the ids of the results instead.
+    if has_text_filter {
         audit_params["records"] = page.scans.iter().map(|it| it.id.as_str()).collect();
     }
     audit.record(audit_params, None, page.scans.len())?;
@@ -151,7 +153,8 @@ async fn check_label(
         tables.held().into_iter().flat_map(|it| it.labels).collect();
     known_labels.sort_unstable();
     known_labels.dedup();
-    let Err(unknown) = check_known("label", label, "in a published table of labels", &known_labels)
+    let Err(unknown_label_error) =
+        check_known("label", label, "in a published table of labels", &known_labels)
     else {
         return Ok(());
     };
@@ -160,7 +163,7 @@ async fn check_label(
     if known_labels.is_empty() || matching_scans.indexing || matching_scans.total > 0 {
         Ok(())
     } else {
-        Err(unknown)
+        Err(unknown_label_error)
     }
 }
 
@@ -197,11 +200,11 @@ pub(crate) async fn report(
     ApiQuery(params): ApiQuery<ReportParams>,
 ) -> Result<Json<ReportAnswer>, ApiError> {
     check_reader(&caller, ReferenceData)?;
-    let few = params.few.unwrap_or(20);
-    if !(1..=1_000_000).contains(&few) {
+    let gap_threshold = params.few.unwrap_or(20);
+    if !(1..=1_000_000).contains(&gap_threshold) {
         return Err(ApiError::parameter("few", "must be between 1 and 1000000"));
     }
-    let report = state.library.report(state.records.label_tables().await, few).await?;
+    let report = state.library.report(state.records.label_tables().await, gap_threshold).await?;
     audit.record(json!({}), None, None)?;
     Ok(Json(ReportAnswer { loading: progress(&state, report.indexing), content: report }))
 }

@@ -47,12 +47,12 @@ pub(super) fn document(stored: &StoredRecord) -> Result<Value, ApiError> {
 pub(super) async fn compute<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
 ) -> Result<T, ApiError> {
-    let failed =
+    let to_api_error =
         |error| ApiError::new(codes::INTERNAL, format!("failed to compare shapes: {error}"));
-    tokio::task::spawn_blocking(work).await.map_err(failed)?
+    tokio::task::spawn_blocking(work).await.map_err(to_api_error)?
 }
 
-fn with_review(stored: StoredRecord, tables: &LabelTables) -> Result<ScanAnswer, ApiError> {
+fn scan_answer(stored: StoredRecord, tables: &LabelTables) -> Result<ScanAnswer, ApiError> {
     let document = document(&stored)?;
     let review = match &stored.version.facts {
         Facts::Reference(facts) => ScanReview::of_copy(&document, facts, &stored.withheld),
@@ -80,20 +80,20 @@ pub(crate) async fn show(
     let id = read_id(&id)?;
     let owner = params.member.unwrap_or_else(|| state.node.member());
     let mut audit_params = json!({ "type": ReferenceData.name(), "id": id.to_string() });
-    let found =
+    let stored =
         state.records.show(RecordRef { owner, record_type: ReferenceData, id }, None).await?;
-    audit_params["member"] = found.as_ref().map(|it| it.version.member.as_str()).into();
-    audit.record(audit_params, None, usize::from(found.is_some()))?;
-    let found = found.ok_or_else(|| unknown_record(id))?;
+    audit_params["member"] = stored.as_ref().map(|it| it.version.member.as_str()).into();
+    audit.record(audit_params, None, usize::from(stored.is_some()))?;
+    let stored = stored.ok_or_else(|| unknown_record(id))?;
     report_reads(
         &*state.records,
         ReadContext::of(&caller),
         ReferenceData,
-        std::slice::from_ref(&found),
+        std::slice::from_ref(&stored),
     )
     .await?;
     let tables = state.records.label_tables().await;
-    compute(move || with_review(found, &tables)).await.map(Json)
+    compute(move || scan_answer(stored, &tables)).await.map(Json)
 }
 
 /// Selects a page of training data.
@@ -147,12 +147,12 @@ pub(crate) async fn training(
         oldest_first: false,
         withdrawn: false,
     };
-    let found = state.records.find(ReferenceData, search).await?;
-    audit.record(json!({ "type": ReferenceData.name() }), None, found.records.len())?;
-    report_reads(&*state.records, ReadContext::training(&caller), ReferenceData, &found.records)
+    let page = state.records.find(ReferenceData, search).await?;
+    audit.record(json!({ "type": ReferenceData.name() }), None, page.records.len())?;
+    report_reads(&*state.records, ReadContext::training(&caller), ReferenceData, &page.records)
         .await?;
     let tables = state.records.label_tables().await;
-    let records = found.records.into_iter();
-    let scans = compute(move || records.map(|it| with_review(it, &tables)).collect()).await?;
-    Ok(Json(TrainingScans { scans, next: found.next, excluded: found.excluded }))
+    let records = page.records.into_iter();
+    let scans = compute(move || records.map(|it| scan_answer(it, &tables)).collect()).await?;
+    Ok(Json(TrainingScans { scans, next: page.next, excluded: page.excluded }))
 }

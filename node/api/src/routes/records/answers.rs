@@ -174,7 +174,7 @@ pub(crate) enum FactsAnswer {
 }
 
 impl FactsAnswer {
-    fn of(version: &Version<Facts>) -> FactsAnswer {
+    fn from_version(version: &Version<Facts>) -> FactsAnswer {
         match &version.facts {
             Facts::Control(facts) => FactsAnswer::Control {
                 month: facts.month.to_string(),
@@ -227,7 +227,7 @@ impl TryFrom<StoredRecord> for RecordAnswer {
     type Error = ApiError;
 
     fn try_from(stored: StoredRecord) -> Result<RecordAnswer, ApiError> {
-        let facts = FactsAnswer::of(&stored.version);
+        let facts = FactsAnswer::from_version(&stored.version);
         let Version { member, id, number, commitment, schema, tags, .. } = stored.version;
         let delay =
             stored.document.as_ref().and_then(|it| Delay::of(it, stored.version.recorded_ms));

@@ -82,7 +82,7 @@ impl From<PendingChange> for WaitingProposal {
             withdrawal,
             erases_replaced,
             newest,
-            by,
+            by: proposer,
             proposed_ms,
             document,
         } = pending;
@@ -93,8 +93,8 @@ impl From<PendingChange> for WaitingProposal {
                 .map(|reason| reason.name())
                 .or(erases_replaced.then_some("replaced-versions")),
             changes_version: newest,
-            proposed_by: hex::encode(by.pseudonym),
-            role: by.role.to_string(),
+            proposed_by: hex::encode(proposer.pseudonym),
+            role: proposer.role.to_string(),
             proposed_ms,
             // The vault holds only validated documents, so parsing does not fail.
             record: document.and_then(|it| RawValue::from_string(it).ok()),
@@ -173,14 +173,14 @@ pub(crate) async fn approve(
 ) -> Result<Json<FiledAnswer>, ApiError> {
     let record_type = read_type(&record_type)?;
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
-    let limit = wait.limit()?;
+    let wait_limit = wait.limit()?;
     check_count(form.proposals.len())?;
-    let proposed = form.proposals.into_iter().map(ProposalForm::read).collect::<Result<_, _>>()?;
-    let approve = move |proposed| async move {
-        records_port.approve(supervisor, record_type, proposed).await
+    let proposals = form.proposals.into_iter().map(ProposalForm::read).collect::<Result<_, _>>()?;
+    let approve = move |proposals| async move {
+        records_port.approve(supervisor, record_type, proposals).await
     };
-    let filed = change_records(proposed, approve).await;
-    Ok(Json(FiledAnswer::new(settle(&*node, filed, limit).await?)))
+    let changes = change_records(proposals, approve).await;
+    Ok(Json(FiledAnswer::new(settle(&*node, changes, wait_limit).await?)))
 }
 
 /// Declines a proposal that a person of the caller's member made, and discards its document.
@@ -201,32 +201,33 @@ pub(crate) async fn decline(
     ApiJson(form): ApiJson<ProposalForm>,
 ) -> Result<StatusCode, ApiError> {
     let record_type = read_type(&record_type)?;
-    let proposed = form.read()?;
+    let proposal_ref = form.read()?;
+    // A caller who is not a supervisor may decline only their own proposal.
     if !caller.roles().contains(&Role::Supervisor) {
         let author = caller.acting_as_one_of(authors(record_type), &node.channel())?;
-        let proposed_by = proposer(&*records_port, record_type, proposed).await?;
+        let proposed_by = find_proposer(&*records_port, record_type, proposal_ref).await?;
         if proposed_by.is_some_and(|proposed_by| proposed_by.pseudonym != author.pseudonym) {
             caller.require(Role::Supervisor)?;
         }
     }
-    let id = proposed.id.to_string();
-    let proposal = proposed.commitment.to_hex();
+    let id = proposal_ref.id.to_string();
+    let proposal = proposal_ref.commitment.to_hex();
     // Write the audit entry first, because declining may erase the only copy of the document.
     let audit_params = json!({ "type": record_type.name(), "id": id, "proposal": proposal });
     audit.record(audit_params, None, 1)?;
-    records_port.decline(record_type, proposed).await?;
+    records_port.decline(record_type, proposal_ref).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Returns the author of a proposal, if the proposal is still pending.
-async fn proposer(
+async fn find_proposer(
     records_port: &dyn RecordsPort,
     record_type: RecordType,
-    proposed: ProposalRef,
+    proposal_ref: ProposalRef,
 ) -> Result<Option<OnBehalf>, ApiError> {
     // The cursor is exclusive, so use the preceding id to get a page that begins with this record.
-    let preceding_id = u128::from_be_bytes(proposed.id.0).checked_sub(1);
+    let preceding_id = u128::from_be_bytes(proposal_ref.id.0).checked_sub(1);
     let preceding_id = preceding_id.map(|id| RecordId(id.to_be_bytes()));
-    let waiting = records_port.pending(record_type, preceding_id, 1).await?.pending;
-    Ok(waiting.into_iter().find(|it| it.proposed == proposed).map(|it| it.by))
+    let proposals = records_port.pending(record_type, preceding_id, 1).await?.pending;
+    Ok(proposals.into_iter().find(|it| it.proposed == proposal_ref).map(|it| it.by))
 }

@@ -58,15 +58,15 @@ pub(crate) async fn agree(
     let id = read_id(&id)?;
     let member = form.member;
     let record = RecordRef { owner: member.clone(), record_type: RecordType::ReferenceData, id };
-    let found = records_port.show(record, None).await?;
-    let found = found.ok_or_else(|| unknown_record(id))?;
-    if found.document.is_none() {
+    let stored = records_port.show(record, None).await?;
+    let stored = stored.ok_or_else(|| unknown_record(id))?;
+    if stored.document.is_none() {
         let detail = format!(
             "this node has not received record {id} of {member}, so its users cannot have reviewed the record"
         );
         return Err(ApiError::new(codes::UNKNOWN_RECORD, detail));
     }
-    let args = cbor::encode(&Agree { member, id, commitment: found.version.commitment });
+    let args = cbor::encode(&Agree { member, id, commitment: stored.version.commitment });
     let call = OfficerCall { contract: reference::CONTRACT.into(), method: "agree".into(), args };
     run(&*node, annotator, &wait, call).await
 }

@@ -60,11 +60,11 @@ pub(crate) async fn replaced(
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
     let record_type = read_type(&record_type)?;
     let id = read_id(&id)?;
-    let limit = wait.limit()?;
+    let wait_limit = wait.limit()?;
     let erasure =
         async move { records_port.erase_replaced(supervisor, record_type, id, form.follows).await };
-    let filed = change_record(erasure).await?;
-    settle_one(&*node, &filed, limit).await.map(Json)
+    let change = change_record(erasure).await?;
+    settle_one(&*node, &change, wait_limit).await.map(Json)
 }
 
 /// A request to erase received copies: either `type` and `id`, or `all`.

@@ -11,7 +11,7 @@ use axum::{Json, extract::State};
 use precinto_protocol::{
     identity::Role, outcome::Status, records::WithdrawalReason, transaction::TransactionId,
 };
-use precinto_records::{Problem as Fault, RecordType};
+use precinto_records::{Problem as ValidationError, RecordType};
 use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
@@ -118,18 +118,20 @@ impl FilingAnswer {
         FilingAnswer { outcome: "refused", error: Some(error.problem()), ..Default::default() }
     }
 
-    fn invalid(faults: Vec<Fault>) -> FilingAnswer {
+    fn invalid(faults: Vec<ValidationError>) -> FilingAnswer {
         let faults = faults.into_iter().map(FaultAnswer::from).collect();
         FilingAnswer { outcome: "refused", faults, ..Default::default() }
     }
 
-    fn checked(checked: CheckResult) -> FilingAnswer {
-        match checked {
-            Ok(it) => {
-                FilingAnswer { outcome: "good", comparison: Some(it.into()), ..Default::default() }
-            }
+    fn from_check(check_result: CheckResult) -> FilingAnswer {
+        match check_result {
+            Ok(comparison) => FilingAnswer {
+                outcome: "good",
+                comparison: Some(comparison.into()),
+                ..Default::default()
+            },
             Err(FilingError::Invalid(faults)) => FilingAnswer::invalid(faults),
-            Err(unfiled) => FilingAnswer::refused(&unfiled.into()),
+            Err(filing_error) => FilingAnswer::refused(&filing_error.into()),
         }
     }
 
@@ -142,7 +144,7 @@ impl FilingAnswer {
 
     /// Replaces the contract's error `record-exists` with `not-newest`, which the node itself
     /// reports for the same conflict.
-    fn report_conflict(&mut self) {
+    fn normalize_conflict_code(&mut self) {
         if let Some(problem) = self.error.as_mut().filter(|it| it.code == "record-exists") {
             let conflict = ApiError::new("not-newest", problem.detail.clone()).problem();
             *problem = Problem { transaction: problem.transaction.take(), ..conflict };
@@ -150,17 +152,17 @@ impl FilingAnswer {
     }
 
     /// Describes a change that is on the ledger, or awaits approval.
-    fn accepted(filed: &AcceptedChange, sent: Option<TransactionView>) -> FilingAnswer {
+    fn accepted(change: &AcceptedChange, transaction: Option<TransactionView>) -> FilingAnswer {
         FilingAnswer {
-            outcome: match (&sent, &filed.proposal) {
+            outcome: match (&transaction, &change.proposal) {
                 (Some(_), _) => "filed",
                 (None, Some(_)) => "proposed",
                 (None, None) => "unchanged",
             },
-            id: Some(filed.id.to_string()),
-            version: Some(filed.version),
-            transaction: sent.map(TransactionAnswer::from),
-            proposal: filed.proposal.map(|it| it.to_hex()),
+            id: Some(change.id.to_string()),
+            version: Some(change.version),
+            transaction: transaction.map(TransactionAnswer::from),
+            proposal: change.proposal.map(|it| it.to_hex()),
             ..Default::default()
         }
     }
@@ -203,7 +205,7 @@ pub(crate) async fn file(
     let records_port = state.records.clone();
     let record_type = read_type(&record_type)?;
     let officer = caller.acting_as_one_of(authors(record_type), &node.channel())?;
-    let limit = WaitParams { wait: params.wait, timeout_ms: params.timeout_ms }.limit()?;
+    let wait_limit = WaitParams { wait: params.wait, timeout_ms: params.timeout_ms }.limit()?;
     if params.complete && record_type != RecordType::ControlResult {
         return Err(ApiError::parameter("complete", "is supported only for control results"));
     }
@@ -219,10 +221,12 @@ pub(crate) async fn file(
         Submission::new(record_type, form.records[index].get(), completion, follows)
     };
     let documents: Vec<_> =
-        follows.iter().enumerate().map(|(index, it)| submission(index, *it)).collect();
+        follows.iter().enumerate().map(|(index, version)| submission(index, *version)).collect();
     let results = if form.mode == BatchMode::Check {
-        let checked = records_port.check(record_type, documents).await?;
-        let disclosed_count = checked.iter().flatten().filter(|it| !it.changes.is_empty()).count();
+        let check_results = records_port.check(record_type, documents).await?;
+        // A list of differences reveals values of the stored record, so audit it as a read.
+        let disclosed_count =
+            check_results.iter().flatten().filter(|it| !it.changes.is_empty()).count();
         if disclosed_count > 0 {
             audit.record(
                 json!({ "type": record_type.name(), "mode": "check" }),
@@ -230,18 +234,18 @@ pub(crate) async fn file(
                 disclosed_count,
             )?;
         }
-        checked.into_iter().map(FilingAnswer::checked).collect()
+        check_results.into_iter().map(FilingAnswer::from_check).collect()
     } else {
         for card in form.records.iter().filter(|_| record_type == RecordType::Model) {
             state.analytics.check_card(card.get().into()).await?;
         }
         let strict = form.mode == BatchMode::Strict;
-        let filer = records_port.clone();
-        let filed = change_records(documents, move |documents| async move {
-            filer.file(officer, record_type, documents, strict).await
+        let filing_port = records_port.clone();
+        let changes = change_records(documents, move |documents| async move {
+            filing_port.file(officer, record_type, documents, strict).await
         })
         .await;
-        let mut results = settle(&*node, filed, limit).await?;
+        let mut results = settle(&*node, changes, wait_limit).await?;
         // Check each conflict again. The competing transaction may be an earlier attempt of this
         // request. If its content is the same, report the document as unchanged.
         let conflict_indexes: Vec<_> =
@@ -249,11 +253,11 @@ pub(crate) async fn file(
         if !conflict_indexes.is_empty() {
             let resubmissions =
                 conflict_indexes.iter().map(|index| submission(*index, Some(NO_VERSION))).collect();
-            for (index, filed) in conflict_indexes
+            for (index, change) in conflict_indexes
                 .into_iter()
                 .zip(records_port.file(officer, record_type, resubmissions, false).await)
             {
-                match filed {
+                match change {
                     Ok(unchanged) => results[index] = FilingAnswer::accepted(&unchanged, None),
                     Err(FilingError::Refused(error)) if error.retryable => {
                         results[index] = FilingAnswer::refused(&error.into());
@@ -262,8 +266,10 @@ pub(crate) async fn file(
                 }
             }
         }
-        for (result, _) in results.iter_mut().zip(follows).filter(|(_, it)| it.is_some()) {
-            result.report_conflict();
+        for (result, _) in
+            results.iter_mut().zip(follows).filter(|(_, base_version)| base_version.is_some())
+        {
+            result.normalize_conflict_code();
         }
         results
     };
@@ -278,10 +284,10 @@ pub(crate) async fn file(
 async fn await_final(
     node: &dyn NodePort,
     ids: Vec<TransactionId>,
-    limit: Option<Wait>,
+    wait_limit: Option<Wait>,
 ) -> Result<Vec<TransactionView>, ApiError> {
-    let limit = limit.unwrap_or(Wait { attested: false, within: DEFAULT_WAIT });
-    let views = settle_each(node, ids.into_iter().map(Ok).collect(), Some(limit)).await;
+    let wait_limit = wait_limit.unwrap_or(Wait { attested: false, within: DEFAULT_WAIT });
+    let views = settle_each(node, ids.into_iter().map(Ok).collect(), Some(wait_limit)).await;
     let views: Vec<_> = views.into_iter().collect::<Result<_, _>>()?;
     let unfinished =
         views.iter().filter(|it| matches!(it.status, Status::Pending | Status::Unknown));
@@ -297,25 +303,27 @@ async fn await_final(
     Err(ApiError::new(codes::REQUEST_TIMEOUT, detail).with_hint(hint).retryable())
 }
 
-/// Returns the final results of changes.
+/// Waits until the transactions of `changes` are final, and returns one result for each change.
 pub(super) async fn settle(
     node: &dyn NodePort,
-    filed: Vec<Result<AcceptedChange, FilingError>>,
-    limit: Option<Wait>,
+    changes: Vec<Result<AcceptedChange, FilingError>>,
+    wait_limit: Option<Wait>,
 ) -> Result<Vec<FilingAnswer>, ApiError> {
-    let sent = filed.iter().filter_map(|it| it.as_ref().ok()?.transaction);
-    let mut settled = await_final(node, sent.collect(), limit).await?.into_iter();
-    let mut results = Vec::with_capacity(filed.len());
-    for filed in filed {
-        results.push(match filed {
+    let transaction_ids = changes.iter().filter_map(|it| it.as_ref().ok()?.transaction);
+    let mut final_views =
+        await_final(node, transaction_ids.collect(), wait_limit).await?.into_iter();
+    let mut results = Vec::with_capacity(changes.len());
+    for change in changes {
+        results.push(match change {
             Err(FilingError::Invalid(faults)) => FilingAnswer::invalid(faults),
-            Err(unfiled) => FilingAnswer::refused(&unfiled.into()),
-            Ok(filed) => {
-                let sent = filed.transaction.map(|_| settled.next().ok_or_else(missing_result));
-                let sent = sent.transpose()?;
-                match sent.as_ref().and_then(ApiError::of_transaction) {
+            Err(filing_error) => FilingAnswer::refused(&filing_error.into()),
+            Ok(change) => {
+                let transaction =
+                    change.transaction.map(|_| final_views.next().ok_or_else(missing_result));
+                let transaction = transaction.transpose()?;
+                match transaction.as_ref().and_then(ApiError::of_transaction) {
                     Some(error) => FilingAnswer::refused(&error),
-                    None => FilingAnswer::accepted(&filed, sent),
+                    None => FilingAnswer::accepted(&change, transaction),
                 }
             }
         });
@@ -324,8 +332,8 @@ pub(super) async fn settle(
 }
 
 impl From<FilingError> for ApiError {
-    fn from(unfiled: FilingError) -> ApiError {
-        match unfiled {
+    fn from(filing_error: FilingError) -> ApiError {
+        match filing_error {
             FilingError::Refused(error) => error.into(),
             FilingError::Invalid(faults) => {
                 let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
@@ -373,27 +381,29 @@ pub(crate) async fn withdraw(
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<WithdrawalForm>,
 ) -> Result<Json<FilingAnswer>, ApiError> {
-    let officer = caller.acting_as(Role::Supervisor, &node.channel())?;
+    let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
     let record_type = read_type(&record_type)?;
     let id = read_id(&id)?;
-    let limit = wait.limit()?;
+    let wait_limit = wait.limit()?;
     let reason: WithdrawalReason =
         form.reason.parse().map_err(|error| ApiError::field("reason", error))?;
-    let withdrawal =
-        async move { records_port.withdraw(officer, record_type, id, reason, form.follows).await };
-    let filed = change_record(withdrawal).await?;
-    settle_one(&*node, &filed, limit).await.map(Json)
+    let withdrawal = async move {
+        records_port.withdraw(supervisor, record_type, id, reason, form.follows).await
+    };
+    let change = change_record(withdrawal).await?;
+    settle_one(&*node, &change, wait_limit).await.map(Json)
 }
 
 /// Waits for one change. A refusal by the ledger is an error.
 pub(in crate::routes) async fn settle_one(
     node: &dyn NodePort,
-    filed: &AcceptedChange,
-    limit: Option<Wait>,
+    change: &AcceptedChange,
+    wait_limit: Option<Wait>,
 ) -> Result<FilingAnswer, ApiError> {
-    let sent = await_final(node, Vec::from_iter(filed.transaction), limit).await?.pop();
-    match sent.as_ref().and_then(ApiError::of_transaction) {
+    let transaction =
+        await_final(node, Vec::from_iter(change.transaction), wait_limit).await?.pop();
+    match transaction.as_ref().and_then(ApiError::of_transaction) {
         Some(refused) => Err(refused),
-        None => Ok(FilingAnswer::accepted(filed, sent)),
+        None => Ok(FilingAnswer::accepted(change, transaction)),
     }
 }

@@ -33,8 +33,8 @@ const NAMED_CODE_LISTS: [(&str, CodedField); 3] = [
 /// Maximum number of words in the name of a code.
 const MAX_NAME_WORDS: usize = 8;
 
-/// Minimum length of a code's name, in characters. Shorter words are prepositions, such as `on` in
-/// "On or in the body".
+/// Minimum length, in characters, of a phrase that is looked up as the name of a code. This keeps a
+/// preposition such as `on` from matching the name "On or in the body".
 const MIN_NAME_CHARS: usize = 3;
 
 /// The filters and the pagination of a search for records. All specified filters must match.
@@ -190,7 +190,7 @@ impl FindParams {
             ("concealment", &self.concealment),
             ("prompted_by", &self.prompted_by),
         ];
-        filters.into_iter().find(|it| it.1.is_some()).map(|it| it.0)
+        filters.into_iter().find(|(_, value)| value.is_some()).map(|(name, _)| name)
     }
 
     /// Whether the search is for valid findings, and so omits withdrawn records by default.
@@ -301,11 +301,11 @@ impl FindParams {
 }
 
 fn read_country(name: &str, text: &Option<String>) -> Result<Option<&'static str>, ApiError> {
-    let unknown = || {
+    let unknown_country = || {
         let rule = "must be the ISO 3166-1 code or the name of a country, such as PY or Paraguay";
         ApiError::parameter(name, rule).because(Cause::UnknownValue)
     };
-    text.as_deref().map(|it| country(it.trim()).ok_or_else(unknown)).transpose()
+    text.as_deref().map(|it| country(it.trim()).ok_or_else(unknown_country)).transpose()
 }
 
 /// Parses an entry of a code list. Accepts the code, its text in the list, or one of its common
@@ -338,26 +338,26 @@ fn read_place(text: &str) -> Option<String> {
 /// Rica", matches either as plain words or as that code. Longer phrases are tried first.
 fn add_words_and_names(text: &str, terms: &mut Terms) {
     let words = Vec::from_iter(text.split_whitespace());
-    let mut rest = &words[..];
-    while !rest.is_empty() {
-        let phrase_lengths = (1..=rest.len().min(MAX_NAME_WORDS)).rev();
-        let mut candidates =
-            phrase_lengths.map(|count| (count, meanings(&rest[..count].join(" "))));
-        let (count, mut queries) =
-            candidates.find(|it| !it.1.is_empty()).unwrap_or((1, Vec::new()));
-        let phrase = rest[..count].join(" ");
+    let mut remaining_words = &words[..];
+    while !remaining_words.is_empty() {
+        let phrase_lengths = (1..=remaining_words.len().min(MAX_NAME_WORDS)).rev();
+        let mut candidates = phrase_lengths
+            .map(|word_count| (word_count, code_queries(&remaining_words[..word_count].join(" "))));
+        let (word_count, mut queries) =
+            candidates.find(|(_, queries)| !queries.is_empty()).unwrap_or((1, Vec::new()));
+        let phrase = remaining_words[..word_count].join(" ");
         if queries.is_empty() {
             terms.words(&phrase);
         } else {
-            queries.push(query(|it| it.words(&phrase)));
+            queries.push(build_query(|it| it.words(&phrase)));
             terms.any_of(queries);
         }
-        rest = &rest[count..];
+        remaining_words = &remaining_words[word_count..];
     }
 }
 
 /// Returns a query for each code that a phrase can mean.
-fn meanings(phrase: &str) -> Vec<Terms> {
+fn code_queries(phrase: &str) -> Vec<Terms> {
     let mut queries = Vec::new();
     // A short word, such as `de` or `and`, is the code of a country only in capitals.
     let is_capitals = !phrase.contains(char::is_lowercase);
@@ -365,24 +365,26 @@ fn meanings(phrase: &str) -> Vec<Terms> {
         country(phrase).filter(|_| is_capitals || phrase.chars().count() > MIN_NAME_CHARS)
     {
         queries.extend(Terms::of_route_through(code));
-        queries.push(query(|it| it.coded(CodedField::Origin, code)));
+        queries.push(build_query(|it| it.coded(CodedField::Origin, code)));
     }
     if let Some(code) = read_place(phrase).filter(|it| country(&it[..2]).is_some()) {
-        queries.push(query(|it| it.coded(CodedField::Place, &code)));
+        queries.push(build_query(|it| it.coded(CodedField::Place, &code)));
     }
     if phrase.chars().count() >= MIN_NAME_CHARS {
         for (list, field) in NAMED_CODE_LISTS {
             queries.extend(
-                codes_named(list, phrase).iter().map(|code| query(|it| it.coded(field, code))),
+                codes_named(list, phrase)
+                    .iter()
+                    .map(|code| build_query(|it| it.coded(field, code))),
             );
         }
         let irregularities = codes_named("irregularity-types", phrase).iter();
-        queries.extend(irregularities.map(|code| query(|it| it.irregularity(code))));
+        queries.extend(irregularities.map(|code| build_query(|it| it.irregularity(code))));
     }
     queries
 }
 
-fn query(add: impl FnOnce(&mut Terms)) -> Terms {
+fn build_query(add: impl FnOnce(&mut Terms)) -> Terms {
     let mut terms = Terms::default();
     add(&mut terms);
     terms
@@ -400,19 +402,19 @@ mod tests {
         for text in ["cannabis-herb", "Cannabis herb (marijuana)", "marijuana", "maconha"] {
             assert_eq!(read(text).as_deref(), Some("cannabis-herb"), "{text}");
         }
-        let others = ["hashish", "fentanilo", "LSD", "cocaine and crack", "aspirin"].map(read);
+        let codes = ["hashish", "fentanilo", "LSD", "cocaine and crack", "aspirin"].map(read);
         let expected = ["cannabis-resin", "opioids", "hallucinogens", "cocaine", ""];
-        assert_eq!(others.map(Option::unwrap_or_default), expected);
+        assert_eq!(codes.map(Option::unwrap_or_default), expected);
     }
 
     #[test]
-    fn words_find_a_seizure_by_the_names_of_its_codes_in_every_language() {
+    fn a_text_search_matches_coded_fields_by_name_in_every_language() {
         let seizure = r#"{"place": "UYMVD", "transport_mode": "1", "route": {"departure": "PY", "via": ["CR"]},
             "irregularities": [{"type": "drugs", "goods": "Pressed bricks", "drug": {"type": "cocaine"}, "concealment": "reefer-unit"}]}"#;
         let record = Record::stored(Schema::newest(RecordType::ControlResult).hash(), seizure)
             .unwrap()
             .terms();
-        let finds = |text: &str| query(|it| add_words_and_names(text, it)).matches(&record);
+        let finds = |text: &str| build_query(|it| add_words_and_names(text, it)).matches(&record);
         for text in [
             "cocaína",
             "cocaine",

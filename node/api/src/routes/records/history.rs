@@ -29,7 +29,7 @@ use crate::{
 
 /// Number of versions on one page. It is small because the versions' documents are compared, and
 /// each can be a megabyte in size.
-const PAGE: u32 = 20;
+const PAGE_SIZE: u32 = 20;
 
 /// Maximum differences listed for one version. A client that needs more can compare the documents.
 const MAX_CHANGES: usize = 200;
@@ -82,15 +82,15 @@ pub(super) struct ChangeAnswer {
     #[schema(example = "/irregularities/0/quantity/amount")]
     pointer: String,
     /// The previous value; absent if there was none.
-    #[schema(schema_with = changed_value)]
+    #[schema(schema_with = changed_value_schema)]
     before: Option<Value>,
     /// The new value; absent if there is none.
-    #[schema(schema_with = changed_value)]
+    #[schema(schema_with = changed_value_schema)]
     after: Option<Value>,
 }
 
 /// Returns the schema of a value before or after a change, which can have any JSON type.
-fn changed_value() -> ArrayBuilder {
+fn changed_value_schema() -> ArrayBuilder {
     let types = [Type::Object, Type::Array, Type::String, Type::Number, Type::Boolean, Type::Null];
     let description = "The value at the pointer in that version; absent if there is none.";
     // Set `items` explicitly: client generators drop a schema that allows an array but has no
@@ -122,8 +122,9 @@ impl VersionAnswer {
             .map(|(previous_document, after)| changes(previous_document, after));
         let omitted_count =
             differences.as_ref().map_or(0, |it| it.len().saturating_sub(MAX_CHANGES));
-        let to_answers =
-            |it: Vec<Change>| it.into_iter().take(MAX_CHANGES).map(Into::into).collect();
+        let to_answers = |differences: Vec<Change>| {
+            differences.into_iter().take(MAX_CHANGES).map(Into::into).collect()
+        };
         let mut version = RecordAnswer::try_from(stored)?;
         version.record = None;
         Ok(VersionAnswer {
@@ -165,22 +166,22 @@ pub(crate) async fn versions(
     let newest =
         records_port.show(record.clone(), None).await?.ok_or_else(|| unknown_record(id))?;
     let first = params.from.unwrap_or(1).max(1);
-    let last = newest.version.number.min(first.saturating_add(PAGE - 1));
-    let mut found = Vec::new();
+    let last = newest.version.number.min(first.saturating_add(PAGE_SIZE - 1));
+    let mut stored_versions = Vec::new();
     // Also read the version before the page, to compute the changes of the page's first version.
     for number in (first - 1).max(1)..=last {
-        let shown = records_port.show(record.clone(), Some(number)).await?;
-        found.push(shown.ok_or_else(|| unknown_record(id))?);
+        let stored = records_port.show(record.clone(), Some(number)).await?;
+        stored_versions.push(stored.ok_or_else(|| unknown_record(id))?);
     }
     let audit_params = json!({ "type": record_type.name(), "id": id.to_string(), "from": first });
-    audit.record(audit_params, None, found.len())?;
+    audit.record(audit_params, None, stored_versions.len())?;
     // Report a single read, however many of the documents this node holds.
-    let read_version = found.iter().find(|it| it.document.is_some());
+    let read_version = stored_versions.iter().find(|it| it.document.is_some());
     let read_version = read_version.map(std::slice::from_ref).unwrap_or_default();
     report_reads(&*records_port, ReadContext::of(&caller), record_type, read_version).await?;
     let mut versions = Vec::new();
     let mut previous_document = None;
-    for stored in found {
+    for stored in stored_versions {
         // The vault holds only validated documents, so parsing does not fail.
         let document = stored.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
         if stored.version.number >= first {

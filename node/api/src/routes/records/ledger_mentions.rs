@@ -17,7 +17,8 @@ use crate::{
     state::AppState,
 };
 
-/// Pairs of cells for the columns `item` and `value`.
+/// Named values. Each pair fills the columns `item` and `value` of one row in the table that the
+/// data subject receives.
 type Facts = Vec<(&'static str, String)>;
 
 /// One entry of the ledger.
@@ -42,24 +43,32 @@ pub(super) async fn of_firms(
     let register = state.search.register().await?;
     let time_ms = register.state().time_ms;
     let now = AsOf { effective_ms: time_ms, recorded_ms: time_ms };
-    let held = tags.iter().flat_map(|it| register.of_operator(it, now));
-    let authorizations = Vec::from_iter(held.map(|it| it.authorization));
+    let register_entries = tags.iter().flat_map(|it| register.of_operator(it, now));
+    let authorizations = Vec::from_iter(register_entries.map(|it| it.authorization));
     drop(register);
-    let mut found = Vec::new();
+    let mut mentions = Vec::new();
     for authorization in &authorizations {
-        found.push(history(state, authorization, scope).await?);
+        mentions.push(authorization_mention(state, authorization, scope).await?);
     }
     let removals = state.extender.removals().await?;
     for log in removals.withholdings().logs() {
-        let first = &log[0].decision;
-        let is_withheld =
-            |it: &&Authorization| it.operator == first.operator && it.member != first.party;
-        found.extend(authorizations.iter().find(is_withheld).map(|it| decisions(log, it, scope)));
+        let first_decision = &log[0].decision;
+        let is_withheld = |authorization: &&Authorization| {
+            authorization.operator == first_decision.operator
+                && authorization.member != first_decision.party
+        };
+        mentions.extend(
+            authorizations
+                .iter()
+                .find(is_withheld)
+                .map(|authorization| withholding_mention(log, authorization, scope)),
+        );
     }
-    Ok(found)
+    Ok(mentions)
 }
 
-async fn history(
+/// Describes every change of an authorization that the ledger has recorded.
+async fn authorization_mention(
     state: &AppState,
     authorization: &Authorization,
     scope: &Scope<'_>,
@@ -82,7 +91,7 @@ async fn history(
             private: Vec::new(),
         });
     }
-    Ok(mention("authorization", &authorization.member, authorization, entries, scope))
+    Ok(build_mention("authorization", &authorization.member, authorization, entries, scope))
 }
 
 fn change_facts(change: &Transition) -> Facts {
@@ -104,13 +113,13 @@ fn change_facts(change: &Transition) -> Facts {
 
 /// Describes one party's withholding decisions on an operator. The grounds can reveal an
 /// investigation, so they are included only if `scope.selection` is set.
-fn decisions(
+fn withholding_mention(
     log: &[RecordedWithholding],
     authorization: &Authorization,
     scope: &Scope<'_>,
 ) -> LedgerMention {
     let mut entries = Vec::new();
-    let mut places = Vec::new();
+    let mut grounds_locations = Vec::new();
     for RecordedWithholding { recorded_ms, decision, .. } in log {
         let action = if decision.is_withheld { "withhold" } else { "lift" };
         let mut public =
@@ -119,26 +128,27 @@ fn decisions(
             public.push(("basis", "the decision on a linked operator".into()));
         }
         let mut private = Vec::new();
-        let (place, reference) = grounds::locate(decision);
-        if scope.selection && place != Place::Unavailable {
-            let facts = if place == Place::Ledger { &mut public } else { &mut private };
+        let (grounds_location, reference) = grounds::locate(decision);
+        if scope.selection && grounds_location != Place::Unavailable {
+            let facts = if grounds_location == Place::Ledger { &mut public } else { &mut private };
             facts.push(("reason", decision.class.to_string()));
             facts.push(("reference", reference.into()));
             facts.extend(decision.result.map(|it| ("control result", it.to_string())));
         }
         entries.push(Entry { recorded_ms: *recorded_ms, public, private });
-        places.push(place);
+        grounds_locations.push(grounds_location);
     }
-    let mut mention = mention("withholding", &log[0].decision.party, authorization, entries, scope);
-    mention.erasable_grounds = places.contains(&Place::Private);
-    mention.permanent_grounds = places.contains(&Place::Ledger);
-    if !scope.selection && places.iter().any(|it| *it != Place::Unavailable) {
+    let mut mention =
+        build_mention("withholding", &log[0].decision.party, authorization, entries, scope);
+    mention.erasable_grounds = grounds_locations.contains(&Place::Private);
+    mention.permanent_grounds = grounds_locations.contains(&Place::Ledger);
+    if !scope.selection && grounds_locations.iter().any(|it| *it != Place::Unavailable) {
         mention.answer.left_out.get_or_insert_with(|| "selection".into());
     }
     mention
 }
 
-fn mention(
+fn build_mention(
     kind: &'static str,
     member: &str,
     authorization: &Authorization,
@@ -147,17 +157,17 @@ fn mention(
 ) -> LedgerMention {
     let mut rows = Vec::new();
     for (version, entry) in (1u32..).zip(&entries) {
-        for (state, facts) in [("ledger", &entry.public), ("private", &entry.private)] {
+        for (storage, facts) in [("ledger", &entry.public), ("private", &entry.private)] {
             let leading_cells = [
                 kind,
                 member,
                 &authorization.number,
                 &version.to_string(),
-                state,
+                storage,
                 &time(entry.recorded_ms),
             ];
             let leading_cells = leading_cells.map(str::to_owned);
-            let nonempty_facts = facts.iter().filter(|it| !it.1.is_empty());
+            let nonempty_facts = facts.iter().filter(|(_, value)| !value.is_empty());
             rows.extend(nonempty_facts.map(|(item, value)| {
                 [&leading_cells[..], &[(*item).into(), value.clone()]].concat()
             }));

@@ -27,28 +27,31 @@ use crate::{
 
 const MAX_TEXT_CHARS: usize = 200;
 
-fn mention_answer(found: MentioningDocument, scope: &Scope<'_>) -> Result<MentionAnswer, ApiError> {
-    let id = found.record.id;
-    let unreadable =
+fn mention_answer(
+    mention: MentioningDocument,
+    scope: &Scope<'_>,
+) -> Result<MentionAnswer, ApiError> {
+    let id = mention.record.id;
+    let parse_error =
         |error| ApiError::new(codes::INTERNAL, format!("failed to parse record {id}: {error}"));
-    let state = found.notarized.as_ref().map_or("draft", |it| it.1.name());
+    let state = mention.notarized.as_ref().map_or("draft", |(_, copy_state, _)| copy_state.name());
     let answer =
-        scope.part(&found, state, serde_json::from_str(&found.document).map_err(unreadable)?);
-    let MentioningDocument { record, newest, notarized, document, places, holders, .. } = found;
+        scope.part(&mention, state, serde_json::from_str(&mention.document).map_err(parse_error)?);
+    let MentioningDocument { record, newest, notarized, document, places, holders, .. } = mention;
     Ok(MentionAnswer {
-        record: RawValue::from_string(document).map_err(unreadable)?,
+        record: RawValue::from_string(document).map_err(parse_error)?,
         record_type: record.record_type.name().into(),
         id: record.id.to_string(),
         member: record.owner,
         state: state.into(),
         answer,
-        version: notarized.as_ref().map(|it| it.0.number),
-        recorded_ms: notarized.as_ref().map(|it| it.0.recorded_ms),
+        version: notarized.as_ref().map(|(version, ..)| version.number),
+        recorded_ms: notarized.as_ref().map(|(version, ..)| version.recorded_ms),
         newest_version: newest.as_ref().map(|it| it.number),
         withdrawn: newest.and_then(|it| Some(it.withdrawn?.name().to_owned())),
         places,
-        sharing: notarized.and_then(|it| it.2),
-        holders: holders.into_iter().map(|it| it.0.into()).collect(),
+        sharing: notarized.and_then(|(_, _, sharing)| sharing),
+        holders: holders.into_iter().map(|(holder, _)| holder.into()).collect(),
     })
 }
 
@@ -92,11 +95,14 @@ pub(crate) async fn find(
     let cursor = params.cursor.as_deref().map_or(Ok(Hash::ZERO), |it| read("cursor", it))?;
     let excluded = read_identifiers(params.exclude.as_deref(), &mut Terms::default())?;
     let node = state.node.clone();
-    let tag = move |scheme: Scheme, identifier: &str| node.lookup_tag(scheme, identifier);
-    let is_excluded = |firm: &Firm| excluded.iter().any(|it| firm.has(it.0, &it.1, &tag));
+    let lookup_tag = move |scheme: Scheme, identifier: &str| node.lookup_tag(scheme, identifier);
+    let is_excluded =
+        |firm: &Firm| excluded.iter().any(|(scheme, value)| firm.has(*scheme, value, &lookup_tag));
     let matching_firms = firms::mentioned(&state, &caller, &operators, &query).await?;
-    let (namesakes, firms): (Vec<_>, Vec<_>) = matching_firms.into_iter().partition(is_excluded);
-    let query = query.with_firms(&firms, &namesakes, Arc::new(tag));
+    let (excluded_firms, firms): (Vec<_>, Vec<_>) =
+        matching_firms.into_iter().partition(is_excluded);
+    let query = query.with_firms(&firms, &excluded_firms, Arc::new(lookup_tag));
+    // Only the first page, whose cursor is zero, lists import mappings and ledger entries.
     let mappings = match cursor {
         Hash::ZERO => mappings::mentioning(state.clone(), query.clone()).await?,
         _ => Vec::new(),
@@ -162,7 +168,12 @@ pub(crate) async fn list(
 
 /// Returns a firm's identifiers besides the `searched` ones.
 fn additional_identifiers(firm: &Firm, searched: &[(Scheme, String)]) -> Vec<String> {
-    let is_new =
-        |it: &&(Scheme, String)| searched.iter().all(|other| canonical(other.0, &other.1) != **it);
-    firm.identifiers.iter().filter(is_new).map(|it| format!("{} {}", it.0.name(), it.1)).collect()
+    let is_new = |identifier: &&(Scheme, String)| {
+        searched.iter().all(|(scheme, value)| canonical(*scheme, value) != **identifier)
+    };
+    firm.identifiers
+        .iter()
+        .filter(is_new)
+        .map(|(scheme, value)| format!("{} {value}", scheme.name()))
+        .collect()
 }

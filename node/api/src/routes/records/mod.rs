@@ -38,10 +38,10 @@ use crate::{
 
 /// Parses a record type from a path. Only types that a contract notarizes are accepted.
 pub(super) fn read_type(text: &str) -> Result<RecordType, ApiError> {
-    let found = text.parse().ok().filter(|it| NOTARIZED.contains(it));
-    found.ok_or_else(|| {
-        let known = NOTARIZED.map(RecordType::name).join(", ");
-        ApiError::parameter("type", format!("{text:?} is not one of {known}"))
+    let record_type = text.parse().ok().filter(|it| NOTARIZED.contains(it));
+    record_type.ok_or_else(|| {
+        let known_types = NOTARIZED.map(RecordType::name).join(", ");
+        ApiError::parameter("type", format!("{text:?} is not one of {known_types}"))
     })
 }
 

@@ -57,16 +57,17 @@ pub(crate) async fn prove(
     let record_type = read_type(&record_type)?;
     check_reader(&caller, record_type)?;
     check_count(form.records.len())?;
-    let parse_record_name = |it: RecordName| Ok((it.member, read_id(&it.id)?));
-    // Remove duplicates: a client may list the same record once for each table row that it
-    // produced.
+    let parse_record_name = |name: RecordName| Ok((name.member, read_id(&name.id)?));
+    // Remove duplicates. One record can supply several rows of a table, and a client may list the
+    // record once for each row.
     let records = form
         .records
         .into_iter()
         .map(parse_record_name)
         .collect::<Result<BTreeSet<_>, ApiError>>()?;
     audit.record(json!({ "type": record_type.name(), "proof": true }), None, records.len())?;
-    let contract = contract(record_type).expect("the path names a type that has one");
+    let contract =
+        contract(record_type).expect("a record type parsed from the path always has a contract");
     let claims =
         records.iter().map(|(member, id)| proof::of_record(contract, member, id)).collect();
     proof::bundle(&*node, proof::ProofParam::Bundle, record_type.name(), claims).await

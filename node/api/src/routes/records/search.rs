@@ -88,15 +88,15 @@ struct RecordTotal {
     exact: bool,
 }
 
-/// Counts the items of a list. `page` returns the size of the page at a cursor, and the next
-/// cursor.
-async fn count<F: Future<Output = Result<(usize, Option<String>), NodeError>>>(
-    page: impl Fn(Option<String>) -> F,
+/// Counts the records on up to [`MAX_COUNTED_PAGES`] pages. `read_page` takes a cursor, and returns
+/// the number of records on that page and the next cursor.
+async fn count_records<F: Future<Output = Result<(usize, Option<String>), NodeError>>>(
+    read_page: impl Fn(Option<String>) -> F,
 ) -> Result<RecordTotal, NodeError> {
     let mut count = 0;
     let mut cursor = None;
     for _ in 0..MAX_COUNTED_PAGES {
-        let (size, next) = page(cursor).await?;
+        let (size, next) = read_page(cursor).await?;
         count += size;
         cursor = next;
         if cursor.is_none() {
@@ -138,13 +138,13 @@ pub(crate) async fn find(
     params.add_texts(record_type, &mut terms)?;
     let operators = read_identifiers(params.identifier.as_deref(), &mut terms)?;
     params.check_fields(record_type, !operators.is_empty())?;
-    let tags = operators.iter().map(|(scheme, it)| node.lookup_tag(*scheme, it).to_string());
+    let tags = operators.iter().map(|(scheme, value)| node.lookup_tag(*scheme, value).to_string());
     audit_params["operator"] = tags.reduce(|all, next| format!("{all},{next}")).into();
     // A match discloses the private field that was searched, so it counts as a read even when only
     // outlines are returned.
     let match_discloses_field =
         !operators.is_empty() || params.text.as_ref().is_some_and(|it| !it.is_empty());
-    let is_read = match_discloses_field
+    let counts_as_read = match_discloses_field
         || params.result_filter().is_some()
         || params.subjects
         || !params.outline;
@@ -187,65 +187,60 @@ pub(crate) async fn find(
     let hides_external =
         record_type == RecordType::Model && !params.external && params.reference.is_none();
     let find = |search| {
-        records_port.find(record_type, search).map_ok(move |mut found| {
-            found.records.retain(|it| !(hides_external && is_external(it)));
-            found
+        records_port.find(record_type, search).map_ok(move |mut page| {
+            page.records.retain(|it| !(hides_external && is_external(it)));
+            page
         })
     };
-    let found = find(search.clone()).await?;
+    let page = find(search.clone()).await?;
     let mut total = None;
-    let read = Mutex::new(BTreeSet::new());
+    let reads_to_report = Mutex::new(BTreeSet::new());
     let mark_as_read = |records: &[StoredRecord]| {
         let record_ref = |record: &StoredRecord| RecordRef {
             owner: record.version.member.clone(),
             record_type,
             id: record.version.id,
         };
-        let held = records.iter().filter(|it| it.document.is_some());
-        read.lock().extend(held.map(record_ref));
+        let with_documents = records.iter().filter(|it| it.document.is_some());
+        reads_to_report.lock().extend(with_documents.map(record_ref));
     };
     if params.total {
         // Count by reading the records. The index alone would give too high a count, because it
         // includes replaced versions and withheld fields.
-        let page = |after: Option<String>| {
+        let read_page = |after: Option<String>| {
             let search = RecordSearch { after, limit: MAX_OUTLINES as usize, ..search.clone() };
-            find(search).map_ok(|it| {
-                mark_as_read(if match_discloses_field { &it.records } else { &[] });
-                (it.records.len(), it.next)
+            find(search).map_ok(|page| {
+                mark_as_read(if match_discloses_field { &page.records } else { &[] });
+                (page.records.len(), page.next)
             })
         };
-        let counted = count(page).await?;
-        audit_params["total"] = counted.count.into();
-        total = Some(counted);
+        let record_total = count_records(read_page).await?;
+        audit_params["total"] = record_total.count.into();
+        total = Some(record_total);
     }
     if params.text.is_some() || params.reference.is_some() || params.identifier.is_some() {
-        audit_params["records"] =
-            found.records.iter().map(|it| it.version.id.to_string()).collect();
+        audit_params["records"] = page.records.iter().map(|it| it.version.id.to_string()).collect();
     }
-    audit.record(audit_params, None, found.records.len())?;
-    mark_as_read(if is_read { &found.records } else { &[] });
-    let read = read.into_inner();
-    records_port.report_reads(reader, Content::Document, read.into_iter().collect()).await?;
+    audit.record(audit_params, None, page.records.len())?;
+    mark_as_read(if counts_as_read { &page.records } else { &[] });
+    let reads_to_report = reads_to_report.into_inner();
+    records_port
+        .report_reads(reader, Content::Document, reads_to_report.into_iter().collect())
+        .await?;
     let member = node.member();
-    let has_subject = |it: &StoredRecord| {
-        record_type == RecordType::ControlResult && (is_read || it.version.member == member)
+    let has_subject = |stored: &StoredRecord| {
+        record_type == RecordType::ControlResult
+            && (counts_as_read || stored.version.member == member)
     };
     let answer = |stored| match params.outline {
         true if has_subject(&stored) => RecordAnswer::with_subject(stored),
         true => RecordAnswer::outline(stored),
         false => RecordAnswer::try_from(stored),
     };
-    let records = found.records.into_iter().map(answer).collect::<Result<_, _>>()?;
-    let excluded = params.purpose.map(|_| found.excluded);
-    let resume = found.resume.map(|it| format!("{}.{}", it.time_ms, it.arrival.unwrap_or(0)));
-    Ok(Json(FoundAnswer {
-        records,
-        next: found.next,
-        excluded,
-        resume,
-        total,
-        unknown_identifiers,
-    }))
+    let records = page.records.into_iter().map(answer).collect::<Result<_, _>>()?;
+    let excluded = params.purpose.map(|_| page.excluded);
+    let resume = page.resume.map(|it| format!("{}.{}", it.time_ms, it.arrival.unwrap_or(0)));
+    Ok(Json(FoundAnswer { records, next: page.next, excluded, resume, total, unknown_identifiers }))
 }
 
 fn is_external(model: &StoredRecord) -> bool {
@@ -270,6 +265,7 @@ pub(in crate::routes) fn first_ms(text: &str) -> Result<u64, ApiError> {
     Date::parse(text).map_or_else(|| last_ms("from", text), |day| Ok(day.start_ms()))
 }
 
+/// Parses the parameter `name` as Unix time in milliseconds. A date means its last millisecond.
 pub(in crate::routes) fn last_ms(name: &str, text: &str) -> Result<u64, ApiError> {
     read_time(text).map_err(|rule| ApiError::parameter(name, rule).because(Cause::BadTime))
 }
@@ -288,11 +284,11 @@ pub(super) fn read_identifiers(
         let (scheme, value) = text.trim().split_once([' ', ':']).unwrap_or((text, ""));
         let scheme = scheme.to_ascii_lowercase();
         match (scheme.parse::<Scheme>(), scheme.parse::<ConsignmentScheme>()) {
-            (Ok(it), _) if identifier_texts.len() <= MAX_OPERATORS => {
-                operators.push((it, it.normalize_lenient(value).map_err(parameter_error)?));
+            (Ok(scheme), _) if identifier_texts.len() <= MAX_OPERATORS => {
+                operators.push((scheme, scheme.normalize_lenient(value).map_err(parameter_error)?));
             }
-            (_, Ok(it)) if identifier_texts.len() == 1 => {
-                terms.identifier(it, &it.normalize(value).map_err(parameter_error)?);
+            (_, Ok(scheme)) if identifier_texts.len() == 1 => {
+                terms.identifier(scheme, &scheme.normalize(value).map_err(parameter_error)?);
             }
             (Err(_), Err(_)) => {
                 let known = consignments.chain(Scheme::ALL.iter().map(|it| it.name()));
@@ -379,7 +375,7 @@ pub(crate) async fn show(
         ));
     }
     let record = RecordRef { owner, record_type, id };
-    let found = match purpose {
+    let stored = match purpose {
         Some(purpose) => records_port.show_for(record.clone(), purpose).await?,
         None => records_port.show(record.clone(), version).await?,
     };
@@ -387,8 +383,8 @@ pub(crate) async fn show(
         "type": record_type.name(), "id": id.to_string(), "version": version,
         "fields": fields.as_ref().filter(|it| it.starts_with('/')),
     });
-    audit.record(audit_params, None, usize::from(found.is_some()))?;
-    let found = found.ok_or_else(|| match purpose {
+    audit.record(audit_params, None, usize::from(stored.is_some()))?;
+    let stored = stored.ok_or_else(|| match purpose {
         Some(purpose) => ApiError::new(
             crate::codes::UNKNOWN_RECORD,
             format!("this node holds no record {id} that may be used for {purpose}"),
@@ -396,15 +392,16 @@ pub(crate) async fn show(
         None => unknown_record(id),
     })?;
     let reader = ReadContext { purpose, ..ReadContext::of(&caller) };
-    report_reads(&*records_port, reader, record_type, std::slice::from_ref(&found)).await?;
+    report_reads(&*records_port, reader, record_type, std::slice::from_ref(&stored)).await?;
     let Some(format) = proof else {
         if fields.is_some() {
             return Err(ApiError::parameter("fields", "requires the path that ends with /proof"));
         }
-        return RecordAnswer::try_from(found).map(|answer| Json(answer).into_response());
+        return RecordAnswer::try_from(stored).map(|answer| Json(answer).into_response());
     };
-    let contract = contract(record_type).expect("the path names a type that has one");
-    let claims = vec![proof::of_record(contract, &found.version.member, &id)];
+    let contract =
+        contract(record_type).expect("a record type parsed from the path always has a contract");
+    let claims = vec![proof::of_record(contract, &stored.version.member, &id)];
     let name = format!("{record_type}-{id}");
     match fields {
         None => proof::bundle(&*node, format, &name, claims).await,
@@ -421,13 +418,13 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_count_says_when_it_stopped_before_the_end() {
-        for (pages, counted, exact) in [(1, 7, true), (10, 70, true), (11, 70, false)] {
+    async fn the_total_is_inexact_when_the_list_exceeds_the_page_limit() {
+        for (pages, expected_count, exact) in [(1, 7, true), (10, 70, true), (11, 70, false)] {
             let page = |cursor: Option<String>| {
-                let read = cursor.map_or(1, |it| it.len() + 1);
-                std::future::ready(Ok((7, (read < pages).then(|| "x".repeat(read)))))
+                let pages_read = cursor.map_or(1, |it| it.len() + 1);
+                std::future::ready(Ok((7, (pages_read < pages).then(|| "x".repeat(pages_read)))))
             };
-            assert_eq!(count(page).await, Ok(RecordTotal { count: counted, exact }));
+            assert_eq!(count_records(page).await, Ok(RecordTotal { count: expected_count, exact }));
         }
     }
 }
