@@ -9,18 +9,18 @@ import { Day, Hash, Status, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { useRoleNames } from "./parts";
 
-const NOTICE_DAYS = 30;
+const EXPIRY_WARNING_DAYS = 30;
 
-/** The statuses of a key, in the order of the table. */
+/** The display tone of each key status. The table sorts the keys by status, in this order. */
 const TONES = { expiring: "suspended", valid: "valid", future: "neutral", expired: "ended", revoked: "ended" } as const;
 
 function statusOf(key: Schemas["IdentityAnswer"]): keyof typeof TONES {
   const now = Date.now();
-  const until = key.valid_until_ms ?? Infinity;
+  const validUntilMs = key.valid_until_ms ?? Infinity;
   if (key.revoked) return "revoked";
-  if (until <= now) return "expired";
+  if (validUntilMs <= now) return "expired";
   if (key.valid_from_ms > now) return "future";
-  return until <= now + NOTICE_DAYS * DAY_MS ? "expiring" : "valid";
+  return validUntilMs <= now + EXPIRY_WARNING_DAYS * DAY_MS ? "expiring" : "valid";
 }
 
 export function Keys(): ReactElement {
@@ -35,7 +35,7 @@ export function Keys(): ReactElement {
         return (
           <>
             <Verdict tone={count > 0 ? "suspended" : "valid"}>
-              {t("keysExpiring", { count, days: NOTICE_DAYS })}
+              {t("keysExpiring", { count, days: EXPIRY_WARNING_DAYS })}
             </Verdict>
             <Table
               label={t("keys")}

@@ -9,7 +9,7 @@ import { Dialog, discarding, Form, FormDialog } from "../../ui/forms";
 import { Day, Status } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { Table } from "../../ui/tables";
-import { NAME, reloadUsers, RolesField, Secret, useRoleNames, USERS } from "./parts";
+import { NAME, reloadUsers, RolesField, SecretDialog, useRoleNames, USERS } from "./parts";
 
 type Token = Schemas["TokenAnswer"] & { user: Schemas["UserAnswer"] };
 
@@ -17,9 +17,9 @@ export function Tokens(): ReactElement {
   const t = useText("admin");
   const c = useText("common");
   const roleNames = useRoleNames();
-  const [revoking, setRevoking] = useState<Token>();
+  const [tokenToRevoke, setTokenToRevoke] = useState<Token>();
   const query = useQuery(USERS);
-  function status({ expires_ms, user }: Token): ReactElement {
+  function statusCell({ expires_ms, user }: Token): ReactElement {
     if (expires_ms && expires_ms <= Date.now()) return <Status tone="ended">{t("token.expired")}</Status>;
     if (user.disabled) return <Status tone="suspended">{t("token.disabled")}</Status>;
     return <Status tone="valid">{t("token.valid")}</Status>;
@@ -43,13 +43,13 @@ export function Tokens(): ReactElement {
               { title: c("account"), text: (it) => it.user.name },
               // A token's role applies only while its account has the role too.
               { title: t("roles"), text: (it) => roleNames(it.roles.filter((role) => it.user.roles.includes(role))) },
-              { title: c("status"), cell: status },
+              { title: c("status"), cell: statusCell },
               { title: t("created"), cell: (it) => <Day at={it.created_ms} /> },
               { title: t("validUntil"), cell: (it) => (it.expires_ms ? <Day at={it.expires_ms} /> : t("noExpiry")) },
               {
                 title: c("actions"),
                 cell: (token) => (
-                  <Button kind="link" onClick={() => setRevoking(token)}>
+                  <Button kind="link" onClick={() => setTokenToRevoke(token)}>
                     {c("revoke")}
                   </Button>
                 ),
@@ -58,15 +58,15 @@ export function Tokens(): ReactElement {
           />
         )}
       </Loaded>
-      {revoking && (
+      {tokenToRevoke && (
         <FormDialog
-          title={`${c("revoke")}: ${revoking.name}`}
+          title={`${c("revoke")}: ${tokenToRevoke.name}`}
           submit={c("revoke")}
           danger
-          onSubmit={() => revoke(revoking)}
-          onClose={() => setRevoking(undefined)}
+          onSubmit={() => revoke(tokenToRevoke)}
+          onClose={() => setTokenToRevoke(undefined)}
         >
-          <p>{t("revokeEffect", { account: revoking.user.name })}</p>
+          <p>{t("revokeEffect", { account: tokenToRevoke.user.name })}</p>
         </FormDialog>
       )}
     </>
@@ -88,7 +88,8 @@ export function CreateToken({ onClose }: { onClose: () => void }): ReactElement 
     draft.clear();
     await reloadUsers();
   }
-  if (secret) return <Secret title={t("tokenCreated")} use={t("tokenUse")} secret={secret} onClose={onClose} />;
+  if (secret)
+    return <SecretDialog title={t("tokenCreated")} usageHint={t("tokenUse")} secret={secret} onClose={onClose} />;
   return (
     <Dialog title={t("createToken")} onClose={discarding(draft, onClose)}>
       <Form submit={t("createToken")} draft={draft} onSubmit={submit} onCancel={onClose}>
@@ -100,7 +101,7 @@ export function CreateToken({ onClose }: { onClose: () => void }): ReactElement 
           required
           {...draft.bind("account")}
         />
-        {accountRoles && <RolesField among={accountRoles} {...draft.bind("roles")} value={roles} />}
+        {accountRoles && <RolesField availableRoles={accountRoles} {...draft.bind("roles")} value={roles} />}
         <Input
           type="number"
           label={t("days")}

@@ -11,7 +11,7 @@ import { Status, Time } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import css from "./admin.module.css";
-import { Secret } from "./parts";
+import { SecretDialog } from "./parts";
 
 type Webhook = Schemas["WebhookAnswer"];
 
@@ -23,7 +23,7 @@ const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: ["webh
 export function Webhooks(): ReactElement {
   const t = useText("admin");
   const c = useText("common");
-  const [removing, setRemoving] = useState<Webhook>();
+  const [webhookToRemove, setWebhookToRemove] = useState<Webhook>();
   const query = useQuery({
     queryKey: ["webhooks"],
     queryFn: () => ok(api.GET("/v1/webhooks")),
@@ -47,12 +47,12 @@ export function Webhooks(): ReactElement {
               { title: t("url"), cell: (it) => <b className={css.url}>{it.url}</b> },
               { title: t("events"), text: (it) => t.code("events", kindOf(it)) },
               { title: t("topics"), cell: (it) => (it.topics.length > 0 ? it.topics.join(" ") : c("all")) },
-              { title: c("status"), cell: (it) => <Deliveries of={it} /> },
+              { title: c("status"), cell: (it) => <DeliveryStatus webhook={it} /> },
               { title: t("nextEvent"), cell: (it) => <code>{it.cursor}</code> },
               {
                 title: c("actions"),
                 cell: (webhook) => (
-                  <Button kind="link" onClick={() => setRemoving(webhook)}>
+                  <Button kind="link" onClick={() => setWebhookToRemove(webhook)}>
                     {t("remove")}
                   </Button>
                 ),
@@ -61,18 +61,18 @@ export function Webhooks(): ReactElement {
           />
         )}
       </Loaded>
-      {removing && (
+      {webhookToRemove && (
         <FormDialog
           title={t("removeWebhook")}
           submit={t("remove")}
           danger
-          onSubmit={() => remove(removing.id)}
-          onClose={() => setRemoving(undefined)}
+          onSubmit={() => remove(webhookToRemove.id)}
+          onClose={() => setWebhookToRemove(undefined)}
         >
           <Facts
             items={[
-              [t("url"), removing.url],
-              [t("nextEvent"), <code>{removing.cursor}</code>],
+              [t("url"), webhookToRemove.url],
+              [t("nextEvent"), <code>{webhookToRemove.cursor}</code>],
             ]}
           />
           <p>{t("removeEffect")}</p>
@@ -87,7 +87,7 @@ function kindOf({ feed: isFeed, received }: Webhook): string {
   return received ? "received" : "ledger";
 }
 
-function Deliveries({ of: { failures, problem, delivered_ms } }: { of: Webhook }): ReactElement {
+function DeliveryStatus({ webhook: { failures, problem, delivered_ms } }: { webhook: Webhook }): ReactElement {
   const t = useText("admin");
   if (failures > 0) {
     return (
@@ -125,7 +125,8 @@ export function AddWebhook({ onClose }: { onClose: () => void }): ReactElement {
     draft.clear();
     await reload();
   }
-  if (secret) return <Secret title={t("webhookAdded")} use={t("webhookUse")} secret={secret} onClose={onClose} />;
+  if (secret)
+    return <SecretDialog title={t("webhookAdded")} usageHint={t("webhookUse")} secret={secret} onClose={onClose} />;
   return (
     <Dialog title={t("addWebhook")} onClose={discarding(draft, onClose)}>
       <Form submit={t("addWebhook")} draft={draft} onSubmit={submit} onCancel={onClose}>

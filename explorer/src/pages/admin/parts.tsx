@@ -34,10 +34,10 @@ export function useRoleNames(): (roles: string[]) => string {
 const ROLES = ["officer", "inspector", "supervisor", "analyst", "annotator", "auditor", "admin"];
 
 export function RolesField({
-  among: availableRoles = ROLES,
+  availableRoles = ROLES,
   ...field
 }: {
-  among?: string[];
+  availableRoles?: string[];
   value: string[];
   onChange: (roles: string[]) => void;
 }): ReactElement {
@@ -54,12 +54,17 @@ export function RolesField({
 }
 
 /** Shows a secret that the node returns only once. Only the button closes the dialog. */
-export function Secret(props: { title: string; use: string; secret: string; onClose: () => void }): ReactElement {
+export function SecretDialog(props: {
+  title: string;
+  usageHint: string;
+  secret: string;
+  onClose: () => void;
+}): ReactElement {
   const t = useText("admin");
   return (
     <Dialog title={props.title}>
       <p>
-        {t("secretOnce")} {props.use}
+        {t("secretOnce")} {props.usageHint}
       </p>
       <Note>
         <Hash value={props.secret} whole />

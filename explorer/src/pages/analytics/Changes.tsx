@@ -8,12 +8,12 @@ import { announce, Note } from "../../ui/feedback";
 import { Button, Input } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
-import { isRiskModel, type Model, MODELS, type RiskCard, scoringModels } from "./card";
+import { isRiskModel, type Model, MODELS_QUERY, type RiskCard, scoringModels } from "./card";
 import { SameCases } from "./SameCases";
 import { CardWarnings, HealthWarnings, HealthVerdict } from "./Warnings";
 
 /** The longest reason that the node accepts. */
-const MAX_REASON = 500;
+const MAX_REASON_LENGTH = 500;
 
 /** Activates a built-in model, or approves an external one. */
 export function Activate({ model, onDone }: { model: Model; onDone?: () => void }): ReactElement {
@@ -38,7 +38,7 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
     }
     draft.clear();
     onDone?.();
-    await queries.invalidateQueries({ queryKey: MODELS.queryKey });
+    await queries.invalidateQueries({ queryKey: MODELS_QUERY.queryKey });
     announce(t("done"));
   }
   return (
@@ -70,7 +70,7 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
               hint={t("activationHint")}
               required
               pattern=".*\S.*"
-              maxLength={MAX_REASON}
+              maxLength={MAX_REASON_LENGTH}
               {...draft.bind("reason")}
             />
           )}
@@ -85,7 +85,9 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
  * blocks an activation.
  */
 function ComparisonWithActive({ model }: { model: Model<RiskCard> }): ReactNode {
-  const active = scoringModels(useQuery(MODELS).data ?? []).find((it) => it.status === "active" && it.id !== model.id);
+  const active = scoringModels(useQuery(MODELS_QUERY).data ?? []).find(
+    (it) => it.status === "active" && it.id !== model.id,
+  );
   return active && <SameCases pair={[model, active]} brief />;
 }
 
@@ -95,7 +97,7 @@ export function Retire({ model: { id, status, card } }: { model: Model }): React
   const [open, setOpen] = useState(false);
   async function submit(): Promise<void> {
     requireCommitted(await ok(api.POST("/v1/records/model/{id}/retire", { params: { ...WAIT, path: { id } } })));
-    await queries.invalidateQueries({ queryKey: MODELS.queryKey });
+    await queries.invalidateQueries({ queryKey: MODELS_QUERY.queryKey });
     announce(t("done"));
   }
   return (

@@ -12,16 +12,16 @@ import { AgreementLink, Interval } from "./parts";
 
 const METHODS = ["pooled", "local", "histogram"];
 
-export function ClassifierSections({ of: classifier }: { of: Classifier }): ReactElement {
+export function ClassifierSections({ classifier }: { classifier: Classifier }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
-  const words = useText("images");
+  const imageText = useText("images");
   const format = useFormat();
   const { decimal } = useMetricFormat();
   return (
     <>
-      {classifier.federation && <FederatedRun of={classifier.federation} />}
-      <Results of={classifier} />
+      {classifier.federation && <FederatedRun federation={classifier.federation} />}
+      <Results classifier={classifier} />
       <Section title={c("labels")}>
         <Table
           label={c("label")}
@@ -34,7 +34,7 @@ export function ClassifierSections({ of: classifier }: { of: Classifier }): Reac
             {
               title: "AUC",
               numeric: true,
-              cell: (it) => <Interval of={aucOf(classifier, "pooled", it.label)} show={decimal} />,
+              cell: (it) => <Interval estimate={aucOf(classifier, "pooled", it.label)} formatValue={decimal} />,
             },
           ]}
         />
@@ -48,7 +48,7 @@ export function ClassifierSections({ of: classifier }: { of: Classifier }): Reac
             { title: c("administration"), cell: (it) => <Member id={it.member} /> },
             { title: c("agreement"), cell: (it) => <AgreementLink id={it.agreement} /> },
             ...NATURES.map((nature): Column<Classifier["sources"][number]> => ({
-              title: words(`nature.${nature}`),
+              title: imageText(`nature.${nature}`),
               numeric: true,
               text: (it) => format.number(it[nature]),
             })),
@@ -60,9 +60,9 @@ export function ClassifierSections({ of: classifier }: { of: Classifier }): Reac
 }
 
 /** The table of AUC results, with one row for each subset of the validation images and one column for each method. */
-function Results({ of: classifier }: { of: Classifier }): ReactElement {
+function Results({ classifier }: { classifier: Classifier }): ReactElement {
   const t = useText("analytics", "common");
-  const words = useText("images");
+  const imageText = useText("images");
   const { decimal } = useMetricFormat();
   const filters = useFilters("label");
   const labels = [...new Set(classifier.results.flatMap((it) => it.label ?? []))];
@@ -95,13 +95,15 @@ function Results({ of: classifier }: { of: Classifier }): ReactElement {
           {
             title: t("validationImages"),
             text: ({ owner, nature }) =>
-              t.code("owner", owner) + (nature === "all" ? "" : ` · ${words.code("nature", nature)}`),
+              t.code("owner", owner) + (nature === "all" ? "" : ` · ${imageText.code("nature", nature)}`),
           },
           { title: t("positives"), numeric: true, text: (it) => t("outOf", { part: it.positives, whole: it.cases }) },
           ...METHODS.map((method): Column<(typeof rows)[number]> => ({
             title: t.code("method", method),
             numeric: true,
-            cell: ({ results }) => <Interval of={results.find((it) => it.method === method)?.auc} show={decimal} />,
+            cell: ({ results }) => (
+              <Interval estimate={results.find((it) => it.method === method)?.auc} formatValue={decimal} />
+            ),
           })),
         ]}
       />

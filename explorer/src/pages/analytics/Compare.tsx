@@ -9,7 +9,7 @@ import { Actions, Row, Section, Stack } from "../../ui/layout";
 import { Status, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import css from "./analytics.module.css";
-import { findingsUnit, MODELS, TONES, scoringModels } from "./card";
+import { findingsUnit, MODELS_QUERY, STATUS_TONES, scoringModels } from "./card";
 import { Activate } from "./Changes";
 import { BudgetSelect, useModelOptions } from "./parts";
 import { type Fact, type Pair, SameCases, SideBySide } from "./SameCases";
@@ -19,7 +19,7 @@ export function Compare(): ReactElement {
   const t = useText("analytics");
   const optionsOf = useModelOptions();
   const filters = useFilters("model", "with");
-  const query = useQuery(MODELS);
+  const query = useQuery(MODELS_QUERY);
   return (
     <Loaded query={query}>
       {(allModels) => {
@@ -29,11 +29,11 @@ export function Compare(): ReactElement {
           findModel(filters.value.model) ??
           models.find((it) => it.status === "candidate") ??
           models.find((it) => it.status !== "active");
-        const others = models.filter((it) => it !== first);
+        const otherModels = models.filter((it) => it !== first);
         const second =
-          others.find((it) => it === findModel(filters.value.with)) ??
-          others.find((it) => it.status === "active") ??
-          others[0];
+          otherModels.find((it) => it === findModel(filters.value.with)) ??
+          otherModels.find((it) => it.status === "active") ??
+          otherModels[0];
         if (!first || !second) return <Empty>{t("nothingToCompare")}</Empty>;
         return (
           <>
@@ -47,7 +47,7 @@ export function Compare(): ReactElement {
               />
               <Select
                 label={t("comparedWith")}
-                options={optionsOf(others)}
+                options={optionsOf(otherModels)}
                 blank={false}
                 {...filters.bind("with")}
                 value={second.card.reference}
@@ -55,7 +55,7 @@ export function Compare(): ReactElement {
               <BudgetSelect />
             </Row>
             <SameCases pair={[first, second]} />
-            <Cards pair={[first, second]} />
+            <CardComparison pair={[first, second]} />
             <Actions>
               <Activate
                 key={first.id}
@@ -70,7 +70,7 @@ export function Compare(): ReactElement {
   );
 }
 
-function Cards({ pair }: { pair: Pair }): ReactElement {
+function CardComparison({ pair }: { pair: Pair }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
   const format = useFormat();
@@ -81,20 +81,21 @@ function Cards({ pair }: { pair: Pair }): ReactElement {
       t("model"),
       [
         [t("card"), ({ id, card }) => <Link href={`/analytics/models/${id}`}>{card.reference}</Link>],
-        [c("status"), ({ status }) => <Status tone={TONES[status]}>{t.code("status", status)}</Status>],
+        [c("status"), ({ status }) => <Status tone={STATUS_TONES[status]}>{t.code("status", status)}</Status>],
         [t("trained"), ({ card }) => <Time at={card.trained} />],
         [t("trees"), ({ card }) => format.number(card.parameters.trees)],
         [t("depth"), ({ card }) => card.parameters.depth],
         [
           t("learningRate"),
-          ({ card: { parameters: it } }) =>
-            it.learning_rate && format.number(Number(it.learning_rate), { maximumFractionDigits: 4 }),
+          ({ card: { parameters } }) =>
+            parameters.learning_rate && format.number(Number(parameters.learning_rate), { maximumFractionDigits: 4 }),
         ],
         [t("featureVersion"), ({ card }) => card.feature_version],
         [t("currency"), ({ card }) => card.currency],
         [
           t("calibration"),
-          ({ card: { calibration: it } }) => it && t("casesAndFindings", { cases: it.controls, findings: it.findings }),
+          ({ card: { calibration } }) =>
+            calibration && t("casesAndFindings", { cases: calibration.controls, findings: calibration.findings }),
         ],
       ],
     ],
@@ -117,7 +118,7 @@ function Cards({ pair }: { pair: Pair }): ReactElement {
   return (
     <>
       {sections.map(([title, facts]) => (
-        <SideBySide key={title} title={title} facts={facts} of={pair.map((it) => [it.card.reference, it])} />
+        <SideBySide key={title} title={title} facts={facts} models={pair.map((it) => [it.card.reference, it])} />
       ))}
       <div className={css.pair}>
         {pair.map((model) => (

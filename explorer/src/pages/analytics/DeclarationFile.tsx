@@ -19,7 +19,7 @@ import { useDraft } from "../../ui/state";
 import css from "./analytics.module.css";
 import type { SourceProps } from "./DeclarationForm";
 import { entriesOf, type Entry } from "./requests";
-import { isReadWith, type PreviewState, type Settings, DeclarationMapping } from "./DeclarationMapping";
+import { wasParsedWith, type PreviewState, type Settings, DeclarationMapping } from "./DeclarationMapping";
 
 /** The input is limited because the page holds all scores and their reasons in memory. */
 const LIMITS = { count: 50_000, size: MAX_FILE_MIB };
@@ -54,7 +54,7 @@ function parse(text: string, t: Text<"analytics" | "common">): Json[] {
 
 export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactElement {
   const t = useText("analytics", "common");
-  const i = useText("import", "common");
+  const importText = useText("import", "common");
   const draft = useDraft<Settings & { text: string }>("declarations", { text: "", mapping: {}, defaults: {} });
   const { text, defaults } = draft.value;
   const settings = { mapping: withBrowserZone(draft.value.mapping), defaults };
@@ -75,29 +75,29 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
       return reading;
     },
   });
-  function choose(chosen: Upload | undefined): void {
+  function selectFile(chosenFile: Upload | undefined): void {
     onChange();
     latestRequest.current++;
     setInputSerial((it) => it + 1);
     previewRequest.reset();
-    setFile(chosen);
+    setFile(chosenFile);
     setLastPreview(undefined);
     setProblem(undefined);
     const mapping = withoutFileOptions(settings.mapping);
     draft.set({ mapping });
-    if (chosen && !isJson(chosen)) previewRequest.mutate({ file: chosen, mapping, defaults });
+    if (chosenFile && !isJson(chosenFile)) previewRequest.mutate({ file: chosenFile, mapping, defaults });
   }
-  async function loadFile(chosen: File | undefined): Promise<void> {
-    if (!chosen) return;
-    const isTooLarge = chosen.size > LIMITS.size << 20;
-    const buffer = isTooLarge ? undefined : await chosen.arrayBuffer().catch(() => undefined);
-    choose(buffer && { name: chosen.name, bytes: new Uint8Array(buffer) });
-    if (!buffer) setProblem(isTooLarge ? t("tooLarge", LIMITS) : i("unreadable"));
+  async function loadFile(chosenFile: File | undefined): Promise<void> {
+    if (!chosenFile) return;
+    const isTooLarge = chosenFile.size > LIMITS.size << 20;
+    const buffer = isTooLarge ? undefined : await chosenFile.arrayBuffer().catch(() => undefined);
+    selectFile(buffer && { name: chosenFile.name, bytes: new Uint8Array(buffer) });
+    if (!buffer) setProblem(isTooLarge ? t("tooLarge", LIMITS) : importText("unreadable"));
   }
   const textAsUpload = (text: string): Upload => ({ name: t("pasted"), bytes: new TextEncoder().encode(text) });
 
-  async function rowsOf(file: Upload): Promise<Entry[]> {
-    const isCurrent = lastPreview?.file === file && isReadWith(lastPreview, settings);
+  async function readTableEntries(file: Upload): Promise<Entry[]> {
+    const isCurrent = lastPreview?.file === file && wasParsedWith(lastPreview, settings);
     // Ignore the request's error here. The page already shows that error, above the import options.
     const reading = isCurrent
       ? lastPreview.reading
@@ -116,18 +116,18 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
     const input = file ?? textAsUpload(text);
     const parsedEntries = isJson(input)
       ? entriesOf(parse(new TextDecoder().decode(input.bytes), t))
-      : await rowsOf(input);
+      : await readTableEntries(input);
     if (parsedEntries.length === 0) throw new Error(t("noDeclarations"));
     if (parsedEntries.length > LIMITS.count) throw new Error(t("tooLarge", LIMITS));
     return parsedEntries;
   }
-  function change(changes: Partial<Settings>): void {
+  function changeSettings(changes: Partial<Settings>): void {
     onChange();
     draft.set(changes);
   }
   function paste(text: string): void {
-    if (text.length > MAX_DRAFT_LENGTH) return choose(textAsUpload(text));
-    choose(undefined);
+    if (text.length > MAX_DRAFT_LENGTH) return selectFile(textAsUpload(text));
+    selectFile(undefined);
     draft.set({ text });
   }
   return (
@@ -138,14 +138,14 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
             {(control) => (
               <FileDrop {...control} onFile={loadFile}>
                 <p role="status">{file && <strong>{file.name}</strong>}</p>
-                <span>{i("drop")}</span>
+                <span>{importText("drop")}</span>
               </FileDrop>
             )}
           </Field>
           {!file && <Template kind="declarations" />}
           {file ? (
             <div>
-              <Button kind="link" onClick={() => choose(undefined)}>
+              <Button kind="link" onClick={() => selectFile(undefined)}>
                 {t("removeFile")}
               </Button>
             </div>
@@ -166,18 +166,18 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
       {(lastPreview ?? previewRequest.error) && (
         <fieldset key={`fields ${inputSerial}`} disabled={previewRequest.isPending}>
           <DeclarationMapping
-            last={lastPreview}
+            lastPreview={lastPreview}
             error={previewRequest.error}
             settings={settings}
-            onChange={change}
+            onChange={changeSettings}
             onLoad={(mapping) => {
-              change({ mapping });
+              changeSettings({ mapping });
               previewRequest.mutate({ file: file ?? textAsUpload(text), mapping: withBrowserZone(mapping), defaults });
             }}
           />
         </fieldset>
       )}
-      {/* The key discards the error of an earlier input. */}
+      {/* A new React key remounts the form, which clears the error of the previous input. */}
       <Form key={inputSerial} submit={t("do.score")} onSubmit={() => onSubmit(readEntries)} />
     </Stack>
   );

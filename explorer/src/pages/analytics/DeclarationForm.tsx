@@ -21,17 +21,17 @@ export interface SourceProps {
   onChange: () => void;
 }
 
-const MODES = ["1", "2", "3", "4", "5", "7", "8", "9"];
+const TRANSPORT_MODES = ["1", "2", "3", "4", "5", "7", "8", "9"];
 const ROLES = ["importer", "exporter", "declarant"] as const;
-const REFERENCE = "[A-Za-z0-9.\\/_:\\-]{1,64}";
+const REFERENCE_PATTERN = "[A-Za-z0-9.\\/_:\\-]{1,64}";
 
-const EMPTY = {
+const EMPTY_FORM = {
   ...{ direction: "import", edition: "2022" },
   ...{ reference: "", mode: "", office: "", hs: "", origin: "", departure: "", mass: "", value: "", currency: "USD" },
   ...{ importerScheme: "", importer: "", exporterScheme: "", exporter: "", declarantScheme: "", declarant: "" },
 };
 
-function declarationOf(form: typeof EMPTY): Json {
+function declarationOf(form: typeof EMPTY_FORM): Json {
   const country = (code: string): string | undefined => code.toUpperCase() || undefined;
   return {
     accepted: new Date().toISOString().replace(/\.\d+/, ""),
@@ -63,16 +63,16 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
   const t = useText("analytics");
   const words = useWords();
   const { title } = useDeclarationWords();
-  const { value, bind } = useDraft("declaration", EMPTY);
+  const { value, bind } = useDraft("declaration", EMPTY_FORM);
   const countryProps = { optional: true, pattern: "[A-Za-z]{2}", maxLength: 2, hint: t("countryHint") };
   const amountProps = { optional: true, type: "number", min: 0, step: "any" };
   return (
     <Form submit={t("do.score")} onSubmit={() => onSubmit(async () => entriesOf([declarationOf(value)]))}>
       <div className={css.fields}>
-        <Input label={title("reference")} required pattern={REFERENCE} {...bind("reference")} />
+        <Input label={title("reference")} required pattern={REFERENCE_PATTERN} {...bind("reference")} />
         <Select
           label={title("transport_mode")}
-          options={MODES.map((it) => [it, words.value("/transport_mode", it)])}
+          options={TRANSPORT_MODES.map((it) => [it, words.value("/transport_mode", it)])}
           required
           {...bind("mode")}
         />
@@ -82,7 +82,7 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
           blank={false}
           {...bind("direction")}
         />
-        <Input label={title("office")} optional pattern={REFERENCE} {...bind("office")} />
+        <Input label={title("office")} optional pattern={REFERENCE_PATTERN} {...bind("office")} />
         <Input label={title("lines/0/hs")} hint={t("hsHint")} required pattern="(\d\d[. ]?){1,3}" {...bind("hs")} />
         <Input label={title("hs_edition")} required pattern="\d{4}" {...bind("edition")} />
         <Input label={title("lines/0/origin")} {...countryProps} {...bind("origin")} />

@@ -27,12 +27,12 @@ export interface PreviewState extends Settings {
   reading: FilePreview;
 }
 
-export const isReadWith = (last: PreviewState, { mapping, defaults }: Settings): boolean =>
-  JSON.stringify([last.mapping, last.defaults]) === JSON.stringify([mapping, defaults]);
+export const wasParsedWith = (lastPreview: PreviewState, { mapping, defaults }: Settings): boolean =>
+  JSON.stringify([lastPreview.mapping, lastPreview.defaults]) === JSON.stringify([mapping, defaults]);
 
 interface Props {
   /** The latest preview; undefined if the node could not parse the file. A file option may fix that. */
-  last: PreviewState | undefined;
+  lastPreview: PreviewState | undefined;
   /** The error of the latest preview request. */
   error: Error | null;
   settings: Settings;
@@ -40,45 +40,45 @@ interface Props {
   onLoad: (mapping: Mapping) => void;
 }
 
-/** The fields that are often the same in a whole file. */
-const CONSTANT = /(^direction|^transport_mode|^hs_edition|\/scheme|\/currency|\/unit)$/;
+/** Matches the fields that often have the same value in every row. The user can set a default for these fields. */
+const DEFAULTABLE_FIELD_PATTERN = /(^direction|^transport_mode|^hs_edition|\/scheme|\/currency|\/unit)$/;
 
 export function DeclarationMapping({
-  last,
+  lastPreview,
   error,
   settings: { mapping, defaults },
   onChange,
   onLoad,
 }: Props): ReactElement {
   const t = useText("analytics");
-  const i = useText("import");
+  const importText = useText("import");
   const format = useFormat();
   const words = useDeclarationWords();
-  const { problem, missing = [], unread = [], notices, fields = [] } = last?.reading ?? {};
+  const { problem, missing = [], unread = [], notices, fields = [] } = lastPreview?.reading ?? {};
   // The node parses the file again only when the user starts scoring. Until then, the page hides the problems that the
   // user has already fixed.
-  const isStale = last && !isReadWith(last, { mapping, defaults });
+  const isStale = lastPreview && !wasParsedWith(lastPreview, { mapping, defaults });
   function isSupplied(field: string): boolean {
     const rule = ruleOf(mapping, field) ?? {};
     return Boolean(defaults[field]) || columnsOf(rule).length > 0 || (rule.value ?? "") !== "";
   }
   const stillMissing = isStale ? missing.filter((it) => !isSupplied(it)) : missing;
-  const mapped = Object.keys(mapping.fields ?? {}).flatMap((it) =>
+  const mappedColumns = Object.keys(mapping.fields ?? {}).flatMap((it) =>
     columnsOf(ruleOf(mapping, it) ?? {}).map(normalizeName),
   );
-  const unused = isStale ? unread.filter((it) => !mapped.includes(normalizeName(it))) : unread;
+  const unusedColumns = isStale ? unread.filter((it) => !mappedColumns.includes(normalizeName(it))) : unread;
   const props = { kind: "declarations", mapping, onChange: (mapping: Mapping) => onChange({ mapping }) } as const;
-  // A missing field that can have a default value gets an input in the form of defaults. The table of columns lists the
-  // other required fields.
-  const defaultFields = [...new Set([...Object.keys({ ...last?.defaults, ...defaults }), ...missing])].filter((it) =>
-    CONSTANT.test(it),
+  // A missing field that can have a default value gets an input in the "defaults" fieldset. The table of columns lists
+  // the other required fields.
+  const defaultFields = [...new Set([...Object.keys({ ...lastPreview?.defaults, ...defaults }), ...missing])].filter(
+    (it) => DEFAULTABLE_FIELD_PATTERN.test(it),
   );
-  const listed = fields.map((it) => ({
+  const tableFields = fields.map((it) => ({
     ...it,
     required: (it.required || missing.includes(it.name)) && !defaultFields.includes(it.name),
   }));
   const hasBadColumns = !!problem && missing.length === 0 && !isQuestion(problem);
-  function defaultOf(field: string): ReactElement {
+  function defaultValueInput(field: string): ReactElement {
     const options = words.choices(field);
     const input = {
       label: words.title(field),
@@ -89,7 +89,7 @@ export function DeclarationMapping({
   }
   return (
     <Stack>
-      {last && <FileFormatSummary {...last} />}
+      {lastPreview && <FileFormatSummary {...lastPreview} />}
       <Questions
         questions={questionsOf([error, problem])}
         answers={mapping}
@@ -100,24 +100,30 @@ export function DeclarationMapping({
           {t("missingFields", { list: stillMissing.map(words.title).join("; ") })}
         </Problem>
       )}
-      {hasBadColumns && <Problem detail={problem.detail}>{i("badColumns")}</Problem>}
+      {hasBadColumns && <Problem detail={problem.detail}>{importText("badColumns")}</Problem>}
       {defaultFields.length > 0 && (
         <fieldset>
           <legend>
             <b>{t("defaults")}</b>
           </legend>
-          <div className={css.fields}>{defaultFields.map(defaultOf)}</div>
+          <div className={css.fields}>{defaultFields.map(defaultValueInput)}</div>
         </fieldset>
       )}
-      {last && (
-        <Columns {...props} reading={{ ...last.reading, fields: listed, missing: [] }} readWith={last.mapping} />
+      {lastPreview && (
+        <Columns
+          {...props}
+          reading={{ ...lastPreview.reading, fields: tableFields, missing: [] }}
+          readWith={lastPreview.mapping}
+        />
       )}
-      {unused.length > 0 && <Note tone="suspended">{i("unread", { list: format.list(unused) })}</Note>}
+      {unusedColumns.length > 0 && (
+        <Note tone="suspended">{importText("unread", { list: format.list(unusedColumns) })}</Note>
+      )}
       <Notices notices={notices} />
       {mapping.zone && <small>{t("zoneIs", { zone: mapping.zone })}</small>}
-      <details open={!last || hasBadColumns}>
+      <details open={!lastPreview || hasBadColumns}>
         <summary>{t("readingOptions")}</summary>
-        <Options {...props} errors={isStale ? [] : errorsOf(last?.reading)}>
+        <Options {...props} errors={isStale ? [] : errorsOf(lastPreview?.reading)}>
           <SavedMappings {...props} onChange={onLoad} />
           <MappingFile name="declarations.toml" mapping={mapping} onChange={onLoad} />
         </Options>

@@ -7,11 +7,14 @@ import { type Column, Table } from "../../ui/tables";
 import type { ExternalCard, Model } from "./card";
 import { VerdictCell, WarningsCell } from "./Warnings";
 
-export const recordsOf = ({ external }: ExternalCard): number =>
+export const trainingRecordCountOf = ({ external }: ExternalCard): number =>
   external.sources.reduce((sum, it) => sum + it.records, 0);
 
-/** The table of external models. `identity` holds the leading columns, which all tables of models share. */
-export function ExternalModels(props: { models: Model<ExternalCard>[]; identity: Column<Model>[] }): ReactElement {
+/** The table of external models. All tables of models share the same `leadingColumns`. */
+export function ExternalModels(props: {
+  models: Model<ExternalCard>[];
+  leadingColumns: Column<Model>[];
+}): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
   return (
@@ -22,9 +25,9 @@ export function ExternalModels(props: { models: Model<ExternalCard>[]; identity:
         rowKey={(it) => it.id}
         empty=""
         columns={[
-          ...props.identity,
+          ...props.leadingColumns,
           { title: t("engine"), text: (it) => it.card.engine },
-          { title: t("trainingRecords"), numeric: true, text: (it) => format.number(recordsOf(it.card)) },
+          { title: t("trainingRecords"), numeric: true, text: (it) => format.number(trainingRecordCountOf(it.card)) },
           { title: t("sinceTraining"), cell: (it) => <VerdictCell model={it} /> },
           { title: t("warnings"), numeric: true, cell: (it) => <WarningsCell model={it} /> },
         ]}
@@ -33,7 +36,7 @@ export function ExternalModels(props: { models: Model<ExternalCard>[]; identity:
   );
 }
 
-export function ExternalSections({ of: external }: { of: ExternalCard["external"] }): ReactElement {
+export function ExternalSections({ external }: { external: ExternalCard["external"] }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
   const format = useFormat();

@@ -10,7 +10,8 @@ import { Table } from "../../ui/tables";
 import type { Federation } from "./card";
 import { AgreementLink } from "./parts";
 
-export function RunWarning({ of: federation }: { of: Federation }): ReactElement {
+/** Warns if the agreement for the federated training is no longer in force among all of its parties. */
+export function RunWarning({ federation }: { federation: Federation }): ReactElement {
   const t = useText("analytics");
   const agreements = useQuery(AGREEMENTS);
   return (
@@ -26,7 +27,7 @@ export function RunWarning({ of: federation }: { of: Federation }): ReactElement
   );
 }
 
-export function FederatedRun({ of: federation }: { of: Federation }): ReactElement {
+export function FederatedRun({ federation }: { federation: Federation }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
   const format = useFormat();

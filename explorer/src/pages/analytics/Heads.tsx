@@ -6,7 +6,8 @@ import { type Column, Table } from "../../ui/tables";
 import { atBudget, type ThreatHead, type Money, MONEY_RANKINGS, useBudget, useMetricFormat } from "./card";
 import { Interval } from "./parts";
 
-export function Threats({ of: heads, basis }: { of: ThreatHead[]; basis: string | undefined }): ReactElement {
+/** The table of results by threat. A head is the part of a model that scores one threat. */
+export function Threats({ heads, basis }: { heads: ThreatHead[]; basis: string | undefined }): ReactElement {
   const t = useText("analytics", "common");
   const format = useFormat();
   const { percent, decimal } = useMetricFormat();
@@ -17,10 +18,12 @@ export function Threats({ of: heads, basis }: { of: ThreatHead[]; basis: string 
       .slice(0, 2)
       .map((it) => t.code("feature", it.feature))
       .join("; ");
+  // With `metrics`, the cases are ranked by the threat's own score. With `single`, they are ranked by the overall
+  // score.
   const recallColumn = (kind: "metrics" | "single"): Column<ThreatHead> => ({
     title: t(`foundBy.${kind}`),
     numeric: true,
-    cell: (it) => <Interval of={atBudget(it.evaluation?.[kind], budget)?.recall} show={percent} />,
+    cell: (it) => <Interval estimate={atBudget(it.evaluation?.[kind], budget)?.recall} formatValue={percent} />,
   });
   return (
     <Section title={t("threats")}>
@@ -51,14 +54,18 @@ export function Threats({ of: heads, basis }: { of: ThreatHead[]; basis: string 
           },
           recallColumn("metrics"),
           recallColumn("single"),
-          { title: "AUC", numeric: true, cell: (it) => <Interval of={it.evaluation?.metrics.auc} show={decimal} /> },
+          {
+            title: "AUC",
+            numeric: true,
+            cell: (it) => <Interval estimate={it.evaluation?.metrics.auc} formatValue={decimal} />,
+          },
         ]}
       />
     </Section>
   );
 }
 
-export function RecoveredMoney({ of: money }: { of: Money }): ReactElement {
+export function RecoveredMoney({ money }: { money: Money }): ReactElement {
   const t = useText("analytics");
   const { percent } = useMetricFormat();
   return (

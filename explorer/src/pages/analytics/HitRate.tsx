@@ -23,14 +23,14 @@ const INDEXING_POLL_MS = 1_000;
 const CHARTED_MONTHS = 12;
 
 const hitRateOf = ({ findings, controls }: Counts): number => findings / controls;
-const total = (rates: Rate[]): Counts => ({
+const sumCounts = (rates: Rate[]): Counts => ({
   controls: rates.reduce((sum, it) => sum + it.controls, 0),
   findings: rates.reduce((sum, it) => sum + it.findings, 0),
 });
 
 export default function HitRate(): ReactElement {
   const t = useText("analytics");
-  const k = useText("resultCharts");
+  const chartText = useText("resultCharts");
   const { member } = useSession();
   const { model } = useFilters("model").value;
   const query = useQuery({
@@ -47,10 +47,10 @@ export default function HitRate(): ReactElement {
         const requestedModel = usedModels.find((it) => it === model);
         return (
           <>
-            {indexing && <Note tone="suspended">{k("counting")}</Note>}
+            {indexing && <Note tone="suspended">{chartText("counting")}</Note>}
             {!indexing && model && !requestedModel && <Note>{t("modelUnused", { name: model })}</Note>}
             {!indexing && rates.length === 0 && <Empty>{t("noHitRates")}</Empty>}
-            {rates.length > 0 && <Months rates={rates} model={requestedModel ?? usedModels[0]} />}
+            {rates.length > 0 && <MonthlyChart rates={rates} model={requestedModel ?? usedModels[0]} />}
           </>
         );
       }}
@@ -62,20 +62,22 @@ export default function HitRate(): ReactElement {
  * The chart of hit rates by month. Its title compares `model` with the random controls, counting only the months in
  * which the model was used.
  */
-function Months({ rates, model }: { rates: Rate[]; model: string | undefined }): ReactElement {
+function MonthlyChart({ rates, model }: { rates: Rate[]; model: string | undefined }): ReactElement {
   const t = useText("analytics");
-  const k = useText("resultCharts", "common");
+  const chartText = useText("resultCharts", "common");
   const format = useFormat();
   const { percent } = useMetricFormat();
   const formatRate = (it: Counts): string =>
-    it.controls > 0 ? `${percent(hitRateOf(it))} (${k("outOf", { part: it.findings, whole: it.controls })})` : "–";
+    it.controls > 0
+      ? `${percent(hitRateOf(it))} (${chartText("outOf", { part: it.findings, whole: it.controls })})`
+      : "–";
   const name = (it: Rate): string => it.model ?? t("randomControls");
 
   const modelRates = rates.filter((it) => it.model && it.model === model && it.controls > 0);
-  const random = total(
+  const random = sumCounts(
     rates.filter((it) => !it.model && (!model || modelRates.some(({ month }) => month === it.month))),
   );
-  const values = { name: model ?? "", model: formatRate(total(modelRates)), random: formatRate(random) };
+  const values = { name: model ?? "", model: formatRate(sumCounts(modelRates)), random: formatRate(random) };
   const title =
     random.controls > 0 ? t(model ? "hits" : "hitsRandom", values) : t(model ? "hitsAlone" : "noHits", values);
 
@@ -86,7 +88,7 @@ function Months({ rates, model }: { rates: Rate[]; model: string | undefined }):
     .filter((it) => chartedMonths.includes(it.month))
     .map((it, index) => ({ ...it, x: hitRateOf(it) || 0, y: index + chartedMonths.indexOf(it.month) / 2 }));
   const firstBarsOfMonths = bars.filter((it, index) => it.month !== bars[index - 1]?.month);
-  const units = (bars.at(-1)?.y ?? 0) + 1;
+  const heightInUnits = (bars.at(-1)?.y ?? 0) + 1;
   const nameWidth = 16 + 7 * Math.min(32, Math.max(...bars.map((it) => name(it).length)));
   const label = { y: "y", frameAnchor: "left", textAnchor: "start" } as const;
   return (
@@ -97,13 +99,13 @@ function Months({ rates, model }: { rates: Rate[]; model: string | undefined }):
           .filter(Boolean)
           .join(" ")}
         options={{
-          height: 20 * units + 8,
+          height: 20 * heightInUnits + 8,
           marginTop: 4,
           marginBottom: 4,
           marginLeft: 88 + nameWidth,
           marginRight: 136,
           x: { axis: null, domain: [0, Math.max(0.01, ...bars.map((it) => it.x))] },
-          y: { axis: null, domain: [units - 0.5, -0.5] },
+          y: { axis: null, domain: [heightInUnits - 0.5, -0.5] },
           marks: [
             Plot.text(firstBarsOfMonths, {
               ...label,
@@ -128,7 +130,7 @@ function Months({ rates, model }: { rates: Rate[]; model: string | undefined }):
             rows={rates}
             empty=""
             columns={[
-              { title: k("month"), text: (it) => format.month(it.month) },
+              { title: chartText("month"), text: (it) => format.month(it.month) },
               { title: t("selectedBy"), text: name },
               { title: t("hitRate"), numeric: true, text: formatRate },
               { title: t("noOutcome"), numeric: true, text: (it) => format.number(it.unlabelled) },

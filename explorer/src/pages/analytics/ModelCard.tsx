@@ -13,23 +13,23 @@ import css from "./analytics.module.css";
 import {
   atBudget,
   aucOf,
-  BUDGET,
+  DEFAULT_BUDGET_PERCENT,
   type Card,
   cardOf,
   findingsUnit,
-  imagesOf,
+  imageCountOf,
   type Model,
-  MODELS,
+  MODELS_QUERY,
   recallOf,
   type RiskCard,
-  riskCard,
+  asRiskCard,
   statusOf,
-  TONES,
+  STATUS_TONES,
   useMetricFormat,
 } from "./card";
 import { Activate, Retire } from "./Changes";
 import { ClassifierSections } from "./Classifier";
-import { ExternalSections, recordsOf } from "./External";
+import { ExternalSections, trainingRecordCountOf } from "./External";
 import { RunWarning } from "./FederatedRun";
 import { RecoveredMoney, Threats } from "./Heads";
 import { AgreementLink } from "./parts";
@@ -40,7 +40,7 @@ import { ModelWarnings } from "./Warnings";
 
 type Version = Schemas["RecordAnswer"] & Schemas["ActivationReason"];
 
-async function load(id: string): Promise<{ newest: Version; versions: Version[] }> {
+async function loadVersions(id: string): Promise<{ newest: Version; versions: Version[] }> {
   const path = { type: "model", id };
   const newest = (await ok(api.GET("/v1/records/{type}/{id}", { params: { path } }))) as Version;
   const versions = await allPages(async (cursor) => {
@@ -61,7 +61,7 @@ function useSentences(card: Card | undefined): { summary?: string; result?: stri
     const pooled = aucOf(card.classifier, "pooled");
     const histogram = aucOf(card.classifier, "histogram");
     return {
-      summary: t("classifierSummary", { labels: card.classifier.labels.length, images: imagesOf(card.classifier) }),
+      summary: t("classifierSummary", { labels: card.classifier.labels.length, images: imageCountOf(card.classifier) }),
       result:
         pooled &&
         histogram &&
@@ -70,27 +70,33 @@ function useSentences(card: Card | undefined): { summary?: string; result?: stri
   }
   if (card.external) {
     return {
-      summary: t("externalSummary", { count: recordsOf(card), scans: card.external.record_type === "reference-data" }),
+      summary: t("externalSummary", {
+        count: trainingRecordCountOf(card),
+        scans: card.external.record_type === "reference-data",
+      }),
     };
   }
   const { evaluation, parameters, data } = card;
   const summary = t("summary", { ...parameters, from: format.day(data.from), until: format.day(data.until) });
   const recallSentence = (basis: string, recall: string | undefined): string =>
-    t("finds", { basis, budget: percent(BUDGET / 100), recall: percent(recall) });
+    t("finds", { basis, budget: percent(DEFAULT_BUDGET_PERCENT / 100), recall: percent(recall) });
   if (!evaluation) return { summary };
   const { random, basis } = evaluation;
   if (random?.metrics)
-    return { summary, result: recallSentence("random", atBudget(random.metrics, BUDGET)?.recall.value) };
+    return {
+      summary,
+      result: recallSentence("random", atBudget(random.metrics, DEFAULT_BUDGET_PERCENT)?.recall.value),
+    };
   return { summary, result: random ? t("unknownAtBorder") : recallSentence(basis, recallOf(evaluation, "pooled")) };
 }
 
 export default function ModelCard({ id }: { id: string }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
-  const query = useQuery({ queryKey: [...MODELS.queryKey, id], queryFn: () => load(id) });
+  const query = useQuery({ queryKey: [...MODELS_QUERY.queryKey, id], queryFn: () => loadVersions(id) });
   const card = query.data && cardOf(query.data.newest);
   const { summary, result } = useSentences(card);
-  const risk = riskCard(card);
+  const riskCard = asRiskCard(card);
   return (
     <Page title={card ? t("modelNamed", { name: card.reference }) : t("model")} lead={summary}>
       <Loaded query={query}>
@@ -99,10 +105,10 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
           return (
             <Columns margin={card && <Lineage card={card} />}>
               <Stack>
-                <Verdict tone={TONES[status]}>
+                <Verdict tone={STATUS_TONES[status]}>
                   {t(`verdict.${status}`, { day: format.day(newest.recorded_ms) })}
                 </Verdict>
-                {card?.classifier?.federation && <RunWarning of={card.classifier.federation} />}
+                {card?.classifier?.federation && <RunWarning federation={card.classifier.federation} />}
                 {card ? <ModelWarnings model={{ id, status, card }} /> : <Note>{t("noCard")}</Note>}
                 {result && (
                   <p>
@@ -111,25 +117,27 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
                 )}
                 {card && status !== "withdrawn" && <ModelActions model={{ id, status, card }} />}
               </Stack>
-              {card?.classifier && <ClassifierSections of={card.classifier} />}
+              {card?.classifier && <ClassifierSections classifier={card.classifier} />}
               {card && !card.classifier && status !== "withdrawn" && <SinceTraining card={card} />}
-              {card?.external && <ExternalSections of={card.external} />}
-              {risk?.evaluation && (
+              {card?.external && <ExternalSections external={card.external} />}
+              {riskCard?.evaluation && (
                 <>
                   <p className={css.result}>{t("cardFollows")}</p>
-                  <Performance of={risk.evaluation} card={risk} />
+                  <Performance evaluation={riskCard.evaluation} card={riskCard} />
                 </>
               )}
-              {risk && (
+              {riskCard && (
                 <Section title={t("calibration")}>
-                  <p>{risk.calibration ? t("calibrated", risk.calibration) : t("uncalibrated")}</p>
+                  <p>{riskCard.calibration ? t("calibrated", riskCard.calibration) : t("uncalibrated")}</p>
                 </Section>
               )}
-              {risk?.threats?.length ? <Threats of={risk.threats} basis={risk.evaluation?.basis} /> : null}
-              {risk?.evaluation?.money && <RecoveredMoney of={risk.evaluation.money} />}
-              {risk && <Importance of={risk.importance} />}
-              {risk?.evaluation && <Segments of={risk.evaluation} />}
-              {risk && <TrainingData of={risk.data} unit={findingsUnit(risk)} />}
+              {riskCard?.threats?.length ? (
+                <Threats heads={riskCard.threats} basis={riskCard.evaluation?.basis} />
+              ) : null}
+              {riskCard?.evaluation?.money && <RecoveredMoney money={riskCard.evaluation.money} />}
+              {riskCard && <Importance importance={riskCard.importance} />}
+              {riskCard?.evaluation && <Segments evaluation={riskCard.evaluation} />}
+              {riskCard && <TrainingData data={riskCard.data} unit={findingsUnit(riskCard)} />}
               <History versions={versions} card={card} />
             </Columns>
           );
@@ -163,7 +171,7 @@ function ModelActions({ model }: { model: Model }): ReactElement {
   );
 }
 
-function TrainingData({ of: data, unit }: { of: RiskCard["data"]; unit: "rows" | "results" }): ReactElement {
+function TrainingData({ data, unit }: { data: RiskCard["data"]; unit: "rows" | "results" }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
   const format = useFormat();
@@ -214,7 +222,10 @@ function History({ versions, card }: { versions: Version[]; card?: Card }): Reac
         rows={versions.toReversed().map((it) => ({ ...it, status: statusOf(it, card) }))}
         empty=""
         columns={[
-          { title: c("status"), cell: (it) => <Status tone={TONES[it.status]}>{t.code("status", it.status)}</Status> },
+          {
+            title: c("status"),
+            cell: (it) => <Status tone={STATUS_TONES[it.status]}>{t.code("status", it.status)}</Status>,
+          },
           { title: c("recorded"), cell: (it) => <Time at={it.recorded_ms} /> },
           {
             title: c("approvedBy"),
@@ -239,22 +250,22 @@ function Lineage({ card }: { card: Card }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
   const { classifier } = card;
-  const risk = riskCard(card);
-  const rate = risk?.parameters.learning_rate;
+  const riskCard = asRiskCard(card);
+  const rate = riskCard?.parameters.learning_rate;
   return (
     <Facts
       items={[
         [t("trained"), <Time at={card.trained} />],
         [t("engine"), card.engine],
         [t("learningRate"), rate && format.number(Number(rate), { maximumFractionDigits: 4 })],
-        [t("featureVersion"), risk?.feature_version],
-        [t("currency"), risk?.currency],
+        [t("featureVersion"), riskCard?.feature_version],
+        [t("currency"), riskCard?.currency],
         [t("backbone"), classifier?.backbone.name],
         [t("backboneWeights"), classifier && <Hash value={classifier.backbone.sha256} />],
         [t("taxonomy"), classifier && `${classifier.taxonomy.table} ${classifier.taxonomy.version}`],
         [t("modelFile"), <Hash value={card.file.sha256} />],
         [t("manifest"), <Hash value={card.manifest_root} />],
-        [t("featureTable"), risk?.table && <Hash value={risk.table} />],
+        [t("featureTable"), riskCard?.table && <Hash value={riskCard.table} />],
       ]}
     />
   );

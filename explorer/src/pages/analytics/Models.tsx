@@ -12,17 +12,17 @@ import css from "./analytics.module.css";
 import {
   atBudget,
   aucOf,
-  BUDGET,
+  DEFAULT_BUDGET_PERCENT,
   type ClassifierCard,
-  imagesOf,
+  imageCountOf,
   isClassifier,
   isExternal,
   isRiskModel,
   type Model,
-  MODELS,
+  MODELS_QUERY,
   recallOf,
   type RiskCard,
-  TONES,
+  STATUS_TONES,
   useMetricFormat,
 } from "./card";
 import { ExternalModels } from "./External";
@@ -34,7 +34,7 @@ const SinceTraining = lazy(() => import("./SinceTraining"));
 
 export function Models(): ReactElement {
   const t = useText("analytics");
-  const query = useQuery(MODELS);
+  const query = useQuery(MODELS_QUERY);
   const modelColumns = useModelColumns();
   const active = query.data?.filter(isRiskModel).find((it) => it.status === "active");
   return (
@@ -45,7 +45,9 @@ export function Models(): ReactElement {
           {/* `Training` is always mounted, so its dialog stays open when a colleague adds the first model. */}
           <Training models={models} />
           {models.some(isRiskModel) && <ModelTable models={models.filter(isRiskModel)} />}
-          {models.some(isExternal) && <ExternalModels models={models.filter(isExternal)} identity={modelColumns} />}
+          {models.some(isExternal) && (
+            <ExternalModels models={models.filter(isExternal)} leadingColumns={modelColumns} />
+          )}
           {active && (
             <Suspense fallback={<Loading />}>
               <SinceTraining card={active.card} />
@@ -111,7 +113,7 @@ function useModelColumns(): Column<Model>[] {
         </Link>
       ),
     },
-    { title: c("status"), cell: (it) => <Status tone={TONES[it.status]}>{t.code("status", it.status)}</Status> },
+    { title: c("status"), cell: (it) => <Status tone={STATUS_TONES[it.status]}>{t.code("status", it.status)}</Status> },
     { title: t("trained"), cell: (it) => <Time at={it.card.trained} /> },
   ];
 }
@@ -129,10 +131,12 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
   const { percent } = useMetricFormat();
   const [limit, setLimit] = useState(MODELS_PER_PAGE);
   const rows = models.filter((it, index) => index < limit || it.status === "active");
-  const budget = percent(BUDGET / 100);
+  const budget = percent(DEFAULT_BUDGET_PERCENT / 100);
   function recallOnRandomControls({ evaluation }: RiskCard): string {
     const { random } = evaluation ?? {};
-    return random && !random.metrics ? t("tooFew") : percent(atBudget(random?.metrics, BUDGET)?.recall.value);
+    return random && !random.metrics
+      ? t("tooFew")
+      : percent(atBudget(random?.metrics, DEFAULT_BUDGET_PERCENT)?.recall.value);
   }
   return (
     <>
@@ -191,7 +195,7 @@ function Classifiers({ models }: { models: Model<ClassifierCard>[] }): ReactElem
         empty=""
         columns={[
           ...modelColumns,
-          { title: t("images"), numeric: true, text: ({ card }) => format.number(imagesOf(card.classifier)) },
+          { title: t("images"), numeric: true, text: ({ card }) => format.number(imageCountOf(card.classifier)) },
           { title: t("meanAuc"), numeric: true, text: ({ card }) => decimal(aucOf(card.classifier, "pooled")?.value) },
           {
             title: t("method.histogram"),

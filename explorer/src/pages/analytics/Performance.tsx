@@ -12,19 +12,19 @@ import { BudgetSelect, Interval } from "./parts";
  * The results of an evaluation. Random controls come first, because only they are representative of all declarations at
  * a border. `card` is absent for an evaluation that ran after the training.
  */
-export function Performance({ of: evaluation, card }: { of: Evaluation; card?: RiskCard }): ReactElement {
+export function Performance({ evaluation, card }: { evaluation: Evaluation; card?: RiskCard }): ReactElement {
   return (
     <>
       <Row>
         <BudgetSelect />
       </Row>
-      {evaluation.basis !== "truth" && <RandomControls of={evaluation.random} card={card} />}
-      <Methods of={evaluation} card={card} />
+      {evaluation.basis !== "truth" && <RandomControls random={evaluation.random} card={card} />}
+      <Methods evaluation={evaluation} card={card} />
     </>
   );
 }
 
-function RandomControls({ of: random, card }: { of: Evaluation["random"]; card?: RiskCard }): ReactElement {
+function RandomControls({ random, card }: { random: Evaluation["random"]; card?: RiskCard }): ReactElement {
   const t = useText("analytics");
   const { percent, decimal, score } = useMetricFormat();
   const { budget } = useBudget();
@@ -44,9 +44,9 @@ function RandomControls({ of: random, card }: { of: Evaluation["random"]; card?:
         {metrics && (
           <Facts
             items={[
-              [t("recall"), <Interval of={budgetMetrics?.recall} show={percent} />],
-              [t("precision"), <Interval of={budgetMetrics?.precision} show={percent} />],
-              ["AUC", <Interval of={metrics.auc} show={decimal} />],
+              [t("recall"), <Interval estimate={budgetMetrics?.recall} formatValue={percent} />],
+              [t("precision"), <Interval estimate={budgetMetrics?.precision} formatValue={percent} />],
+              ["AUC", <Interval estimate={metrics.auc} formatValue={decimal} />],
             ]}
           />
         )}
@@ -55,7 +55,7 @@ function RandomControls({ of: random, card }: { of: Evaluation["random"]; card?:
   );
 }
 
-function Methods({ of: evaluation, card }: { of: Evaluation; card?: RiskCard }): ReactElement {
+function Methods({ evaluation, card }: { evaluation: Evaluation; card?: RiskCard }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
   const { percent, decimal } = useMetricFormat();
@@ -73,16 +73,24 @@ function Methods({ of: evaluation, card }: { of: Evaluation; card?: RiskCard }):
           })}{" "}
           {card && t("sameSettings")} {usesSelectedControls && t("selectedHint")}
         </p>
-        <GainCurves of={evaluation} budget={budget} />
+        <GainCurves evaluation={evaluation} budget={budget} />
         <Table
           label={t("method")}
           rows={evaluation.methods.map((it) => ({ ...it, ...atBudget(it.metrics, budget) }))}
           empty=""
           columns={[
             { title: t("method"), text: (it) => t.code("method", it.method) },
-            { title: t("recall"), numeric: true, cell: (it) => <Interval of={it.recall} show={percent} /> },
-            { title: t("precision"), numeric: true, cell: (it) => <Interval of={it.precision} show={percent} /> },
-            { title: "AUC", numeric: true, cell: (it) => <Interval of={it.metrics.auc} show={decimal} /> },
+            {
+              title: t("recall"),
+              numeric: true,
+              cell: (it) => <Interval estimate={it.recall} formatValue={percent} />,
+            },
+            {
+              title: t("precision"),
+              numeric: true,
+              cell: (it) => <Interval estimate={it.precision} formatValue={percent} />,
+            },
+            { title: "AUC", numeric: true, cell: (it) => <Interval estimate={it.metrics.auc} formatValue={decimal} /> },
           ]}
         />
         <small>{t("metricsHint")}</small>
@@ -99,14 +107,14 @@ const STROKES: Record<string, { stroke: string; strokeWidth: number; strokeDasha
   random: { stroke: "var(--secondary)", strokeWidth: 1 },
 };
 
-function GainCurves({ of: evaluation, budget }: { of: Evaluation; budget: number }): ReactElement {
+function GainCurves({ evaluation, budget }: { evaluation: Evaluation; budget: number }): ReactElement {
   const t = useText("analytics");
   const { percent } = useMetricFormat();
   const curves = evaluation.methods.filter((it) => it.method in STROKES);
   const [pooled, local] = ["pooled", "local"].map((method) => recallOf(evaluation, method, budget));
   const gain = atBudget(evaluation.gain, budget)?.recall;
   const values = { budget: percent(budget / 100), pooled: percent(pooled), local: percent(local) };
-  const steps = curves[0]?.curve.map((_, index, all) => ({ at: index, share: (index + 1) / all.length })) ?? [];
+  const steps = curves[0]?.curve.map((_, index, all) => ({ index, share: (index + 1) / all.length })) ?? [];
   // The curves cross and end at the same point, so the legend is drawn in the empty lower right corner.
   const marks = curves.flatMap(({ method, curve }, row) => {
     const y = 0.32 - 0.08 * row;
@@ -139,10 +147,10 @@ function GainCurves({ of: evaluation, budget }: { of: Evaluation; budget: number
           empty=""
           columns={[
             { title: t("budget"), text: (it) => percent(it.share) },
-            ...curves.map(({ method, curve }): Column<{ at: number }> => ({
+            ...curves.map(({ method, curve }): Column<{ index: number }> => ({
               title: t.code("method", method),
               numeric: true,
-              text: ({ at }) => percent(curve[at]),
+              text: ({ index }) => percent(curve[index]),
             })),
           ]}
         />
@@ -154,7 +162,7 @@ function GainCurves({ of: evaluation, budget }: { of: Evaluation; budget: number
 /** The chart shows this many factors; its table shows all. */
 const CHARTED_FACTORS = 8;
 
-export function Importance({ of: importance }: { of: RiskCard["importance"] }): ReactElement | undefined {
+export function Importance({ importance }: { importance: RiskCard["importance"] }): ReactElement | undefined {
   const t = useText("analytics");
   const { percent } = useMetricFormat();
   const rows = importance.map((it) => ({ name: t.code("feature", it.feature), share: Number(it.share) }));

@@ -25,7 +25,7 @@ export interface Wording {
 export function useWording(): Wording {
   const t = useText("analytics");
   const format = useFormat();
-  const types = useText("codes");
+  const codeText = useText("codes");
   function explain(reason: Reason, threat: string): string {
     const { feature, value, controls, findings, members, irregularities, currency } = reason;
     const relative = isRelative(feature);
@@ -34,7 +34,7 @@ export function useWording(): Wording {
     if (/^(rate|recent)_/.test(feature)) {
       const recent = feature.startsWith("recent_");
       if (controls === 0) return t(recent ? "why.notRecently" : "why.unseen");
-      const names = irregularities.map((it) => types.code("irregularity-types", it));
+      const names = irregularities.map((it) => codeText.code("irregularity-types", it));
       const kinds = names.length > 0 ? ` (${names.join("; ")})` : "";
       const finding = t.code("findingOf", threat);
       const counts = { controls, findings, kinds, finding, members: feature.startsWith("rate_own_") ? 0 : members };
@@ -78,9 +78,9 @@ function operatorControlsUrl({ feature, controls }: Reason, declaration?: Json):
 }
 
 /** Lists the reasons for the overall score, or for the score of `threat` if it is set. */
-export function Reasons({ of: entry, threat }: { of: ScoredEntry; threat?: Threat }): ReactElement {
+export function Reasons({ entry, threat }: { entry: ScoredEntry; threat?: Threat }): ReactElement {
   const t = useText("analytics");
-  const l = useText("resultLinks");
+  const linkText = useText("resultLinks");
   const wording = useWording();
   const { reasons, line } = threat ?? entry;
   return (
@@ -89,16 +89,16 @@ export function Reasons({ of: entry, threat }: { of: ScoredEntry; threat?: Threa
       {reasons.length === 0 && <p>{t("noReasons")}</p>}
       <ul className={css.reasons}>
         {reasons.map((reason) => {
-          const raises = reason.contribution > 0;
-          const effect = t(raises ? "raises" : "lowers");
+          const raisesScore = reason.contribution > 0;
+          const effect = t(raisesScore ? "raises" : "lowers");
           const href = operatorControlsUrl(reason, entry.declaration);
           return (
-            <li key={reason.feature} data-tone={raises ? "ended" : "valid"}>
+            <li key={reason.feature} data-tone={raisesScore ? "ended" : "valid"}>
               <span role="img" aria-label={effect} title={effect}>
-                {raises ? "▲" : "▼"}
+                {raisesScore ? "▲" : "▼"}
               </span>
               <div>
-                {wording.reason(reason, threat)} {href && <Link href={href}>{l("ofOperator")}</Link>}
+                {wording.reason(reason, threat)} {href && <Link href={href}>{linkText("ofOperator")}</Link>}
               </div>
             </li>
           );

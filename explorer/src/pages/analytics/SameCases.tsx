@@ -40,14 +40,14 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
     const budgetMetrics = (it: ModelReview) => atBudget(metrics(it), budget);
     const budgetText = { budget: percent(budget / 100) };
     return [
-      ["AUC", (it) => metrics(it) && <Interval of={metrics(it)?.auc} show={decimal} />],
+      ["AUC", (it) => metrics(it) && <Interval estimate={metrics(it)?.auc} formatValue={decimal} />],
       [
         t("recallAt", budgetText),
-        (it) => budgetMetrics(it) && <Interval of={budgetMetrics(it)?.recall} show={percent} />,
+        (it) => budgetMetrics(it) && <Interval estimate={budgetMetrics(it)?.recall} formatValue={percent} />,
       ],
       [
         t("precisionAt", budgetText),
-        (it) => budgetMetrics(it) && <Interval of={budgetMetrics(it)?.precision} show={percent} />,
+        (it) => budgetMetrics(it) && <Interval estimate={budgetMetrics(it)?.precision} formatValue={percent} />,
       ],
     ];
   }
@@ -55,7 +55,7 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
     [
       t("onSelected"),
       [
-        [t("judged"), (it) => cases > 0 && <VerdictMark of={it.verdict} />],
+        [t("judged"), (it) => cases > 0 && <VerdictMark verdict={it.verdict} />],
         ...metricFacts((it) => metricsOf(it.evaluation)),
       ],
     ],
@@ -81,7 +81,7 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
         ({ threats: { [name]: head } }) =>
           head ? (
             <>
-              <Interval of={atBudget(head.metrics, budget)?.recall} show={percent} />{" "}
+              <Interval estimate={atBudget(head.metrics, budget)?.recall} formatValue={percent} />{" "}
               <small>{formatCounts(head)}</small>
             </>
           ) : (
@@ -116,9 +116,9 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
         {difference &&
           t("difference", { first, second, value: decimal(value), low: decimal(low), high: decimal(high) })}
       </p>
-      <ReviewNotes of={review} cards={pair[0].card.warnings} />
+      <ReviewNotes review={review} cardWarnings={pair[0].card.warnings} />
       {sections.slice(0, brief ? 1 : undefined).map(([title, facts]) => (
-        <SideBySide key={title} title={title} facts={facts} of={models.map((it) => [it.model, it])} />
+        <SideBySide key={title} title={title} facts={facts} models={models.map((it) => [it.model, it])} />
       ))}
       {!brief && cases > 0 && <small>{t("metricsHint")}</small>}
     </>
@@ -128,9 +128,9 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
 /**
  * A table with one column for each model and one row for each fact. A row is omitted if no model has a value for it.
  */
-export function SideBySide<T>(props: { title: string; facts: Fact<T>[]; of: [name: string, T][] }): ReactNode {
-  const { title, facts, of: models } = props;
-  const rows = facts.filter(([, cell]) => models.some(([, it]) => cell(it)));
+export function SideBySide<T>(props: { title: string; facts: Fact<T>[]; models: [name: string, T][] }): ReactNode {
+  const { title, facts, models } = props;
+  const rows = facts.filter(([, cell]) => models.some(([, model]) => cell(model)));
   return (
     rows.length > 0 && (
       <div className={css.compared}>
@@ -141,7 +141,7 @@ export function SideBySide<T>(props: { title: string; facts: Fact<T>[]; of: [nam
           empty=""
           columns={[
             { title, text: ([label]) => label },
-            ...models.map(([name, it]) => ({ title: name, cell: ([, cell]: Fact<T>) => cell(it) || "–" })),
+            ...models.map(([name, model]) => ({ title: name, cell: ([, cell]: Fact<T>) => cell(model) || "–" })),
           ]}
         />
       </div>

@@ -17,16 +17,16 @@ import { HealthWarnings, HealthVerdict } from "./Warnings";
 
 const MAX_PROBLEM_LENGTH = 1_000;
 
-const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "start" });
+const scrollToElement = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "start" });
 
-export function Scores({ of: outcome, model }: { of: Outcome; model: Model<RiskCard> }): ReactElement {
+export function Scores({ outcome, model }: { outcome: Outcome; model: Model<RiskCard> }): ReactElement {
   const t = useText("analytics");
   const { score } = useMetricFormat();
   const { scored, refused } = outcome;
   const { card } = model;
   const singleEntry = scored.length === 1 && refused.length === 0 ? scored[0] : undefined;
   // Warn about missing fields only for feature version 1. Later models are trained to handle them.
-  const incomplete =
+  const hasMissingFields =
     card.feature_version === 1 &&
     scored.some((it) => it.reasons.some(({ feature, value }) => typeof value !== "number" && !isRelative(feature)));
   const cautions = {
@@ -35,7 +35,7 @@ export function Scores({ of: outcome, model }: { of: Outcome; model: Model<RiskC
     someLater: scored.filter((it) => it.later_results).length,
   };
   return (
-    <div ref={reveal} className={css.result}>
+    <div ref={scrollToElement} className={css.result}>
       <Stack>
         {singleEntry ? (
           <Verdict tone="neutral" then={singleEntry.random && `${t("drawn")}.`} of={outcome}>
@@ -50,9 +50,9 @@ export function Scores({ of: outcome, model }: { of: Outcome; model: Model<RiskC
             {t("scoredMany", { count: scored.length })}
           </Verdict>
         )}
-        <HealthWarnings model={model} also={outcome.warnings} />
+        <HealthWarnings model={model} extraWarnings={outcome.warnings} />
         <HealthVerdict model={model} />
-        {incomplete && <Note tone="suspended">{t("incomplete")}</Note>}
+        {hasMissingFields && <Note tone="suspended">{t("incomplete")}</Note>}
         {(["someAbsent", "someUnchecked", "someLater"] as const).map(
           (name) =>
             cautions[name] > 0 && (
@@ -77,9 +77,9 @@ export function Scores({ of: outcome, model }: { of: Outcome; model: Model<RiskC
           </Section>
         )}
         {singleEntry ? (
-          <SingleScore of={singleEntry} outcome={outcome} />
+          <SingleScore entry={singleEntry} outcome={outcome} />
         ) : (
-          scored.length > 0 && <Ranking of={outcome} />
+          scored.length > 0 && <Ranking outcome={outcome} />
         )}
         {scored.length > 0 && (
           <small>
@@ -94,34 +94,34 @@ export function Scores({ of: outcome, model }: { of: Outcome; model: Model<RiskC
   );
 }
 
-function SingleScore({ of: entry, outcome }: { of: ScoredEntry; outcome: Outcome }): ReactElement {
+function SingleScore({ entry, outcome }: { entry: ScoredEntry; outcome: Outcome }): ReactElement {
   const t = useText("analytics", "common");
   return (
     <>
-      <Cautions of={entry} />
+      <Cautions entry={entry} />
       {entry.at_stake && (
         <p>
-          {t("atStake")}: <Money of={entry.at_stake} />
+          {t("atStake")}: <Money money={entry.at_stake} />
         </p>
       )}
       <Section title={t("reasons")}>
         <div>
-          <Reasons of={entry} />
+          <Reasons entry={entry} />
         </div>
       </Section>
       {entry.threats?.length ? (
         <Section title={t("threats")}>
           {entry.threats.map((it) => (
-            <ScoreWithReasons key={it.threat} of={entry} threat={it} />
+            <ScoreWithReasons key={it.threat} entry={entry} threat={it} />
           ))}
         </Section>
       ) : null}
-      <ExportScores of={outcome} rows={[entry]} />
+      <ExportScores outcome={outcome} rows={[entry]} />
     </>
   );
 }
 
-function Ranking({ of: outcome }: { of: Outcome }): ReactElement {
+function Ranking({ outcome }: { outcome: Outcome }): ReactElement {
   const t = useText("analytics", "common");
   const { score } = useMetricFormat();
   const { scored } = outcome;
@@ -146,7 +146,7 @@ function Ranking({ of: outcome }: { of: Outcome }): ReactElement {
         </Row>
       )}
       {unrankedCount > 0 && <Note tone="suspended">{t("unranked", { count: unrankedCount })}</Note>}
-      <ExportScores of={outcome} rows={rows} />
+      <ExportScores outcome={outcome} rows={rows} />
       <div className={css.scores}>
         <Rows<ScoredEntry>
           key={order.key}
@@ -163,15 +163,18 @@ function Ranking({ of: outcome }: { of: Outcome }): ReactElement {
               ),
             },
             { title: t("score"), numeric: true, text: (it) => score(it.score) },
-            threats.length > 0 && { title: t("threats"), cell: (it) => <ThreatScores of={it} sorted={order.threat} /> },
+            threats.length > 0 && {
+              title: t("threats"),
+              cell: (it) => <ThreatScores entry={it} sortThreat={order.threat} />,
+            },
             orders.some((it) => it.currency) && {
               title: t("atStake"),
               numeric: true,
-              cell: (it) => (it.at_stake ? <Money of={it.at_stake} /> : "–"),
+              cell: (it) => (it.at_stake ? <Money money={it.at_stake} /> : "–"),
             },
             {
               title: order.threat ? t("reasonsFor", { threat: t.code("threat", order.threat) }) : t("reasons"),
-              cell: (it) => <Explanation key={it.position ?? it.lines[0]} of={it} threat={order.threat} />,
+              cell: (it) => <Explanation key={it.position ?? it.lines[0]} entry={it} threat={order.threat} />,
             },
           ]}
         />
@@ -181,15 +184,15 @@ function Ranking({ of: outcome }: { of: Outcome }): ReactElement {
 }
 
 /** The scores of all threats share one cell, because a column for each leaves no room for the reasons. */
-function ThreatScores({ of: entry, sorted }: { of: ScoredEntry; sorted: string | undefined }): ReactElement {
+function ThreatScores({ entry, sortThreat }: { entry: ScoredEntry; sortThreat: string | undefined }): ReactElement {
   const t = useText("analytics");
   const { score } = useMetricFormat();
   return (
     <dl className={css.threats}>
       {entry.threats?.map((threat) => (
         <Fragment key={threat.threat}>
-          <dt data-sorted={threat.threat === sorted}>{t.code("threat", threat.threat)}</dt>
-          <dd data-sorted={threat.threat === sorted}>{score(threat.score)}</dd>
+          <dt data-sorted={threat.threat === sortThreat}>{t.code("threat", threat.threat)}</dt>
+          <dd data-sorted={threat.threat === sortThreat}>{score(threat.score)}</dd>
         </Fragment>
       ))}
     </dl>
@@ -197,19 +200,20 @@ function ThreatScores({ of: entry, sorted }: { of: ScoredEntry; sorted: string |
 }
 
 /** The reasons for the score by which the list is sorted. The user can expand the reasons for the other scores. */
-function Explanation({ of: entry, threat }: { of: ScoredEntry; threat: string | undefined }): ReactElement {
+function Explanation({ entry, threat }: { entry: ScoredEntry; threat: string | undefined }): ReactElement {
   const t = useText("analytics");
   const [open, setOpen] = useState(false);
   const shownThreat = threatOf(entry, threat);
-  const others = [undefined, ...(entry.threats ?? [])].filter((it) => it !== shownThreat);
+  // In this list, `undefined` represents the overall score.
+  const otherThreats = [undefined, ...(entry.threats ?? [])].filter((it) => it !== shownThreat);
   return (
     <>
-      <Reasons of={entry} threat={shownThreat} />
-      <Cautions of={entry} />
-      {others.length > 0 && (
-        <details onToggle={(it) => setOpen(it.currentTarget.open)}>
+      <Reasons entry={entry} threat={shownThreat} />
+      <Cautions entry={entry} />
+      {otherThreats.length > 0 && (
+        <details onToggle={(event) => setOpen(event.currentTarget.open)}>
           <summary>{t("otherReasons")}</summary>
-          {open && others.map((it) => <ScoreWithReasons key={it?.threat ?? ""} of={entry} threat={it} />)}
+          {open && otherThreats.map((it) => <ScoreWithReasons key={it?.threat ?? ""} entry={entry} threat={it} />)}
         </details>
       )}
     </>
@@ -217,7 +221,7 @@ function Explanation({ of: entry, threat }: { of: ScoredEntry; threat: string | 
 }
 
 /** One score of a declaration with its name and reasons. */
-function ScoreWithReasons({ of: entry, threat }: { of: ScoredEntry; threat?: Threat }): ReactElement {
+function ScoreWithReasons({ entry, threat }: { entry: ScoredEntry; threat?: Threat }): ReactElement {
   const t = useText("analytics");
   const { score } = useMetricFormat();
   return (
@@ -228,12 +232,12 @@ function ScoreWithReasons({ of: entry, threat }: { of: ScoredEntry; threat?: Thr
           explanation: score((threat ?? entry).score),
         })}
       </b>
-      <Reasons of={entry} threat={threat} />
+      <Reasons entry={entry} threat={threat} />
     </div>
   );
 }
 
-function Cautions({ of: { absent, unchecked, later_results } }: { of: ScoredEntry }): ReactElement | false {
+function Cautions({ entry: { absent, unchecked, later_results } }: { entry: ScoredEntry }): ReactElement | false {
   const t = useText("analytics");
   const { fields } = useWording();
   const cautions = [
@@ -244,16 +248,16 @@ function Cautions({ of: { absent, unchecked, later_results } }: { of: ScoredEntr
   return cautions.length > 0 && <p className={css.cautions}>{cautions.join(". ")}.</p>;
 }
 
-function Money({ of: { amount, currency } }: { of: NonNullable<ScoredEntry["at_stake"]> }): string {
+function Money({ money: { amount, currency } }: { money: NonNullable<ScoredEntry["at_stake"]> }): string {
   return useFormat().number(Number(amount), { style: "currency", currency, currencyDisplay: "code" });
 }
 
 /** Exports every score in the order of `rows`, whichever page is shown, and then the refused declarations. */
-function ExportScores({ of: outcome, rows }: { of: Outcome; rows: ScoredEntry[] }): ReactElement {
+function ExportScores({ outcome, rows }: { outcome: Outcome; rows: ScoredEntry[] }): ReactElement {
   const { model, refused, warnings } = outcome;
   const t = useText("analytics");
   const c = useText("common");
-  const i = useText("import");
+  const importText = useText("import");
   const wording = useWording();
   function cells(): Cell[][] {
     const reasons = (entry: ScoredEntry, threat?: Threat): string =>
@@ -295,9 +299,9 @@ function ExportScores({ of: outcome, rows }: { of: Outcome; rows: ScoredEntry[] 
       );
     }
     if (refused.length > 0) columns.push([t("problem"), () => undefined]);
-    const unscored = refused.map(({ reference, errors }): Cell[] => {
+    const refusedRows = refused.map(({ reference, errors }): Cell[] => {
       const problems = errors.map(({ line, position, field, reason }) =>
-        [`${i(position ? "position" : "line")} ${position ?? line}`, field, reason].filter(Boolean).join(": "),
+        [`${importText(position ? "position" : "line")} ${position ?? line}`, field, reason].filter(Boolean).join(": "),
       );
       // A spreadsheet cell has a length limit, so the text is truncated. The separate download of errors is complete.
       return [reference, ...columns.slice(2).map(() => undefined), problems.join("; ").slice(0, MAX_PROBLEM_LENGTH)];
@@ -309,7 +313,7 @@ function ExportScores({ of: outcome, rows }: { of: Outcome; rows: ScoredEntry[] 
     return [
       [...columns.map(([title]) => title), t("warnings")],
       ...rows.map((row) => [...columns.map(([, cell]) => cell(row)), cautions]),
-      ...unscored.map((row) => [...row, undefined]),
+      ...refusedRows.map((row) => [...row, undefined]),
     ];
   }
   return (

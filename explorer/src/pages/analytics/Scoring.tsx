@@ -7,7 +7,7 @@ import { Button, Select } from "../../ui/fields";
 import { Actions, Row, Stack } from "../../ui/layout";
 import { useFilters } from "../../ui/state";
 import css from "./analytics.module.css";
-import { type Model, MODELS, type RiskCard, scoringModels } from "./card";
+import { type Model, MODELS_QUERY, type RiskCard, scoringModels } from "./card";
 import { DeclarationFile } from "./DeclarationFile";
 import { DeclarationForm } from "./DeclarationForm";
 import { NoModels } from "./Models";
@@ -18,7 +18,7 @@ import { HealthWarnings, HealthVerdict } from "./Warnings";
 
 export function Scoring(): ReactElement {
   const { value } = useFilters("model");
-  const query = useQuery(MODELS);
+  const query = useQuery(MODELS_QUERY);
   return (
     <Loaded query={query}>
       {(allModels) => {
@@ -39,7 +39,7 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
   const optionsOf = useModelOptions();
   const filters = useFilters("model", "input");
   const { card } = model;
-  const [scores, setScores] = useState<{ of: Outcome; model: Model<RiskCard> }>();
+  const [scores, setScores] = useState<{ outcome: Outcome; model: Model<RiskCard> }>();
   const [progress, setProgress] = useState<ScoringProgress>();
   const abortController = useRef<AbortController>(undefined);
   const input = filters.value.input === "file" ? "file" : "form";
@@ -61,7 +61,7 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
       const entries = await read();
       signal.throwIfAborted();
       const outcome = await scoreAll(card.reference, entries, signal, setProgress);
-      if (!signal.aborted) setScores({ of: outcome, model });
+      if (!signal.aborted) setScores({ outcome, model });
     } catch (error) {
       if (!signal.aborted) throw error;
     } finally {

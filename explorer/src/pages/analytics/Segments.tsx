@@ -8,14 +8,14 @@ import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
 import { Section } from "../../ui/layout";
 import { Table } from "../../ui/tables";
-import { BUDGET, type Evaluation, useMetricFormat } from "./card";
+import { DEFAULT_BUDGET_PERCENT, type Evaluation, useMetricFormat } from "./card";
 
 const SERIES = [
   { key: "selected", stroke: "var(--action)", strokeWidth: 10, dy: -7 },
   { key: "irregular", stroke: "var(--suspended)", strokeWidth: 4, dy: 7 },
 ] as const;
 
-export function Segments({ of: evaluation }: { of: Evaluation }): ReactElement | false {
+export function Segments({ evaluation }: { evaluation: Evaluation }): ReactElement | false {
   const t = useText("analytics");
   const format = useFormat();
   const { percent, decimal } = useMetricFormat();
@@ -24,7 +24,7 @@ export function Segments({ of: evaluation }: { of: Evaluation }): ReactElement |
   const formatShare = (count: number, cases: number): string => `${format.number(count)} (${percent(count / cases)})`;
   // The selection rate and the finding rate have different averages. To make them comparable, divide each rate by its
   // average.
-  const selectedCount = Math.ceil((evaluation.cases * BUDGET) / 100);
+  const selectedCount = Math.ceil((evaluation.cases * DEFAULT_BUDGET_PERCENT) / 100);
   const rows = evaluation.segments.map((segment) => ({
     ...segment,
     name: segment.origin ? format.country(segment.origin) : t.code("segment", segment.kind),

@@ -10,7 +10,7 @@ import { Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { type Column, Table } from "../../ui/tables";
 import css from "./analytics.module.css";
-import { atBudget, BUDGET, metricsOf, type TestedCard, useMetricFormat } from "./card";
+import { atBudget, DEFAULT_BUDGET_PERCENT, metricsOf, type TestedCard, useMetricFormat } from "./card";
 import { RecoveredMoney, Threats } from "./Heads";
 import { Interval } from "./parts";
 import { Performance } from "./Performance";
@@ -61,22 +61,25 @@ function Results({ review, card }: { review: Review; card: TestedCard }): ReactE
         {metrics &&
           t("recentFigures", {
             ...{ auc: decimal(metrics.auc.value), chance: decimal(0.5) },
-            ...{ budget: percent(BUDGET / 100), recall: percent(atBudget(metrics, BUDGET)?.recall.value) },
+            ...{
+              budget: percent(DEFAULT_BUDGET_PERCENT / 100),
+              recall: percent(atBudget(metrics, DEFAULT_BUDGET_PERCENT)?.recall.value),
+            },
           })}
       </p>
-      <ReviewNotes of={review} cards={card.warnings} />
+      <ReviewNotes review={review} cardWarnings={card.warnings} />
       {evaluation && (
         <>
-          <Months of={modelReview} card={card} />
-          <Calibration of={modelReview} card={card} />
-          <details className={css.figures} open={open} onToggle={(it) => setOpen(it.currentTarget.open)}>
+          <MonthlyAucChart modelReview={modelReview} card={card} />
+          <Calibration modelReview={modelReview} card={card} />
+          <details className={css.figures} open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
             <summary>{t("allFigures")}</summary>
             {open && (
               <Stack>
-                <Performance of={evaluation} />
-                {heads?.some((it) => it.evaluation) ? <Threats of={heads} basis={evaluation.basis} /> : null}
-                {evaluation.money && <RecoveredMoney of={evaluation.money} />}
-                <Segments of={evaluation} />
+                <Performance evaluation={evaluation} />
+                {heads?.some((it) => it.evaluation) ? <Threats heads={heads} basis={evaluation.basis} /> : null}
+                {evaluation.money && <RecoveredMoney money={evaluation.money} />}
+                <Segments evaluation={evaluation} />
               </Stack>
             )}
           </details>
@@ -101,8 +104,8 @@ const pointsOf = <T,>(groupsOf: (kind: Kind) => T[]): (T & { kind: Kind })[] =>
 const FRAME = { height: 300, marginLeft: 48, marginTop: 52, marginBottom: 44 };
 const GUIDE = { stroke: "var(--secondary)", strokeDasharray: "3 4" };
 
-/** Returns the legend and the table columns that {@link Months} and {@link Calibration} share. */
-function useParts(points: Point[]): { legend: Plot.Markish[]; columns: Column<Point>[] } {
+/** Returns the legend and the table columns that {@link MonthlyAucChart} and {@link Calibration} share. */
+function useLegendAndColumns(points: Point[]): { legend: Plot.Markish[]; columns: Column<Point>[] } {
   const t = useText("analytics");
   const format = useFormat();
   return {
@@ -121,25 +124,26 @@ function useParts(points: Point[]): { legend: Plot.Markish[]; columns: Column<Po
 }
 
 /** The maximum number of month labels that fit on a phone. */
-const MONTH_LABELS = 3;
+const MAX_MONTH_LABELS = 3;
 
-function Months({ of: modelReview, card }: { of: ModelReview; card: TestedCard }): ReactElement {
+function MonthlyAucChart({ modelReview, card }: { modelReview: ModelReview; card: TestedCard }): ReactElement {
   const t = useText("analytics");
-  const k = useText("resultCharts");
+  const chartText = useText("resultCharts");
   const format = useFormat();
   const { decimal } = useMetricFormat();
   const rows = pointsOf((kind) => Object.entries(modelReview[kind].months).map(([month, it]) => ({ ...it, month })));
   const points = rows.flatMap(({ auc, ...it }) =>
     auc ? [{ ...it, y: Number(auc.value), y1: Number(auc.low), y2: Number(auc.high) }] : [],
   );
-  const { legend, columns } = useParts(points);
-  const last = points.findLast((it) => it.kind === points[0]?.kind);
-  if (!last) return <p>{t("noMonths")}</p>;
+  const { legend, columns } = useLegendAndColumns(points);
+  const lastPoint = points.findLast((it) => it.kind === points[0]?.kind);
+  if (!lastPoint) return <p>{t("noMonths")}</p>;
 
+  // The x coordinate is a month index: the number of months since January of year 0.
   const x = ({ month }: { month: string }): number => 12 * Number(month.slice(0, 4)) + Number(month.slice(5)) - 1;
   const first = Math.min(...rows.map(x));
   const end = Math.max(...rows.map(x)) + 1;
-  const step = Math.ceil((end - first) / MONTH_LABELS);
+  const step = Math.ceil((end - first) / MAX_MONTH_LABELS);
   const randomMetrics = card.evaluation?.random?.metrics;
   const cardAuc = (randomMetrics ?? metricsOf(card.evaluation))?.auc.value;
   const guides = [
@@ -148,7 +152,7 @@ function Months({ of: modelReview, card }: { of: ModelReview; card: TestedCard }
   ].sort((a, b) => a.y - b.y);
   return (
     <Chart
-      title={t("lastAuc", { month: format.month(last.month), kind: last.kind, auc: decimal(last.y) })}
+      title={t("lastAuc", { month: format.month(lastPoint.month), kind: lastPoint.kind, auc: decimal(lastPoint.y) })}
       note={`${t("monthsHint")} ${cardAuc ? t("cardLine", { basis: randomMetrics ? "random" : (card.evaluation?.basis ?? "") }) : ""}`}
       options={{
         ...FRAME,
@@ -157,7 +161,8 @@ function Months({ of: modelReview, card }: { of: ModelReview; card: TestedCard }
         x: {
           domain: [first - 0.5, end - 0.5],
           ticks: Array.from({ length: Math.ceil((end - first) / step) }, (_, index) => first + index * step),
-          tickFormat: (at: number) => format.month(new Date(Date.UTC(Math.floor(at / 12), at % 12)).toISOString()),
+          tickFormat: (monthIndex: number) =>
+            format.month(new Date(Date.UTC(Math.floor(monthIndex / 12), monthIndex % 12)).toISOString()),
           label: null,
         },
         y: {
@@ -190,12 +195,12 @@ function Months({ of: modelReview, card }: { of: ModelReview; card: TestedCard }
           rows={rows}
           empty=""
           columns={[
-            { title: k("month"), text: (it) => format.month(it.month) },
+            { title: chartText("month"), text: (it) => format.month(it.month) },
             ...columns,
             {
               title: "AUC",
               numeric: true,
-              cell: (it) => (it.auc ? <Interval of={it.auc} show={decimal} /> : t("tooFew")),
+              cell: (it) => (it.auc ? <Interval estimate={it.auc} formatValue={decimal} /> : t("tooFew")),
             },
           ]}
         />
@@ -204,15 +209,15 @@ function Months({ of: modelReview, card }: { of: ModelReview; card: TestedCard }
   );
 }
 
-function Calibration({ of: modelReview, card }: { of: ModelReview; card: TestedCard }): ReactElement | undefined {
+function Calibration({ modelReview, card }: { modelReview: ModelReview; card: TestedCard }): ReactElement | undefined {
   const t = useText("analytics");
   const format = useFormat();
   const { score } = useMetricFormat();
   const points = pointsOf((kind) =>
     modelReview[kind].calibration.map((it) => ({ ...it, x: Number(it.mean_score), y: it.findings / it.cases })),
   );
-  const { legend, columns } = useParts(points);
-  const last = points.findLast((it) => it.kind === points[0]?.kind);
+  const { legend, columns } = useLegendAndColumns(points);
+  const lastPoint = points.findLast((it) => it.kind === points[0]?.kind);
   const end = Math.min(1, 1.1 * Math.max(...points.flatMap((it) => [it.x, it.y])));
   const axis = {
     ...{ domain: [0, end], ticks: 5, grid: true },
@@ -220,9 +225,9 @@ function Calibration({ of: modelReview, card }: { of: ModelReview; card: TestedC
     labelArrow: "none",
   } as const;
   return (
-    last && (
+    lastPoint && (
       <Chart
-        title={t("topGroup", { kind: last.kind, score: score(last.x), rate: score(last.y) })}
+        title={t("topGroup", { kind: lastPoint.kind, score: score(lastPoint.x), rate: score(lastPoint.y) })}
         note={`${t("calibrationHint")} ${card.calibration ? "" : t("uncalibrated")}`}
         options={{
           ...FRAME,

@@ -10,10 +10,10 @@ import { Button, Check, Input } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions, Row } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
-import { type Model, MODELS } from "./card";
+import { type Model, MODELS_QUERY } from "./card";
 
 const POLL_MS = { running: 1_000, idle: 5_000 };
-const KEY = ["training"];
+const JOB_QUERY_KEY = ["training"];
 
 // Mark the request as a background request, so that polling does not keep the session alive.
 const readJob = () => ok(api.GET("/v1/analytics/training", { headers: { "Precinto-Background": "1" } }));
@@ -22,9 +22,10 @@ type Job = NonNullable<Awaited<ReturnType<typeof readJob>>["job"]>;
 export function Training({ models }: { models: Model[] }): ReactElement {
   const t = useText("analytics");
   const { can } = useSession();
+  // The open dialog: "start" for a new job, or the job whose cancellation the user must confirm.
   const [dialog, setDialog] = useState<"start" | Job>();
   const query = useQuery({
-    queryKey: KEY,
+    queryKey: JOB_QUERY_KEY,
     queryFn: readJob,
     refetchInterval: ({ state }) => POLL_MS[state.data?.job?.status === "running" ? "running" : "idle"],
   });
@@ -32,7 +33,7 @@ export function Training({ models }: { models: Model[] }): ReactElement {
   const model = models.find((it) => it.card.reference === job?.model);
   const unlistedModel = model ? undefined : job?.model;
   useEffect(() => {
-    if (unlistedModel) void queries.invalidateQueries({ queryKey: MODELS.queryKey });
+    if (unlistedModel) void queries.invalidateQueries({ queryKey: MODELS_QUERY.queryKey });
   }, [unlistedModel]);
   const close = (): void => setDialog(undefined);
   async function cancel({ id }: Job): Promise<void> {
@@ -136,7 +137,7 @@ function StartDialog({ onClose }: { onClose: () => void }): ReactElement {
     } catch (error) {
       throw error instanceof ApiError && error.code === "training-running" ? new Error(t("alreadyTraining")) : error;
     } finally {
-      await queries.invalidateQueries({ queryKey: KEY });
+      await queries.invalidateQueries({ queryKey: JOB_QUERY_KEY });
     }
   }
   const settingProps = { type: "number", optional: true, placeholder: t("default") };

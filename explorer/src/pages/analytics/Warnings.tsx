@@ -16,24 +16,32 @@ import { type Review, toneOf } from "./review";
  * Shows a message from the node, which is in English and contains the numbers. In other languages, a translated summary
  * appears above it.
  */
-function Message({ tone, name, message }: { tone: Tone; name: [string, string]; message: string }): ReactElement {
+function Message({
+  tone,
+  translationKey,
+  message,
+}: {
+  tone: Tone;
+  translationKey: [string, string];
+  message: string;
+}): ReactElement {
   const t = useText("analytics");
   const language = useLanguage();
-  const translated = language.code !== "en" && t.has(name.join("."));
+  const translated = language.code !== "en" && t.has(translationKey.join("."));
   return (
     <Note tone={tone}>
-      {translated && <p>{t.code(...name)}</p>}
+      {translated && <p>{t.code(...translationKey)}</p>}
       <p lang="en">{translated ? <small>{message}</small> : message}</p>
     </Note>
   );
 }
 
-export const Warnings = ({ of: warnings }: { of: Warning[] }): ReactElement[] =>
+export const Warnings = ({ warnings }: { warnings: Warning[] }): ReactElement[] =>
   warnings.map(({ code, message }, index) => (
-    <Message key={index} tone="suspended" name={["warning", code]} message={message} />
+    <Message key={index} tone="suspended" translationKey={["warning", code]} message={message} />
   ));
 
-const hasHealth = (model: Model): boolean => !model.card.classifier && model.status !== "withdrawn";
+const hasHealthCheck = (model: Model): boolean => !model.card.classifier && model.status !== "withdrawn";
 
 /** While the verdict is pending, the page polls every `ms` milliseconds, at most `requests` times. */
 const VERDICT_POLLING = { ms: 3_000, requests: 200 };
@@ -49,7 +57,7 @@ function useHealth(model: Model): UseQueryResult<Schemas["ModelHealth"]> {
       !error &&
       dataUpdateCount < VERDICT_POLLING.requests &&
       VERDICT_POLLING.ms,
-    enabled: hasHealth(model),
+    enabled: hasHealthCheck(model),
     retry: false,
   });
 }
@@ -66,14 +74,20 @@ export function ModelWarnings({ model }: { model: Model }): ReactElement {
 /** The card's warnings, without those that the health check also reports. */
 export function CardWarnings({ model }: { model: Model }): ReactElement {
   const healthWarnings = useHealth(model).data?.warnings ?? [];
-  return <Warnings of={mergeWarnings(healthWarnings, model.card.warnings).slice(healthWarnings.length)} />;
+  return <Warnings warnings={mergeWarnings(healthWarnings, model.card.warnings).slice(healthWarnings.length)} />;
 }
 
 /**
- * The warnings in `also`, followed by those of the node's health check. A running or failed check is shown too, so that
- * the user cannot mistake it for a check without warnings.
+ * The warnings in `extraWarnings`, followed by those of the node's health check. A running or failed check is shown
+ * too, so that the user cannot mistake it for a check without warnings.
  */
-export function HealthWarnings({ model, also = [] }: { model: Model; also?: Warning[] }): ReactElement {
+export function HealthWarnings({
+  model,
+  extraWarnings = [],
+}: {
+  model: Model;
+  extraWarnings?: Warning[];
+}): ReactElement {
   const t = useText("analytics");
   const health = useHealth(model);
   return (
@@ -85,7 +99,7 @@ export function HealthWarnings({ model, also = [] }: { model: Model; also?: Warn
           <ErrorNote error={health.error} retry={() => health.refetch()} />
         </>
       )}
-      <Warnings of={mergeWarnings(also, health.data?.warnings ?? [])} />
+      <Warnings warnings={mergeWarnings(extraWarnings, health.data?.warnings ?? [])} />
     </>
   );
 }
@@ -96,32 +110,32 @@ export function HealthWarnings({ model, also = [] }: { model: Model; also?: Warn
 export function HealthVerdict({ model }: { model: Model }): ReactNode {
   const { verdict = "", summary = "" } = useHealth(model).data?.since_training ?? {};
   const tone = toneOf(verdict);
-  return tone !== "suspended" && <Message tone={tone} name={["standing", verdict]} message={summary} />;
+  return tone !== "suspended" && <Message tone={tone} translationKey={["standing", verdict]} message={summary} />;
 }
 
 /**
  * The caveats of an evaluation. Lists the models for which a holdout model was tested instead (see
- * `ModelReview.holdout`), and the warnings that are not already in `cards`.
+ * `ModelReview.holdout`), and the warnings that are not already in `cardWarnings`.
  */
-export function ReviewNotes({ of: review, cards }: { of: Review; cards: Warning[] }): ReactElement {
+export function ReviewNotes({ review, cardWarnings }: { review: Review; cardWarnings: Warning[] }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
   const names = review.models.flatMap((it) => (it?.holdout ? it.model : []));
   return (
     <>
       {names.length > 0 && <Note>{t("holdout", { names: format.list(names), count: names.length })}</Note>}
-      <Warnings of={mergeWarnings(cards, review.warnings).slice(cards.length)} />
+      <Warnings warnings={mergeWarnings(cardWarnings, review.warnings).slice(cardWarnings.length)} />
     </>
   );
 }
 
-export function VerdictMark({ of: verdict }: { of: string }): ReactElement {
+export function VerdictMark({ verdict }: { verdict: string }): ReactElement {
   return <Status tone={toneOf(verdict)}>{useText("analytics").code("health", verdict)}</Status>;
 }
 
 export function VerdictCell({ model }: { model: Model }): ReactNode {
   const { data, isLoading } = useHealth(model);
-  return data?.since_training ? <VerdictMark of={data.since_training.verdict} /> : isLoading ? "…" : "–";
+  return data?.since_training ? <VerdictMark verdict={data.since_training.verdict} /> : isLoading ? "…" : "–";
 }
 
 /**

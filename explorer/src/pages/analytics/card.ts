@@ -5,6 +5,7 @@ import type { Tone } from "../../ui/marks";
 import { type Filters, useFilters } from "../../ui/state";
 import { allPages } from "../../ui/tables";
 
+/** A measured value with the bounds of its confidence interval. */
 export interface Estimate {
   value: string;
   low: string;
@@ -13,6 +14,7 @@ export interface Estimate {
 
 export interface Metrics {
   auc: Estimate;
+  /** The results for each inspection budget, which is the percentage of cases that are inspected. */
   budgets: { percent: number; precision: Estimate; recall: Estimate }[];
 }
 
@@ -105,6 +107,7 @@ export interface RiskCard extends CommonCard {
 /** Returns the unit in which a card counts the findings of its training data. */
 export const findingsUnit = (card: RiskCard): "rows" | "results" => (card.feature_version === 1 ? "rows" : "results");
 
+/** The ways in which an X-ray image can have been produced. */
 export const NATURES = ["real", "staged", "synthetic"] as const;
 
 export interface Federation {
@@ -155,10 +158,10 @@ export type Card = RiskCard | ClassifierCard | ExternalCard;
  */
 export type TestedCard = Pick<RiskCard, "reference" | "warnings" | "threats" | "evaluation" | "calibration">;
 
-export const riskCard = (card: Card | undefined): RiskCard | undefined =>
+export const asRiskCard = (card: Card | undefined): RiskCard | undefined =>
   card?.classifier || card?.external ? undefined : card;
 
-export const imagesOf = ({ sources }: Classifier): number =>
+export const imageCountOf = ({ sources }: Classifier): number =>
   sources.reduce((sum, it) => sum + it.real + it.staged + it.synthetic, 0);
 
 /** A method's result on all validation images: for one label, or the mean over the labels. */
@@ -174,7 +177,7 @@ export const aucOf = ({ results, federation }: Classifier, method: string, label
  */
 export type ModelStatus = "candidate" | "registered" | "approved" | "active" | "retired" | "withdrawn";
 
-export const TONES: Record<ModelStatus, Tone> = {
+export const STATUS_TONES: Record<ModelStatus, Tone> = {
   candidate: "neutral",
   registered: "neutral",
   approved: "valid",
@@ -189,7 +192,7 @@ export interface Model<C = Card> {
   card: C;
 }
 
-export const isRiskModel = (model: Model): model is Model<RiskCard> => Boolean(riskCard(model.card));
+export const isRiskModel = (model: Model): model is Model<RiskCard> => Boolean(asRiskCard(model.card));
 export const isClassifier = (model: Model): model is Model<ClassifierCard> => Boolean(model.card.classifier);
 export const isExternal = (model: Model): model is Model<ExternalCard> => Boolean(model.card.external);
 
@@ -206,7 +209,7 @@ export const cardOf = (version: Schemas["RecordAnswer"]): Card | undefined =>
   (version.record as Card | null | undefined) ?? undefined;
 
 /** The member's models whose cards this node holds, newest first. */
-export const MODELS = {
+export const MODELS_QUERY = {
   queryKey: ["cards"],
   queryFn: (): Promise<Model[]> =>
     allPages(async (cursor) => {
@@ -221,13 +224,13 @@ export const MODELS = {
 };
 
 /** The default inspection budget: the percentage of cases that are inspected. Summaries always use this value. */
-export const BUDGET = 5;
-export const BUDGETS = [1, 2, BUDGET, 10];
+export const DEFAULT_BUDGET_PERCENT = 5;
+export const BUDGETS = [1, 2, DEFAULT_BUDGET_PERCENT, 10];
 
 /** Returns the inspection budget from the URL: the share of inspected cases, in percent. */
 export function useBudget(): { budget: number; filters: Filters<"budget"> } {
   const filters = useFilters("budget");
-  return { filters, budget: BUDGETS.find((it) => String(it) === filters.value.budget) ?? BUDGET };
+  return { filters, budget: BUDGETS.find((it) => String(it) === filters.value.budget) ?? DEFAULT_BUDGET_PERCENT };
 }
 
 export const atBudget = (metrics: Metrics | undefined, percent: number): Metrics["budgets"][number] | undefined =>
@@ -236,7 +239,11 @@ export const atBudget = (metrics: Metrics | undefined, percent: number): Metrics
 export const metricsOf = (evaluation: Evaluation | undefined, method = "pooled"): Metrics | undefined =>
   evaluation?.methods.find((it) => it.method === method)?.metrics;
 
-export function recallOf(evaluation: Evaluation | undefined, method: string, percent = BUDGET): string | undefined {
+export function recallOf(
+  evaluation: Evaluation | undefined,
+  method: string,
+  percent = DEFAULT_BUDGET_PERCENT,
+): string | undefined {
   return atBudget(metricsOf(evaluation, method), percent)?.recall.value;
 }
 

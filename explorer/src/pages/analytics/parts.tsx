@@ -6,19 +6,20 @@ import { type Options, Select } from "../../ui/fields";
 import css from "./analytics.module.css";
 import { BUDGETS, type Estimate, type Model, useBudget, useMetricFormat } from "./card";
 
+/** Shows an estimate, followed by its confidence interval in parentheses. */
 export function Interval({
-  of: estimate,
-  show,
+  estimate,
+  formatValue,
 }: {
-  of: Estimate | undefined;
-  show: (value: string) => string;
+  estimate: Estimate | undefined;
+  formatValue: (value: string) => string;
 }): ReactNode {
   if (!estimate) return "–";
   return (
     <>
-      {show(estimate.value)}{" "}
+      {formatValue(estimate.value)}{" "}
       <small className={css.unbroken}>
-        ({show(estimate.low)}–{show(estimate.high)})
+        ({formatValue(estimate.low)}–{formatValue(estimate.high)})
       </small>
     </>
   );

@@ -39,6 +39,6 @@ export function ordersOf(scored: ScoredEntry[]): Order[] {
 /** Sorts from the highest value down. Declarations without a value come last, by their overall score. */
 export const ranked = (scored: ScoredEntry[], { valueOf }: Order): ScoredEntry[] =>
   scored
-    .map((it) => ({ it, value: valueOf(it) ?? -1 }))
-    .sort((a, b) => b.value - a.value || b.it.score - a.it.score)
-    .map(({ it }) => it);
+    .map((entry) => ({ entry, value: valueOf(entry) ?? -1 }))
+    .sort((a, b) => b.value - a.value || b.entry.score - a.entry.score)
+    .map(({ entry }) => entry);

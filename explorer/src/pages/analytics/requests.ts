@@ -33,11 +33,11 @@ export async function retryWhileBusy<T>(
 }
 
 type InputPosition = Pick<PreviewRow, "lines" | "position">;
-type Answer = Schemas["ScoresAnswer"]["scores"][number];
+type ScoreResult = Schemas["ScoresAnswer"]["scores"][number];
 
 /** A declaration with its position in the input. An entry with errors is not sent to the node. */
 export type Entry = InputPosition & { reference?: string | null; declaration?: Json; errors: RowError[] };
-export type ScoredEntry = Omit<Answer, "score"> & Entry & { score: number };
+export type ScoredEntry = Omit<ScoreResult, "score"> & Entry & { score: number };
 
 export interface Outcome extends CachedResult {
   model: string;
@@ -56,17 +56,17 @@ export const entriesOf = (declarations: Json[]): Entry[] =>
  * The limits of one request. `characters` keeps the body below the node's limit of 4 MiB, because a UTF-16 code unit
  * needs at most three bytes in UTF-8.
  */
-const BATCH = { declarations: 1_000, characters: 1_300_000 };
+const BATCH_LIMITS = { declarations: 1_000, characters: 1_300_000 };
 
-function batches(entries: Entry[], maxEntries = BATCH.declarations): Entry[][] {
+function splitIntoBatches(entries: Entry[], maxEntries = BATCH_LIMITS.declarations): Entry[][] {
   const result: Entry[][] = [];
   let characters = 0;
   for (const entry of entries) {
-    const last = result.at(-1);
+    const lastBatch = result.at(-1);
     const size = JSON.stringify(entry.declaration).length + 1;
-    const fits = last && last.length < maxEntries && characters + size <= BATCH.characters;
+    const fits = lastBatch && lastBatch.length < maxEntries && characters + size <= BATCH_LIMITS.characters;
     characters = fits ? characters + size : size;
-    if (fits) last.push(entry);
+    if (fits) lastBatch.push(entry);
     else result.push([entry]);
   }
   return result;
@@ -84,24 +84,24 @@ export async function scoreAll(
   model: string,
   entries: Entry[],
   signal: AbortSignal,
-  onProgress: (advance: ScoringProgress) => void,
+  onProgress: (progress: ScoringProgress) => void,
 ): Promise<Outcome> {
-  const valid = entries.filter((it) => it.errors.length === 0);
+  const validEntries = entries.filter((it) => it.errors.length === 0);
   const refused = entries.filter((it) => it.errors.length > 0);
   const outcome: Outcome = { model, results: 0, warnings: [], scored: [], refused };
   let done = 0;
-  const pending = batches(valid);
-  for (let batch; (batch = pending.shift());) {
-    const advance = (waiting: boolean): void => onProgress({ done, total: valid.length, waiting });
-    advance(false);
+  const pendingBatches = splitIntoBatches(validEntries);
+  for (let batch; (batch = pendingBatches.shift());) {
+    const reportProgress = (waiting: boolean): void => onProgress({ done, total: validEntries.length, waiting });
+    reportProgress(false);
     const body = { declarations: batch.map((it) => it.declaration) as never[] };
     const request = () => ok(api.POST("/v1/analytics/score", { params: { query: { model } }, body, signal }));
-    const response = await retryWhileBusy(request, signal, () => advance(true)).catch((error: unknown) => {
+    const response = await retryWhileBusy(request, signal, () => reportProgress(true)).catch((error: unknown) => {
       if (!(error instanceof ApiError && error.code === "too-many-items" && body.declarations.length > 1)) throw error;
     });
     if (!response) {
       // Retry with half the batch size. The larger a model is, the fewer declarations the node accepts in one request.
-      pending.splice(0, Infinity, ...batches(valid.slice(done), Math.ceil(batch.length / 2)));
+      pendingBatches.splice(0, Infinity, ...splitIntoBatches(validEntries.slice(done), Math.ceil(batch.length / 2)));
       continue;
     }
     const { results, warnings = [], scores } = response;
@@ -109,11 +109,12 @@ export async function scoreAll(
     Object.assign(outcome, { results, warnings: mergeWarnings(outcome.warnings, warnings) });
     outcome.cutOffSince ??= cutOffSince;
     batch.forEach((entry, index) => {
-      const answer = scores[index];
-      if (typeof answer?.score === "number") outcome.scored.push({ ...entry, ...answer, score: answer.score });
+      const scoreResult = scores[index];
+      if (typeof scoreResult?.score === "number")
+        outcome.scored.push({ ...entry, ...scoreResult, score: scoreResult.score });
       else {
         const location = { line: entry.lines[0] ?? 0, position: entry.position, value: "", hint: "" };
-        const errors = (answer?.faults ?? []).map((it) => ({ ...location, field: it.pointer, reason: it.hint }));
+        const errors = (scoreResult?.faults ?? []).map((it) => ({ ...location, field: it.pointer, reason: it.hint }));
         refused.push({ ...entry, reference: textAt(entry.declaration, "/reference"), errors });
       }
     });

@@ -9,7 +9,7 @@ import {
   describe,
   type Description as FileDescription,
   type Fact,
-  type Section as Part,
+  type Section as SectionData,
   type Table as TableData,
   type Trust,
   Words,
@@ -36,9 +36,9 @@ export function useWords(): Words {
 }
 
 export function Description({ name, checked, trust }: { name: string; checked: Checked; trust: Trust }): ReactElement {
-  const w = useWords();
+  const words = useWords();
   const [query, setQuery] = useState<Asked>({});
-  const content = describe(checked, trust, w, query);
+  const content = describe(checked, trust, words, query);
   const proven = checked.result === "verified" && (checked.proven ?? checked.list);
   const members = proven ? [...new Set(proven.signers.signers.map(({ member }) => member))] : [];
   return (
@@ -49,10 +49,10 @@ export function Description({ name, checked, trust }: { name: string; checked: C
           {content.verdict.text}
         </Verdict>
         {proven && (
-          <Values
-            of={[
-              [w.t("subject"), { text: content.subject }],
-              [w.t("question"), { text: content.question }],
+          <FactList
+            facts={[
+              [words.t("subject"), { text: content.subject }],
+              [words.t("question"), { text: content.question }],
             ]}
           />
         )}
@@ -71,52 +71,58 @@ export function Description({ name, checked, trust }: { name: string; checked: C
           </small>
         )}
         {(content.asks.effectiveMs !== undefined || content.asksScope) && (
-          <QueryForm of={content} asked={query} onChange={setQuery} />
+          <QueryForm description={content} query={query} onChange={setQuery} />
         )}
       </Stack>
-      {content.sections.map((part, index) => (
-        <Content key={index} of={part} />
+      {content.sections.map((section, index) => (
+        <DescriptionSection key={index} section={section} />
       ))}
       {proven && (
-        <Section title={w.t("limits")}>
+        <Section title={words.t("limits")}>
           <ul>
             {content.limits.map((text) => (
               <li key={text}>{text}</li>
             ))}
           </ul>
-          <Values of={content.fingerprints} />
+          <FactList facts={content.fingerprints} />
         </Section>
       )}
     </>
   );
 }
 
-function QueryForm(props: { of: FileDescription; asked: Asked; onChange: (query: Asked) => void }): ReactElement {
-  const w = useWords();
-  const { of: description, asked: query, onChange } = props;
+function QueryForm(props: {
+  description: FileDescription;
+  query: Asked;
+  onChange: (query: Asked) => void;
+}): ReactElement {
+  const words = useWords();
+  const { description, query, onChange } = props;
   function set(name: keyof Asked, value: unknown): void {
     onChange(Object.fromEntries(Object.entries({ ...query, [name]: value }).filter(([, it]) => it)));
   }
-  const days = (["effective", "known"] as const).map((name) => {
+  const dayInputs = (["effective", "known"] as const).map((name) => {
     const fileTimeMs = description.asks[`${name}Ms`];
     if (fileTimeMs === undefined) return null;
     // A chosen day means the end of that day. If the user chooses the day that the file stores, the file's exact time
     // applies.
     const endOfDay = (day: string) => day && day !== isoDay(Number(fileTimeMs)) && BigInt(Date.parse(day) + DAY_MS - 1);
     const value = isoDay(Number(query[`${name}Ms`] ?? fileTimeMs));
-    return <DayInput key={name} label={w.t(name)} value={value} onChange={(day) => set(`${name}Ms`, endOfDay(day))} />;
+    return (
+      <DayInput key={name} label={words.t(name)} value={value} onChange={(day) => set(`${name}Ms`, endOfDay(day))} />
+    );
   });
   return (
     <details className={css.ask}>
-      <summary>{w.t("otherQuestion")}</summary>
+      <summary>{words.t("otherQuestion")}</summary>
       <Row>
-        {days}
+        {dayInputs}
         {(description.asksScope ? (["type", "role"] as const) : []).map((name) => (
           <Select
             key={name}
-            label={w.t(name)}
-            blank={w.t("asInFile")}
-            options={w.options(name)}
+            label={words.t(name)}
+            blank={words.t("asInFile")}
+            options={words.options(name)}
             value={query[name] ?? ""}
             onChange={(value) => set(name, value)}
           />
@@ -126,7 +132,7 @@ function QueryForm(props: { of: FileDescription; asked: Asked; onChange: (query:
   );
 }
 
-function Value({ of: { text, tone, detail, isCode }, whole }: { of: Cell; whole?: boolean }): ReactElement {
+function Value({ cell: { text, tone, detail, isCode }, whole }: { cell: Cell; whole?: boolean }): ReactElement {
   return (
     <div className={css.cell}>
       {isCode ? <Hash value={text} whole={whole} /> : tone ? <Status tone={tone}>{text}</Status> : <bdi>{text}</bdi>}
@@ -135,43 +141,50 @@ function Value({ of: { text, tone, detail, isCode }, whole }: { of: Cell; whole?
   );
 }
 
-const Values = ({ of: facts }: { of: Fact[] }): ReactElement => (
-  <Facts items={facts.map(([label, it]) => [label, it.text && <Value of={it} whole />])} />
+const FactList = ({ facts }: { facts: Fact[] }): ReactElement => (
+  <Facts items={facts.map(([label, it]) => [label, it.text && <Value cell={it} whole />])} />
 );
 
-function Content({ of: { title, verdict, texts = [], facts, table } }: { of: Part }): ReactElement {
+function DescriptionSection({
+  section: { title, verdict, texts = [], facts, table },
+}: {
+  section: SectionData;
+}): ReactElement {
   return (
     <Section title={title}>
-      {verdict && <Value of={verdict} />}
+      {verdict && <Value cell={verdict} />}
       {texts.map((text) => (
         <p key={text}>{text}</p>
       ))}
-      {facts && <Values of={facts} />}
-      {table && table.rows.length > 0 && <PagedTable label={title} of={table} />}
+      {facts && <FactList facts={facts} />}
+      {table && table.rows.length > 0 && <PagedTable label={title} table={table} />}
     </Section>
   );
 }
 
-/** A paginated table. */
 function PagedTable({
   label,
-  of: { columns, rows: allRows, groups = [] },
+  table: { columns, rows: allRows, groups = [] },
 }: {
   label: string;
-  of: TableData;
+  table: TableData;
 }): ReactElement {
-  const w = useWords();
+  const words = useWords();
   const [{ group, start }, setView] = useState({ group: "", start: 0 });
   const rows = (group ? groups[Number(group)]?.rows : undefined) ?? allRows;
   const pageRows = rows.slice(start, start + PAGE_SIZE);
-  const range = { from: w.count(start + 1), to: w.count(start + pageRows.length), total: w.count(rows.length) };
+  const range = {
+    from: words.count(start + 1),
+    to: words.count(start + pageRows.length),
+    total: words.count(rows.length),
+  };
   return (
     <>
       {groups.length > 0 && (
         <Select
-          label={w.t("list.show")}
-          blank={`${w.t("list.all")} (${w.count(allRows.length)})`}
-          options={groups.map((it, index) => [`${index}`, `${it.label} (${w.count(it.rows.length)})`])}
+          label={words.t("list.show")}
+          blank={`${words.t("list.all")} (${words.count(allRows.length)})`}
+          options={groups.map((it, index) => [`${index}`, `${it.label} (${words.count(it.rows.length)})`])}
           value={group}
           onChange={(group) => setView({ group, start: 0 })}
         />
@@ -180,25 +193,25 @@ function PagedTable({
         <>
           <Actions>
             <Button disabled={start === 0} onClick={() => setView({ group, start: start - PAGE_SIZE })}>
-              {w.t("list.previous")}
+              {words.t("list.previous")}
             </Button>
             <Button
               disabled={start + PAGE_SIZE >= rows.length}
               onClick={() => setView({ group, start: start + PAGE_SIZE })}
             >
-              {w.t("list.next")}
+              {words.t("list.next")}
             </Button>
           </Actions>
-          <p role="status">{w.t("list.range", range)}</p>
+          <p role="status">{words.t("list.range", range)}</p>
         </>
       )}
       <Table
         label={`${columns[0]}: ${label}`}
         rows={pageRows}
-        empty={w.t("list.empty")}
+        empty={words.t("list.empty")}
         columns={columns.map((title, index) => ({
           title,
-          cell: (row: Cell[]) => row[index] && <Value of={row[index]} />,
+          cell: (row: Cell[]) => row[index] && <Value cell={row[index]} />,
         }))}
       />
     </>

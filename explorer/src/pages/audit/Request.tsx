@@ -25,22 +25,30 @@ import { Outdated } from "../../ui/Outdated";
 import { Table } from "../../ui/tables";
 import css from "./audit.module.css";
 import { LedgerMentions } from "./LedgerMentions";
-import { answerRows, findMentions, type SearchResult, LIMITS, type Mention, type Person, recordOf } from "./mentions";
+import {
+  accessRequestRows,
+  findMentions,
+  type SearchResult,
+  LIMITS,
+  type Mention,
+  type Person,
+  recordKeyOf,
+} from "./mentions";
 
-const KEY = "mentions";
-const MAX_TEXT = 200;
+const SEARCH_QUERY_KEY = "mentions";
+const MAX_TEXT_LENGTH = 200;
 /** The number of rows that the table adds at a time. */
 const ROWS_PER_PAGE = 50;
 
-/** One search. The start time `at` gives each search its own query key, even for the same person. */
-type SearchRequest = { person: Person; at: number };
+/** One search. The start time `startedMs` gives each search its own query key, even for the same person. */
+type SearchRequest = { person: Person; startedMs: number };
 
 /** Returns the previous search if the user came to the page with Back or Forward. */
 function lastSearch(): SearchRequest | undefined {
   const last = isReturning()
     ? queries
         .getQueryCache()
-        .findAll({ queryKey: [KEY] })
+        .findAll({ queryKey: [SEARCH_QUERY_KEY] })
         .at(-1)
     : undefined;
   return last?.state.data ? (last.queryKey[1] as SearchRequest) : undefined;
@@ -52,10 +60,11 @@ export function Request(): ReactElement {
   const [text, setText] = useState(request?.person.text ?? "");
   const [identifier, setIdentifier] = useState(request?.person.identifier ?? "");
   const [isCancelled, setCancelled] = useState(false);
+  /** Starts a search for `person`, or cancels the running search if `person` is undefined. */
   function start(person: Person | undefined): void {
-    queries.removeQueries({ queryKey: [KEY] });
+    queries.removeQueries({ queryKey: [SEARCH_QUERY_KEY] });
     setCancelled(!person);
-    setRequest(person && { person, at: Date.now() });
+    setRequest(person && { person, startedMs: Date.now() });
   }
   async function submit(): Promise<void> {
     const person = { text: text.trim() || undefined, identifier: identifier.trim() || undefined };
@@ -67,12 +76,12 @@ export function Request(): ReactElement {
       <p>{t("lead")}</p>
       <Form submit={t("search")} onSubmit={submit}>
         <Row>
-          <Input label={t("text")} hint={t("textHint")} maxLength={MAX_TEXT} value={text} onChange={setText} />
+          <Input label={t("text")} hint={t("textHint")} maxLength={MAX_TEXT_LENGTH} value={text} onChange={setText} />
           <Input label={t("identifiers")} hint={t("identifiersHint")} value={identifier} onChange={setIdentifier} />
         </Row>
       </Form>
       {isCancelled && <Note tone="suspended">{t("cancelled")}</Note>}
-      {request && <Search key={request.at} request={request} onStart={start} />}
+      {request && <Search key={request.startedMs} request={request} onStart={start} />}
     </>
   );
 }
@@ -86,7 +95,7 @@ function Search({ request, onStart }: { request: SearchRequest; onStart: (person
   const { person } = request;
   const [progress, setProgress] = useState({ pages: 0, count: 0 });
   const { data, error, isFetching } = useQuery({
-    ...useListQuery([KEY, request]),
+    ...useListQuery([SEARCH_QUERY_KEY, request]),
     // Do not retry the whole search: `findMentions` retries each page separately.
     retry: false,
     queryFn: ({ signal }) =>
@@ -121,8 +130,8 @@ function Search({ request, onStart }: { request: SearchRequest; onStart: (person
   const afterErasure = { ...person, identifier: withIdentifiers(person.identifier, data.added.flat()) };
   return (
     <Stack>
-      <Outdated list={[KEY, request]} />
-      <Result found={data} person={person} onStart={onStart} onErased={() => onStart(afterErasure)}>
+      <Outdated list={[SEARCH_QUERY_KEY, request]} />
+      <Result result={data} person={person} onStart={onStart} onErased={() => onStart(afterErasure)}>
         <AddedIdentifiers
           firms={data.added}
           onExclude={(firm) => onStart({ ...person, exclude: withIdentifiers(person.exclude, firm.slice(0, 1)) })}
@@ -151,21 +160,21 @@ function AddedIdentifiers({ firms, onExclude }: { firms: string[][]; onExclude: 
   );
 }
 
-type ResultProps = { found: SearchResult; person: Person; onStart: (person: Person) => void };
+type ResultProps = { result: SearchResult; person: Person; onStart: (person: Person) => void };
 
 /**
  * Checkboxes that add optional data to the export for the person: partners' data, the reasons for selection, and the
  * grounds of withholdings. Each change repeats the search.
  */
-function InclusionOptions({ found: { mentions, ledger }, person, onStart }: ResultProps): ReactElement {
+function InclusionOptions({ result: { mentions, ledger }, person, onStart }: ResultProps): ReactElement {
   const t = useText("request");
   const sharing = useText("sharing");
   const format = useFormat();
   const members = useMembers();
   const { member } = useSession();
   const { owners = [], selection = false } = person;
-  const parts = [...mentions, ...ledger];
-  const partners = [...new Set(parts.map((it) => it.member))].filter((it) => it !== member);
+  const allMentions = [...mentions, ...ledger];
+  const partners = [...new Set(allMentions.map((it) => it.member))].filter((it) => it !== member);
   function label(owner: string): string {
     const ownerMentions = mentions.filter((it) => it.member === owner);
     if (ownerMentions.length === 0) return t("includeEntries", { owner: members.name(owner) });
@@ -185,7 +194,7 @@ function InclusionOptions({ found: { mentions, ledger }, person, onStart }: Resu
           onChange={(isChecked) => onStart({ ...person, owners: toggleOwner(partner, isChecked) })}
         />
       ))}
-      {(selection || parts.some((it) => it.answer.left_out === "selection")) && (
+      {(selection || allMentions.some((it) => it.answer.left_out === "selection")) && (
         <Check
           label={t("includeSelection")}
           checked={selection}
@@ -197,7 +206,7 @@ function InclusionOptions({ found: { mentions, ledger }, person, onStart }: Resu
 }
 
 function Result(props: ResultProps & { onErased: () => void; children: ReactNode }): ReactElement {
-  const { found: result, person, onErased, children } = props;
+  const { result, person, onErased, children } = props;
   const t = useText("request");
   const c = useText("common");
   const format = useFormat();
@@ -205,7 +214,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
   const [rowLimit, setRowLimit] = useState(ROWS_PER_PAGE);
   const { mentions, damaged, recovering } = result;
   const isComplete = damaged === 0 && !recovering;
-  const counts = { count: mentions.length, records: new Set(mentions.map(recordOf)).size };
+  const counts = { count: mentions.length, records: new Set(mentions.map(recordKeyOf)).size };
   const searchTerms = [person.text, person.identifier].flatMap((it) => it ?? []);
   return (
     <>
@@ -232,11 +241,11 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
             rows={mentions.slice(0, rowLimit)}
             empty=""
             columns={[
-              { title: c("record"), cell: (it) => <Record of={it} /> },
-              { title: c("version"), cell: (it) => <Version of={it} /> },
-              { title: t("fields"), cell: (it) => <Matches of={it} /> },
-              { title: t("holders"), cell: (it) => <Holders of={it} /> },
-              can("supervisor") && { title: c("actions"), cell: (it) => <Erase of={it} onErased={onErased} /> },
+              { title: c("record"), cell: (it) => <Record mention={it} /> },
+              { title: c("version"), cell: (it) => <Version mention={it} /> },
+              { title: t("fields"), cell: (it) => <Matches mention={it} /> },
+              { title: t("holders"), cell: (it) => <Holders mention={it} /> },
+              can("supervisor") && { title: c("actions"), cell: (it) => <Erase mention={it} onErased={onErased} /> },
             ]}
           />
         </div>
@@ -252,7 +261,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
             )}
             {/* Damaged documents prevent the export, because the file would not show that it is incomplete. */}
             {damaged === 0 && (
-              <Export label={t("export")} name="access-request" rows={() => answerRows(result)} of={result} />
+              <Export label={t("export")} name="access-request" rows={() => accessRequestRows(result)} of={result} />
             )}
           </Actions>
         </>
@@ -261,11 +270,11 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
   );
 }
 
-type MentionProps = { of: Mention };
+type MentionProps = { mention: Mention };
 
 const referenceOf = (it: Mention): string => textAt(documentOf(it), "/reference") || textAt(documentOf(it), "/number");
 
-function Record({ of: mention }: MentionProps): ReactElement {
+function Record({ mention }: MentionProps): ReactElement {
   const words = useText("ledger");
   const session = useSession();
   const reference = referenceOf(mention);
@@ -279,7 +288,7 @@ function Record({ of: mention }: MentionProps): ReactElement {
   );
 }
 
-function Version({ of: mention }: MentionProps): ReactElement {
+function Version({ mention }: MentionProps): ReactElement {
   const t = useText("request");
   return (
     <div className={css.lines}>
@@ -293,7 +302,7 @@ function Version({ of: mention }: MentionProps): ReactElement {
   );
 }
 
-function Matches({ of: mention }: MentionProps): ReactElement {
+function Matches({ mention }: MentionProps): ReactElement {
   return (
     <div className={css.lines}>
       {mention.places.map((pointer) => (
@@ -307,7 +316,7 @@ function Matches({ of: mention }: MentionProps): ReactElement {
   );
 }
 
-function Holders({ of: mention }: MentionProps): ReactNode {
+function Holders({ mention }: MentionProps): ReactNode {
   const t = useText("request");
   const format = useFormat();
   const { member } = useSession();
@@ -327,7 +336,7 @@ function Holders({ of: mention }: MentionProps): ReactNode {
   ));
 }
 
-function Erase({ of: mention, onErased }: MentionProps & { onErased: () => void }): ReactNode {
+function Erase({ mention, onErased }: MentionProps & { onErased: () => void }): ReactNode {
   const session = useSession();
   const { type, id, member, state, newest_version } = mention;
   const props = { type, id, name: referenceOf(mention), onErased };

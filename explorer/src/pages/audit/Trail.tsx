@@ -55,7 +55,7 @@ const ACTION_PATTERNS = Object.entries({
 
 export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   const t = useText("auditTrail");
-  const l = useText("ledger");
+  const ledgerText = useText("ledger");
   const c = useText("common");
   const title = useText("audit")(kind);
   const filters = useFilters("account", "subject", "from", "until");
@@ -64,11 +64,11 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   const [gaps, setGaps] = useState<Schemas["AuditGap"][]>([]);
   const format = useFormat();
   const { from, until, ...otherFilters } = filters.value;
-  const lastDay = startOf(until);
+  const lastDayStartMs = startOf(until);
   const query = {
     ...otherFilters,
     from_ms: startOf(from),
-    to_ms: lastDay === undefined ? undefined : lastDay + DAY_MS,
+    to_ms: lastDayStartMs === undefined ? undefined : lastDayStartMs + DAY_MS,
   };
   function action({ route, asked: parameters }: Entry): string {
     if (route === "restore") return t("restored");
@@ -89,8 +89,8 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
           {...filters.bind("account")}
         />
         {kind === "reads" && <TextFilter label={t("subject")} placeholder="uy-dna/UY-1" {...filters.bind("subject")} />}
-        <DayInput label={l("from")} {...filters.bind("from")} />
-        <DayInput label={l("until")} {...filters.bind("until")} />
+        <DayInput label={ledgerText("from")} {...filters.bind("from")} />
+        <DayInput label={ledgerText("until")} {...filters.bind("until")} />
       </FilterBar>
       {otherFilters.subject && <small>{t("subjectHint")}</small>}
       {gaps.map((gap) => (
@@ -135,7 +135,11 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
             text: action,
             cell: (it) => <span title={it.route}>{action(it)}</span>,
           },
-          { title: c("details"), text: (it) => JSON.stringify(it.asked), cell: (it) => <Details asked={it.asked} /> },
+          {
+            title: c("details"),
+            text: (it) => JSON.stringify(it.asked),
+            cell: (it) => <Details parameters={it.asked} />,
+          },
           kind === "reads" && { title: t("results"), sort: "results", numeric: true, text: (it) => it.results },
           { title: t("seq"), numeric: true, text: (it) => it.seq },
         ]}
@@ -149,17 +153,17 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   );
 }
 
-const MAX_LISTED = 3;
+const MAX_VALUES_PER_PARAMETER = 3;
 
 /** Shows the main parameters of an audited request. The export contains all parameters. */
-function Details({ asked: parameters }: { asked: Record<string, unknown> }): ReactElement {
+function Details({ parameters }: { parameters: Record<string, unknown> }): ReactElement {
   const t = useText("auditTrail");
-  const l = useText("ledger");
+  const ledgerText = useText("ledger");
   const c = useText("common");
   const members = useMembers();
   function formatValue(name: string, value: string): ReactNode {
     if (name === "member") return members.name(value);
-    if (name === "type") return l.code("record", value);
+    if (name === "type") return ledgerText.code("record", value);
     if (name === "roles") return c.code("accountRole", value);
     return /^[0-9a-f]{32,}$/.test(value) ? <Hash value={value} /> : value;
   }
@@ -176,13 +180,13 @@ function Details({ asked: parameters }: { asked: Record<string, unknown> }): Rea
       {shownParameters.map(({ name, values }) => (
         <span key={name} className={css.detail}>
           <small>{t.code("asked", name)}</small>{" "}
-          {values.slice(0, MAX_LISTED).map((value, index) => (
+          {values.slice(0, MAX_VALUES_PER_PARAMETER).map((value, index) => (
             <span key={index}>
               {index > 0 && ", "}
               {formatValue(name, value)}
             </span>
           ))}
-          {values.length > MAX_LISTED && ` +${values.length - MAX_LISTED}`}
+          {values.length > MAX_VALUES_PER_PARAMETER && ` +${values.length - MAX_VALUES_PER_PARAMETER}`}
         </span>
       ))}
     </>

@@ -28,11 +28,12 @@ interface Choice {
   serial: number;
 }
 let lastSerial = 0;
-const choice = (file: File): Choice => ({ file, serial: ++lastSerial });
+const newChoice = (file: File): Choice => ({ file, serial: ++lastSerial });
 
 async function readChosenTrust(file: File): Promise<Trust | Refused> {
   try {
     const trust = readTrust(new Uint8Array(await file.slice(0, MAX_TRUST_BYTES).arrayBuffer()));
+    // This call verifies the seals in the trust file, and throws if a seal is invalid. Its result is not needed.
     newestSigners(trust);
     return trust;
   } catch (error) {
@@ -42,7 +43,7 @@ async function readChosenTrust(file: File): Promise<Trust | Refused> {
 }
 
 /** Returns a comparison key for the fields of a trust file that determine which signatures are accepted. */
-const signerKey = ({ channel, signers, members }: Trust): string =>
+const signersComparisonKey = ({ channel, signers, members }: Trust): string =>
   [
     toHex(channel),
     members,
@@ -55,13 +56,13 @@ const sealsOf = ({ seals = [] }: Trust): string =>
 
 /** Whether a trust file is consistent with the pinned one. An older file may lack the later contracts and seals. */
 const matchesPinned = (trust: Trust, pinned: Trust): boolean =>
-  signerKey(trust) === signerKey(pinned) &&
+  signersComparisonKey(trust) === signersComparisonKey(pinned) &&
   [...trust.contracts].every(([name, id]) => pinned.contracts.get(name) === id) &&
   sealsOf(pinned).startsWith(sealsOf(trust));
 
 export function Verify(): ReactElement {
   const t = useText("audit");
-  const p = useText("proof");
+  const proofText = useText("proof");
   const format = useFormat();
   const members = useMembers();
   const [proof, setProof] = useState<Choice>();
@@ -95,7 +96,7 @@ export function Verify(): ReactElement {
       )}
       {can("auditor") && (
         <a href={`${baseUrl}/v1/ledger/genesis`} download="genesis.cbor">
-          {p("downloadGenesis")}
+          {proofText("downloadGenesis")}
         </a>
       )}
       {trustFile && (
@@ -103,21 +104,21 @@ export function Verify(): ReactElement {
           {t("usePinned")}
         </Button>
       )}
-      <DropZone label={t("otherTrust")} hint={t("otherTrustHint")} onFile={(file) => setTrustFile(choice(file))} />
+      <DropZone label={t("otherTrust")} hint={t("otherTrustHint")} onFile={(file) => setTrustFile(newChoice(file))} />
       <a href="/verify.html" download>
-        {p("downloadVerifier")}
+        {proofText("downloadVerifier")}
       </a>
     </>
   );
   return (
     <Columns margin={margin}>
       <Stack>
-        <DropZone label={t("file")} hint={t("fileHint")} onFile={(file) => setProof(choice(file))} />
+        <DropZone label={t("file")} hint={t("fileHint")} onFile={(file) => setProof(newChoice(file))} />
         <details className={css.paste}>
           <summary>{t("paste")}</summary>
           <Form
             submit={t("verifyText")}
-            onSubmit={async () => setProof(choice(new File([draft.value.text], t("scanned"))))}
+            onSubmit={async () => setProof(newChoice(new File([draft.value.text], t("scanned"))))}
           >
             <TextArea label={t("scanned")} hint={t("scannedHint")} rows={3} required {...draft.bind("text")} />
           </Form>
@@ -125,7 +126,7 @@ export function Verify(): ReactElement {
         <Loaded<unknown> query={trustFile ? chosenTrust : pinned}>{() => null}</Loaded>
         {trustOrRefusal instanceof Refused && (
           <Note tone="ended">
-            <p role="alert">{p("refused.trust")}</p>
+            <p role="alert">{proofText("refused.trust")}</p>
             <p lang="en">
               <small>{trustOrRefusal.message}</small>
             </p>
@@ -145,7 +146,7 @@ export function Verify(): ReactElement {
  * announce it.
  */
 function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: boolean }): ReactElement {
-  const w = useWords();
+  const words = useWords();
   const [progress, setProgress] = useState<{ done: number; total: number }>();
   const onProgress = (done: number, total: number): void => setProgress({ done, total });
   const query = useQuery({
@@ -161,7 +162,7 @@ function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: 
   return (
     <div ref={frame} className={css.result} tabIndex={-1}>
       {query.isPending && progress ? (
-        <Progress label={w.t("progress")} {...progress} />
+        <Progress label={words.t("progress")} {...progress} />
       ) : (
         <Loaded query={query}>{(checked) => <Description name={file.name} checked={checked} trust={trust} />}</Loaded>
       )}

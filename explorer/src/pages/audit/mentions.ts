@@ -29,7 +29,7 @@ export const LIMITS = { documents: 10_000, pages: 10_000 };
 
 const isRecovering = async (): Promise<boolean> => Boolean((await ok(api.GET("/v1/exchange"))).recovery);
 
-export const recordOf = (it: Mention): string => `${it.type}/${it.member}/${it.id}`;
+export const recordKeyOf = (it: Mention): string => `${it.type}/${it.member}/${it.id}`;
 
 /** Reads all pages of a search. Throws an error with the message `tooLong` if the search exceeds {@link LIMITS}. */
 export async function findMentions(
@@ -64,12 +64,12 @@ export async function findMentions(
   }
   result.recovering ||= await isRecovering();
   const rank = (it: Mention): number => it.version ?? Number.MAX_SAFE_INTEGER;
-  result.mentions.sort((a, b) => recordOf(a).localeCompare(recordOf(b)) || rank(b) - rank(a));
+  result.mentions.sort((a, b) => recordKeyOf(a).localeCompare(recordKeyOf(b)) || rank(b) - rank(a));
   return result;
 }
 
 /** Returns the table for the access request: the headings, and then the rows without duplicates. */
-export function answerRows({ columns, mentions, ledger }: SearchResult): Cell[][] {
+export function accessRequestRows({ columns, mentions, ledger }: SearchResult): Cell[][] {
   const rows = new Map(
     [...mentions, ...ledger].flatMap((it) => it.answer.rows).map((row) => [JSON.stringify(row), row]),
   );

@@ -5,33 +5,33 @@ import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
 import { Table } from "../../ui/tables";
 
-/** One bar. Its label shows `count`, out of the total `of` if that is set. `text` replaces this label. */
-export type Bar = { name: string; count: number; of?: number; text?: string };
+/** One bar. Its label shows `count`, out of `total` if that is set. `text` replaces this label. */
+export type Bar = { name: string; count: number; total?: number; text?: string };
 
 const MAX_BARS = 8;
 
-export const sum = (rows: { count: number }[]): number => rows.reduce((total, it) => total + it.count, 0);
+export const sumCounts = (rows: { count: number }[]): number => rows.reduce((total, it) => total + it.count, 0);
 
 /** Draws at most `MAX_BARS` bars. The chart's table lists all of them. */
 export function Bars({
   title,
   note,
-  column,
-  measure,
+  nameHeading,
+  valueHeading,
   bars,
 }: {
   title: string;
   note?: string;
-  column: string;
+  nameHeading: string;
   /** The heading of the table's value column; by default, "Results". */
-  measure?: string;
+  valueHeading?: string;
   bars: Bar[];
 }): ReactElement | null {
   const t = useText("controls", "common");
   const format = useFormat();
-  if (sum(bars) === 0) return null;
+  if (sumCounts(bars) === 0) return null;
   const shownBars = bars.slice(0, MAX_BARS);
-  const barLabel = ({ count, of: total, text }: Bar): string =>
+  const barLabel = ({ count, total, text }: Bar): string =>
     text ?? (total ? t("outOf", { part: count, whole: total }) : format.number(count));
   return (
     <Chart
@@ -57,8 +57,8 @@ export function Bars({
           rows={bars}
           empty=""
           columns={[
-            { title: column, text: (it) => it.name },
-            { title: measure ?? t("results"), text: barLabel, numeric: true },
+            { title: nameHeading, text: (it) => it.name },
+            { title: valueHeading ?? t("results"), text: barLabel, numeric: true },
           ]}
         />
       }

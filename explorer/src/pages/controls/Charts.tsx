@@ -12,7 +12,7 @@ import { Row } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
-import { type Bar, Bars, sum } from "./Bars";
+import { type Bar, Bars, sumCounts } from "./Bars";
 import css from "./controls.module.css";
 import { Seized } from "./Seized";
 
@@ -53,7 +53,7 @@ export default function Charts(): ReactElement {
               <Note>
                 {t("leftOut", {
                   partners: format.list(summary.left_out.map((it) => members.name(it.member))),
-                  count: sum(summary.left_out),
+                  count: sumCounts(summary.left_out),
                 })}
               </Note>
             ) : (
@@ -76,9 +76,10 @@ function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
   const percent = (share: number): string => format.number(share, { style: "percent", maximumFractionDigits: 1 });
   const inspected = rows.filter((it) => it.finding !== "not-verified" && typeof it.random === "boolean");
   const months = [...new Set(inspected.map((it) => it.month))].sort();
+  // `whole` counts all inspections in the group, and `part` counts the inspections with a finding.
   const tally = (group: Summary["rows"]): { part: number; whole: number; rate: number } => {
-    const part = sum(group.filter((it) => it.finding !== "conforming"));
-    const whole = sum(group);
+    const part = sumCounts(group.filter((it) => it.finding !== "conforming"));
+    const whole = sumCounts(group);
     return { part, whole, rate: part / whole };
   };
   const series = (["targeted", "random"] as const)
@@ -166,20 +167,34 @@ function Breakdowns({ summary }: { summary: Summary }): ReactElement {
     summary.categories.map((it) => ({ name: t.code("category", it.category), count: it.count })),
   );
   const origins = ranked(
-    summary.origins.map((it) => ({ name: format.country(it.country), count: it.findings, of: it.count })),
+    summary.origins.map((it) => ({ name: format.country(it.country), count: it.findings, total: it.count })),
   );
-  const goods = ranked(summary.chapters.map((it) => ({ name: chapter(it.chapter), count: it.findings, of: it.count })));
+  const goods = ranked(
+    summary.chapters.map((it) => ({ name: chapter(it.chapter), count: it.findings, total: it.count })),
+  );
   const delays = summary.delays.map((it) => ({ name: t.code("delay", String(it.days ?? "more")), count: it.count }));
-  const share = format.number(sum(summary.delays.filter((it) => it.days === 0)) / sum(delays), { style: "percent" });
+  const share = format.number(sumCounts(summary.delays.filter((it) => it.days === 0)) / sumCounts(delays), {
+    style: "percent",
+  });
   const topNames = (bars: Bar[]): { name: string } => ({
     name: format.list(bars.filter((it) => it.count === bars[0]?.count).map((it) => it.name)),
   });
   return (
     <div className={css.charts}>
-      <Bars title={t("topOrigin", topNames(origins))} note={t("mixedNote")} column={t("field.origin")} bars={origins} />
-      <Bars title={t("topChapter", topNames(goods))} note={t("mixedNote")} column={t("field.lines")} bars={goods} />
-      <Bars title={t("topCategory", topNames(categories))} column={t("category")} bars={categories} />
-      <Bars title={t("prompt", { share })} column={t("delay")} bars={delays} />
+      <Bars
+        title={t("topOrigin", topNames(origins))}
+        note={t("mixedNote")}
+        nameHeading={t("field.origin")}
+        bars={origins}
+      />
+      <Bars
+        title={t("topChapter", topNames(goods))}
+        note={t("mixedNote")}
+        nameHeading={t("field.lines")}
+        bars={goods}
+      />
+      <Bars title={t("topCategory", topNames(categories))} nameHeading={t("category")} bars={categories} />
+      <Bars title={t("prompt", { share })} nameHeading={t("delay")} bars={delays} />
     </div>
   );
 }

@@ -14,19 +14,20 @@ import { Stack } from "../../ui/layout";
 import { allPages } from "../../ui/tables";
 import { useEditor } from "./inputs";
 
-export function Conflict({ id, edit: { began, follows, base } }: { id: string; edit: Edit }): ReactElement {
+export function Conflict({ id, edit }: { id: string; edit: Edit }): ReactElement {
+  const { began: startVersion, follows: newestVersion, base: newestDocument } = edit;
   const t = useText("resultEntry");
   const words = useWords();
   const format = useFormat();
   const { document, clashes, change } = useEditor();
   const [confirmed, setConfirmed] = useState(false);
   const versions = useQuery({
-    queryKey: ["controls", "conflict", id, began, follows],
+    queryKey: ["controls", "conflict", id, startVersion, newestVersion],
     queryFn: () =>
       allPages(async (cursor) => {
-        const params = { path: { type, id }, query: { from: Number(cursor ?? began + 1) } };
+        const params = { path: { type, id }, query: { from: Number(cursor ?? startVersion + 1) } };
         const page = await ok(api.GET("/v1/records/{type}/{id}/versions", { params }));
-        return { rows: page.versions.filter((it) => it.version <= follows), next: page.next?.toString() };
+        return { rows: page.versions.filter((it) => it.version <= newestVersion), next: page.next?.toString() };
       }),
     gcTime: 0,
   });
@@ -36,7 +37,7 @@ export function Conflict({ id, edit: { began, follows, base } }: { id: string; e
     <div role="alert">
       <Note tone="suspended">
         <Stack>
-          <p>{t("conflict", { version: follows })}</p>
+          <p>{t("conflict", { version: newestVersion })}</p>
           <Loaded query={versions}>
             {(newerVersions) =>
               newerVersions.map((version) => (
@@ -55,9 +56,9 @@ export function Conflict({ id, edit: { began, follows, base } }: { id: string; e
               {t("clash", {
                 field: words.path(pointer),
                 mine: formatField(document, pointer),
-                theirs: formatField(base, pointer),
+                theirs: formatField(newestDocument, pointer),
               })}{" "}
-              <Button kind="link" onClick={() => change(pointer, get(base, pointer))}>
+              <Button kind="link" onClick={() => change(pointer, get(newestDocument, pointer))}>
                 {t("takeTheirs")}
               </Button>
             </p>

@@ -10,13 +10,15 @@ import { Photos } from "./Photos";
 import { Prompt } from "./Prompt";
 
 const pointers = (names: string): string[] => names.split(" ").map((it) => `/${it}`);
-const CONTROL = pointers("reference result kind controlled entered office place controls seals measures recovered");
-const CONSIGNMENT = pointers(
+const CONTROL_FIELDS = pointers(
+  "reference result kind controlled entered office place controls seals measures recovered",
+);
+const CONSIGNMENT_FIELDS = pointers(
   "identifiers direction transport_mode route/departure route/via route/destination operators hs_edition",
 );
 
 /** All fields that the document can have, under their headings. */
-export function useGroups(document: JsonObject): { title: string; fields: string[] }[] {
+export function useFieldGroups(document: JsonObject): { title: string; fields: string[] }[] {
   const t = useText("controls", "common");
   const { label } = useWords();
   const group = (pointer: string): { title: string; fields: string[] } => ({
@@ -29,8 +31,8 @@ export function useGroups(document: JsonObject): { title: string; fields: string
   };
   return [
     ...entries("/irregularities"),
-    { title: t("control"), fields: CONTROL },
-    { title: t("consignment"), fields: CONSIGNMENT },
+    { title: t("control"), fields: CONTROL_FIELDS },
+    { title: t("consignment"), fields: CONSIGNMENT_FIELDS },
     ...entries("/lines"),
     group("/selection"),
     group("/author"),
@@ -40,7 +42,7 @@ export function useGroups(document: JsonObject): { title: string; fields: string
 /** Shows a result's photos and non-empty fields. `member` is the result's owner, and defaults to this node's member. */
 export function Content({ document, id, member }: { document: JsonObject; id: string; member?: string }): ReactElement {
   const words = useWords();
-  function show(pointer: string): ReactNode {
+  function renderValue(pointer: string): ReactNode {
     const text = words.value(pointer, get(document, pointer));
     return text && <span className={css.text}>{text}</span>;
   }
@@ -48,8 +50,8 @@ export function Content({ document, id, member }: { document: JsonObject; id: st
     <>
       <Prompt document={document} />
       <Photos document={document} id={id} member={member} />
-      {useGroups(document).map(({ title, fields }) => {
-        const items = fields.map((it): [string, ReactNode] => [words.label(it), show(it)]);
+      {useFieldGroups(document).map(({ title, fields }) => {
+        const items = fields.map((it): [string, ReactNode] => [words.label(it), renderValue(it)]);
         return (
           items.some(([, value]) => value) && (
             <Section key={title} title={title}>

@@ -19,37 +19,39 @@ import { useDraft } from "../../ui/state";
 import { Conflict } from "./Conflict";
 import css from "./controls.module.css";
 import { EntryFields } from "./EntryFields";
-import { EditorContext, type Fault, useFaultText } from "./inputs";
+import { EditorContext, type ValidationError, useValidationErrorText } from "./inputs";
 
 /**
  * The form for a new result that follows up on a partner's result. Only the consignment's identifiers are copied,
  * because the other data belongs to the partner.
  */
 export function FollowUp(id: Id): ReactElement {
-  const start = (result: Result): JsonObject => ({
+  const prefill = (result: Result): JsonObject => ({
     identifiers: listAt(documentOf(result), "/identifiers"),
     selection: { reason: "intelligence" },
     prompted_by: { ...id },
   });
   return (
-    <Loaded query={useResult(id)}>{(it) => <NewResult name={`control:answer:${id.id}`} start={start(it)} />}</Loaded>
+    <Loaded query={useResult(id)}>
+      {(it) => <NewResult name={`control:answer:${id.id}`} prefill={prefill(it)} />}
+    </Loaded>
   );
 }
 
-export function NewResult({ name = "control", start }: { name?: string; start?: JsonObject }): ReactElement {
+export function NewResult({ name = "control", prefill }: { name?: string; prefill?: JsonObject }): ReactElement {
   const t = useText("resultEntry");
   // Start from the previous result's values, because an inspector usually stays at the same place with the same kind of
   // traffic.
   const defaults = useDraft<JsonObject>("control-defaults", { hs_edition: ruleAt("/hs_edition").examples?.[0] });
-  function remember({ office, place, direction, transport_mode, hs_edition }: JsonObject): void {
+  function saveAsDefaults({ office, place, direction, transport_mode, hs_edition }: JsonObject): void {
     flushSync(() => defaults.set({ office, place, direction, transport_mode, hs_edition }));
   }
   return (
     <Page title={t("enter")} lead={t("enterLead")}>
       <EntryForm
         name={name}
-        initial={{ ...defaults.value, ...start, kind: "control", controlled: now() }}
-        onFiled={remember}
+        initial={{ ...defaults.value, ...prefill, kind: "control", controlled: now() }}
+        onFiled={saveAsDefaults}
       />
     </Page>
   );
@@ -72,7 +74,7 @@ export function Correction(id: Id): ReactElement {
               name={`control:${id.id}`}
               initial={document}
               version={version}
-              corrects={id}
+              correctedId={id}
               readNewest={async () => (await query.refetch()).data?.version ?? version}
             />
           ) : (
@@ -90,16 +92,18 @@ interface EntryProps {
   initial: JsonObject;
   /** The version number of `initial`. Set only for a correction. */
   version?: number;
-  corrects?: Id;
+  correctedId?: Id;
   /** Reads the result again, and returns the number of its newest version. */
   readNewest?: () => Promise<number>;
   onFiled?: (document: JsonObject) => void;
 }
 
-function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }: EntryProps): ReactElement {
+function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFiled }: EntryProps): ReactElement {
   const t = useText("records", "resultEntry", "common");
   const { member } = useSession();
   const [, navigate] = useLocation();
+  // `began` is the version that the user started to edit. `follows` is the version on which the draft is now based; it
+  // increases when a colleague files a correction in the meantime.
   const [began] = useState(version);
   const draft = useDraft<Edit>(name, {
     document: withRows(initial),
@@ -111,7 +115,7 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
   const edit = rebased(draft.value, version, initial);
   const { document, follows } = edit;
   const clashes = edit.clashes.filter((it) => !isEqual(get(withoutBlanks(document), it), get(edit.base, it)));
-  const [faults, setFaults] = useState<Fault[]>([]);
+  const [faults, setFaults] = useState<ValidationError[]>([]);
   const [discarding, setDiscarding] = useState(false);
   const frame = useRef<HTMLDivElement>(null);
 
@@ -121,7 +125,7 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
     setFaults(faults.filter((it) => !isWithin(it.pointer, pointer) && !isWithin(pointer, it.pointer)));
   }
 
-  function showErrors(sentDocument: JsonObject, errors: Fault[]): void {
+  function showErrors(sentDocument: JsonObject, errors: ValidationError[]): void {
     flushSync(() => {
       // Show the document as it was sent, without its blank entries, because the JSON pointers in the validation errors
       // refer to that document.
@@ -138,27 +142,28 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
     const sentDocument = withoutBlanks(document);
     const refuseReference = (code: string): void =>
       showErrors(sentDocument, [{ pointer: "/reference", code, hint: "" }]);
-    if (corrects && isEqual(sentDocument, withoutBlanks(initial))) throw new Error(t("unchanged"));
+    if (correctedId && isEqual(sentDocument, withoutBlanks(initial))) throw new Error(t("unchanged"));
     // An operator without a scheme is still unresolved text. The user must see which firm the node finds for it before
     // filing.
     const isUnresolved = (operator: Json): boolean =>
       Boolean(textAt(operator, "/value")) && !textAt(operator, "/scheme");
     if (listAt(sentDocument, "/operators").some(isUnresolved)) throw new Error(t("firmOpen"));
-    if (!corrects && (await isProposed(type, textAt(sentDocument, "/reference")))) return refuseReference("proposed");
+    if (!correctedId && (await isProposed(type, textAt(sentDocument, "/reference"))))
+      return refuseReference("proposed");
     // The node fills in the time of entry and the author's pseudonym.
     const record = put(put(sentDocument, "/entered", undefined), "/author/pseudonym", undefined);
     const params = { path: { type }, query: { ...WAIT.query, complete: true } };
     const body = { records: [record], follows: [follows] };
-    const [answer] = (await ok(api.POST("/v1/records/{type}", { params, body }))).results;
-    if (answer?.faults?.length) return showErrors(sentDocument, answer.faults);
-    if (answer?.error?.code === "not-newest" || answer?.error?.code === "record-withdrawn") {
+    const [filingResult] = (await ok(api.POST("/v1/records/{type}", { params, body }))).results;
+    if (filingResult?.faults?.length) return showErrors(sentDocument, filingResult.faults);
+    if (filingResult?.error?.code === "not-newest" || filingResult?.error?.code === "record-withdrawn") {
       if (!readNewest) return refuseReference("exists");
       if ((await readNewest()) > follows) {
         frame.current?.focus();
         return frame.current?.scrollIntoView();
       }
     }
-    const { outcome, id } = requireFiled(answer);
+    const { outcome, id } = requireFiled(filingResult);
     onFiled?.(sentDocument);
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "filed"));
@@ -168,21 +173,21 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
 
   async function discard(): Promise<void> {
     draft.clear();
-    navigate(corrects ? pathOf(corrects) : "/controls");
+    navigate(correctedId ? pathOf(correctedId) : "/controls");
   }
 
   return (
     <div ref={frame} className={css.form} tabIndex={-1} onKeyDown={submitOnControlEnter}>
       <EditorContext value={{ document, faults, clashes, change }}>
         <Form
-          submit={t(corrects ? "fileCorrection" : "file")}
+          submit={t(correctedId ? "fileCorrection" : "file")}
           onSubmit={submit}
           cancel={t("discardDraft")}
           onCancel={() => setDiscarding(true)}
         >
-          {corrects && follows > edit.began && <Conflict key={follows} id={corrects.id} edit={edit} />}
-          {faults.length > 0 && <Summary faults={faults} />}
-          <EntryFields correcting={Boolean(corrects)} />
+          {correctedId && follows > edit.began && <Conflict key={follows} id={correctedId.id} edit={edit} />}
+          {faults.length > 0 && <ErrorSummary faults={faults} />}
+          <EntryFields correcting={Boolean(correctedId)} />
         </Form>
       </EditorContext>
       {discarding && (
@@ -206,10 +211,10 @@ function submitOnControlEnter(event: KeyboardEvent<HTMLElement>): void {
   (event.target as HTMLElement).closest("form")?.requestSubmit();
 }
 
-function Summary({ faults }: { faults: Fault[] }): ReactElement {
+function ErrorSummary({ faults }: { faults: ValidationError[] }): ReactElement {
   const t = useText("controls", "resultEntry");
   const words = useWords();
-  const faultText = useFaultText();
+  const errorText = useValidationErrorText();
   return (
     <div role="alert">
       <Note tone="ended">
@@ -217,7 +222,7 @@ function Summary({ faults }: { faults: Fault[] }): ReactElement {
         <ul>
           {faults.map((fault) => (
             <li key={fault.pointer}>
-              {words.path(fault.pointer) || t("oneResult")}: {faultText(fault)}
+              {words.path(fault.pointer) || t("oneResult")}: {errorText(fault)}
             </li>
           ))}
         </ul>

@@ -5,89 +5,92 @@ import { categoryOf, fieldsOf } from "../../records/schema";
 import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { Section, Stack } from "../../ui/layout";
-import { Choices, Entries, Grid, Item, More, useEditor } from "./inputs";
+import { Choices, Entries, Grid, SchemaField, MoreFields, useEditor } from "./inputs";
 import { OperatorField } from "./OperatorField";
 import { PhotoFields } from "./Photos";
 import { Prompt } from "./Prompt";
 
 const childPointers = (path: string, names: string): string[] => names.split(" ").map((name) => `${path}/${name}`);
-const items = (path: string, names: string): ReactElement[] =>
-  childPointers(path, names).map((it) => <Item key={it} at={it} />);
+const schemaFields = (path: string, names: string): ReactElement[] =>
+  childPointers(path, names).map((it) => <SchemaField key={it} pointer={it} />);
 
 export function EntryFields({ correcting }: { correcting: boolean }): ReactElement {
   const t = useText("controls", "resultEntry", "common");
   const { document } = useEditor();
   const reason = textAt(document, "/selection/reason");
-  const dismissal = document.kind === "dismissal";
+  const isDismissal = document.kind === "dismissal";
   return (
     <>
       {/* The defaults of the first two fields are usually correct, so the third field gets the focus. */}
       <Grid>
-        <Item at="/kind" required />
-        <Item at="/controlled" required />
-        <Item at="/reference" required wide readOnly={correcting} autoFocus={!correcting} />
+        <SchemaField pointer="/kind" required />
+        <SchemaField pointer="/controlled" required />
+        <SchemaField pointer="/reference" required wide readOnly={correcting} autoFocus={!correcting} />
       </Grid>
       <Section title={t("consignment")}>
         <Grid>
-          <Item at="/direction" required />
-          <Item at="/transport_mode" required />
-          <Item at="/place" optional />
+          <SchemaField pointer="/direction" required />
+          <SchemaField pointer="/transport_mode" required />
+          <SchemaField pointer="/place" optional />
         </Grid>
-        <Entries at="/identifiers">
+        <Entries pointer="/identifiers">
           {(path) => (
             <Grid>
-              <Item at={`${path}/scheme`} />
-              <Item at={`${path}/value`} wide />
+              <SchemaField pointer={`${path}/scheme`} />
+              <SchemaField pointer={`${path}/value`} wide />
             </Grid>
           )}
         </Entries>
-        <Entries at="/lines">{(path) => <Line at={path} />}</Entries>
-        <More title={t("moreConsignment")} fields={childPointers("", "office hs_edition route operators")}>
-          <Grid>{items("", "office route/departure route/destination hs_edition")}</Grid>
-          <Entries at="/route/via">
+        <Entries pointer="/lines">{(path) => <Line pointer={path} />}</Entries>
+        <MoreFields title={t("moreConsignment")} fields={childPointers("", "office hs_edition route operators")}>
+          <Grid>{schemaFields("", "office route/departure route/destination hs_edition")}</Grid>
+          <Entries pointer="/route/via">
             {(path) => (
               <Grid>
-                <Item at={path} />
+                <SchemaField pointer={path} />
               </Grid>
             )}
           </Entries>
-          <Entries at="/operators">{(path) => <OperatorField at={path} />}</Entries>
-        </More>
+          <Entries pointer="/operators">{(path) => <OperatorField pointer={path} />}</Entries>
+        </MoreFields>
       </Section>
       <Section title={t("control")}>
         <Grid>
-          <Item at="/selection/reason" required />
-          <Item at="/selection/rule" when={reason === "risk-rule"} />
-          <Item at="/selection/model" when={reason === "model"} />
-          <Item at="/selection/score" when={reason === "model"} optional />
+          <SchemaField pointer="/selection/reason" required />
+          <SchemaField pointer="/selection/rule" applies={reason === "risk-rule"} />
+          <SchemaField pointer="/selection/model" applies={reason === "model"} />
+          <SchemaField pointer="/selection/score" applies={reason === "model"} optional />
         </Grid>
-        {dismissal && <Suspicions />}
-        <Choices at="/controls" />
+        {isDismissal && <Suspicions />}
+        <Choices pointer="/controls" />
         <Prompt document={document} />
-        <More title={t("morePrompt")} fields={["/prompted_by"]}>
+        <MoreFields title={t("morePrompt")} fields={["/prompted_by"]}>
           <Grid>
-            <Item at="/prompted_by/member" />
-            <Item at="/prompted_by/id" wide hint={t("promptHint")} />
+            <SchemaField pointer="/prompted_by/member" />
+            <SchemaField pointer="/prompted_by/id" wide hint={t("promptHint")} />
           </Grid>
-        </More>
+        </MoreFields>
       </Section>
       <Section title={t("finding")}>
         <Grid>
-          <Item at="/result" required wide />
-          <Item at="/author/method" required />
-          <Item at="/seals" optional />
+          <SchemaField pointer="/result" required wide />
+          <SchemaField pointer="/author/method" required />
+          <SchemaField pointer="/seals" optional />
         </Grid>
-        <Entries at="/irregularities">{(path) => <Irregularity at={path} />}</Entries>
-        <Item at="/author/remarks" hint={t("noNames")} optional />
+        <Entries pointer="/irregularities">{(path) => <Irregularity pointer={path} />}</Entries>
+        <SchemaField pointer="/author/remarks" hint={t("noNames")} optional />
         <PhotoFields />
-        <More
+        <MoreFields
           title={t("moreOutcome")}
-          fields={childPointers("", `measures recovered author/confidence${dismissal ? "" : " selection/suspicions"}`)}
+          fields={childPointers(
+            "",
+            `measures recovered author/confidence${isDismissal ? "" : " selection/suspicions"}`,
+          )}
         >
-          <Choices at="/measures" />
-          <Grid>{items("", "recovered/amount recovered/currency author/confidence")}</Grid>
-          {!dismissal && <Suspicions />}
-        </More>
+          <Choices pointer="/measures" />
+          <Grid>{schemaFields("", "recovered/amount recovered/currency author/confidence")}</Grid>
+          {!isDismissal && <Suspicions />}
+        </MoreFields>
       </Section>
     </>
   );
@@ -95,31 +98,34 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
 
 function Suspicions(): ReactElement {
   return (
-    <Entries at="/selection/suspicions">
+    <Entries pointer="/selection/suspicions">
       {(path) => (
         <Grid>
-          <Item at={`${path}/type`} wide />
-          {items(path, "verdict line")}
+          <SchemaField pointer={`${path}/type`} wide />
+          {schemaFields(path, "verdict line")}
         </Grid>
       )}
     </Entries>
   );
 }
 
-function Line({ at: path }: { at: string }): ReactElement {
+function Line({ pointer: path }: { pointer: string }): ReactElement {
   const t = useText("resultFields", "resultEntry");
   const { document } = useEditor();
   const { label } = useWords();
   return (
     <Stack>
       <Grid>
-        <Item at={`${path}/hs`} />
-        <Item at={`${path}/description`} wide />
-        <Item at={`${path}/origin`} />
+        <SchemaField pointer={`${path}/hs`} />
+        <SchemaField pointer={`${path}/description`} wide />
+        <SchemaField pointer={`${path}/origin`} />
       </Grid>
-      <More title={t("details")} fields={childPointers(path, "line national_code net_mass quantity value checked")}>
+      <MoreFields
+        title={t("details")}
+        fields={childPointers(path, "line national_code net_mass quantity value checked")}
+      >
         <Grid>
-          {items(path, "line national_code quantity/amount quantity/unit net_mass value/amount value/currency")}
+          {schemaFields(path, "line national_code quantity/amount quantity/unit net_mass value/amount value/currency")}
         </Grid>
         <fieldset>
           <legend>
@@ -128,38 +134,41 @@ function Line({ at: path }: { at: string }): ReactElement {
           <Grid>
             {fieldsOf(`${path}/checked`).map((pointer) => (
               <Fragment key={pointer}>
-                <Item at={`${pointer}/verdict`} label={label(pointer)} />
-                <Item at={`${pointer}/found`} when={textAt(document, `${pointer}/verdict`) === "wrong"} />
+                <SchemaField pointer={`${pointer}/verdict`} label={label(pointer)} />
+                <SchemaField
+                  pointer={`${pointer}/found`}
+                  applies={textAt(document, `${pointer}/verdict`) === "wrong"}
+                />
               </Fragment>
             ))}
           </Grid>
         </fieldset>
-      </More>
+      </MoreFields>
     </Stack>
   );
 }
 
-function Irregularity({ at: path }: { at: string }): ReactElement {
+function Irregularity({ pointer: path }: { pointer: string }): ReactElement {
   const t = useText("resultEntry");
   const { document } = useEditor();
-  const narcotics = categoryOf(textAt(document, `${path}/type`)) === "narcotics";
+  const isNarcotics = categoryOf(textAt(document, `${path}/type`)) === "narcotics";
   return (
     <Stack>
       <Grid>
-        <Item at={`${path}/type`} wide />
-        <Item at={`${path}/severity`} />
-        <Item at={`${path}/concealment`} optional />
-        <Item at={`${path}/goods`} wide optional />
-        <Item at={`${path}/quantity/amount`} optional />
-        <Item at={`${path}/quantity/unit`} />
+        <SchemaField pointer={`${path}/type`} wide />
+        <SchemaField pointer={`${path}/severity`} />
+        <SchemaField pointer={`${path}/concealment`} optional />
+        <SchemaField pointer={`${path}/goods`} wide optional />
+        <SchemaField pointer={`${path}/quantity/amount`} optional />
+        <SchemaField pointer={`${path}/quantity/unit`} />
         {fieldsOf(`${path}/drug`).map((it) => (
-          <Item key={it} at={it} when={narcotics} />
+          <SchemaField key={it} pointer={it} applies={isNarcotics} />
         ))}
       </Grid>
-      <More title={t("details")} fields={childPointers(path, "line hs national_code note")}>
-        <Grid>{items(path, "line hs national_code")}</Grid>
-        <Item at={`${path}/note`} hint={t("noNames")} />
-      </More>
+      <MoreFields title={t("details")} fields={childPointers(path, "line hs national_code note")}>
+        <Grid>{schemaFields(path, "line hs national_code")}</Grid>
+        <SchemaField pointer={`${path}/note`} hint={t("noNames")} />
+      </MoreFields>
     </Stack>
   );
 }

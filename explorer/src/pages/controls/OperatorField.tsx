@@ -8,10 +8,10 @@ import { ErrorNote } from "../../ui/feedback";
 import { Button, Input } from "../../ui/fields";
 import { Member } from "../../ui/marks";
 import css from "./controls.module.css";
-import { Grid, Item, useEditor, useFaultText } from "./inputs";
+import { Grid, SchemaField, useEditor, useValidationErrorText } from "./inputs";
 
 type Holder = Schemas["AuthorizationRow"];
-type LookupResult = Schemas["CheckedAnswer"] & { readsNames: boolean };
+type LookupResult = Schemas["CheckedAnswer"] & { canReadNames: boolean };
 type Identifier = { scheme: string; value: string };
 
 /** The debounce delay between the last keystroke and the lookup. */
@@ -29,16 +29,16 @@ function identifierToRecord({ evidence, read_as, authorization }: LookupResult, 
   return read_as?.value.length === value.length ? { scheme: read_as.scheme, value } : undefined;
 }
 
-async function find(entry: string, scheme: string, signal: AbortSignal): Promise<LookupResult | null> {
+async function lookUpOperator(entry: string, scheme: string, signal: AbortSignal): Promise<LookupResult | null> {
   await new Promise((resolve) => setTimeout(resolve, DEBOUNCE_MS));
   const body = { entries: [entry], scheme: scheme || undefined };
   const { rows, names } = await ok(api.POST("/v1/aeo/check", { body, signal }));
-  return rows[0] ? { ...rows[0], readsNames: names } : null;
+  return rows[0] ? { ...rows[0], canReadNames: names } : null;
 }
 
-export function OperatorField({ at: pointer }: { at: string }): ReactElement {
+export function OperatorField({ pointer }: { pointer: string }): ReactElement {
   const t = useText("resultEntry");
-  const faultText = useFaultText();
+  const errorText = useValidationErrorText();
   const { document, faults, change } = useEditor();
   const [isFocused, setFocused] = useState(false);
   const scheme = textAt(document, `${pointer}/scheme`);
@@ -53,45 +53,53 @@ export function OperatorField({ at: pointer }: { at: string }): ReactElement {
     gcTime: 0,
     // Keep the previous result while loading. If the layout shifted during a click, the click would be lost.
     placeholderData: keepPreviousData,
-    queryFn: ({ signal }) => find(value, scheme, signal),
+    queryFn: ({ signal }) => lookUpOperator(value, scheme, signal),
   });
   function setIdentifier(identifier: Partial<Identifier>): void {
     const entry = get(document, pointer) as JsonObject;
     change(pointer, { ...entry, scheme: identifier.scheme ?? "", value: identifier.value ?? "" });
   }
   // Replace the typed text with the matching identifier, but only after the user has left the field.
-  const proposed = lookup ? identifierToRecord(lookup, value) : undefined;
-  const resolved = !scheme && !isFocused && !isPlaceholderData ? proposed : undefined;
+  const matchedIdentifier = lookup ? identifierToRecord(lookup, value) : undefined;
+  const identifierToApply = !scheme && !isFocused && !isPlaceholderData ? matchedIdentifier : undefined;
   useEffect(() => {
-    if (resolved) setIdentifier(resolved);
+    if (identifierToApply) setIdentifier(identifierToApply);
   });
   const fault = faults.find((it) => it.pointer === `${pointer}/value`);
-  const needsScheme = Boolean(error ?? (lookup && value && !(lookup.authorization && (scheme || proposed))));
+  const needsScheme = Boolean(error ?? (lookup && value && !(lookup.authorization && (scheme || matchedIdentifier))));
   return (
     <Grid>
-      <Item at={`${pointer}/role`} />
+      <SchemaField pointer={`${pointer}/role`} />
       <div className={css.wide}>
         <Input
           label={t("firm")}
           hint={fault?.hint ?? t("firmHint")}
-          error={fault && faultText(fault)}
+          error={fault && errorText(fault)}
           value={value}
           onChange={(text) => setIdentifier({ value: text })}
           onFocus={() => setFocused(true)}
           onBlur={() => setFocused(false)}
         />
         <div role="status">
-          {lookup && value && <Firm of={lookup} scheme={scheme || (proposed?.scheme ?? "")} onChoose={setIdentifier} />}
+          {lookup && value && (
+            <Firm lookup={lookup} scheme={scheme || (matchedIdentifier?.scheme ?? "")} onChoose={setIdentifier} />
+          )}
         </div>
         {error && <ErrorNote error={error} />}
       </div>
-      {(needsScheme || faults.some((it) => it.pointer === `${pointer}/scheme`)) && <Item at={`${pointer}/scheme`} />}
+      {(needsScheme || faults.some((it) => it.pointer === `${pointer}/scheme`)) && (
+        <SchemaField pointer={`${pointer}/scheme`} />
+      )}
     </Grid>
   );
 }
 
-function Firm(props: { of: LookupResult; scheme: string; onChoose: (identifier: Identifier) => void }): ReactElement {
-  const { of: lookup, scheme, onChoose } = props;
+function Firm(props: {
+  lookup: LookupResult;
+  scheme: string;
+  onChoose: (identifier: Identifier) => void;
+}): ReactElement {
+  const { lookup, scheme, onChoose } = props;
   const t = useText("resultEntry");
   const format = useFormat();
   const nameOf = (it: Holder): string => [it.name, it.number].filter(Boolean).join(", ");
@@ -104,7 +112,7 @@ function Firm(props: { of: LookupResult; scheme: string; onChoose: (identifier: 
     );
   }
   if (lookup.others.length === 0) {
-    const isName = !lookup.readsNames && !lookup.read_as;
+    const isName = !lookup.canReadNames && !lookup.read_as;
     const cause = scheme === "aeo" ? "firmNoNumber" : isName ? "firmNoNames" : "firmUnknown";
     return <p>{t(lookup.match === "invalid" ? "firmInvalid" : cause)}</p>;
   }

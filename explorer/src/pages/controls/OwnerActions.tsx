@@ -13,21 +13,20 @@ import { download } from "../../ui/files";
 import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
-import { useGroups } from "./Content";
+import { useFieldGroups } from "./Content";
 
-/** The owner's buttons. `current` is `true` if the page shows the newest version. */
-export function OwnerActions({ result, current }: { result: Result; current: boolean }): ReactElement {
+export function OwnerActions({ result, isNewestVersion }: { result: Result; isNewestVersion: boolean }): ReactElement {
   const t = useText("controls");
   const { can } = useSession();
   const [open, setOpen] = useState(false);
   const document = documentOf(result);
   return (
     <Actions>
-      {current && !result.withdrawn && document && can("inspector", "officer") && (
+      {isNewestVersion && !result.withdrawn && document && can("inspector", "officer") && (
         <LinkButton href={`${pathOf(result)}/correct`}>{t("correct")}</LinkButton>
       )}
       {document && <Button onClick={() => setOpen(true)}>{t("disclose")}</Button>}
-      {current && <Withdraw subject={RESULTS} record={result} />}
+      {isNewestVersion && <Withdraw subject={RESULTS} record={result} />}
       {open && document && <Disclose result={result} document={document} onClose={() => setOpen(false)} />}
     </Actions>
   );
@@ -42,7 +41,7 @@ function Disclose(props: { result: Result; document: JsonObject; onClose: () => 
   const c = useText("common");
   const words = useWords();
   const draft = useDraft(`disclose:${id}:${version}`, { fields: ["/reference", "/result"] });
-  const groups = useGroups(document).map(({ title, fields }) => ({
+  const groups = useFieldGroups(document).map(({ title, fields }) => ({
     title,
     options: fields.filter((it) => words.value(it, get(document, it))).map((it) => [it, words.label(it)] as const),
   }));

@@ -11,7 +11,7 @@ import { Button, Field } from "../../ui/fields";
 import { FileDrop } from "../../ui/FileDrop";
 import { Section } from "../../ui/layout";
 import css from "./controls.module.css";
-import { Item, useEditor } from "./inputs";
+import { SchemaField, useEditor } from "./inputs";
 
 /** These two limits match the schema of a control result. */
 const MAX_PHOTOS = 20;
@@ -76,7 +76,7 @@ export function PhotoFields(): ReactElement {
   const latestEditor = useRef(editor);
   useEffect(() => void (latestEditor.current = editor));
   const photos = listAt(editor.document, "/photos");
-  async function send(file: File): Promise<JsonObject> {
+  async function uploadPhoto(file: File): Promise<JsonObject> {
     const format = file.size >= 2 && FORMATS[new DataView(await file.slice(0, 2).arrayBuffer()).getUint16(0)];
     if (!format || file.size > MAX_MIB << 20) throw new Error(t("notPhoto", { name: file.name, size: MAX_MIB }));
     const sha256 = await digestOf(file, new AbortController().signal, () => undefined);
@@ -87,7 +87,7 @@ export function PhotoFields(): ReactElement {
     async mutationFn(files: File[]) {
       if (photos.length + files.length > MAX_PHOTOS) throw new Error(t("tooManyPhotos", { count: MAX_PHOTOS }));
       const uploadedPhotos: Json[] = [];
-      for (const file of files) uploadedPhotos.push(await send(file));
+      for (const file of files) uploadedPhotos.push(await uploadPhoto(file));
       const allPhotos = [...listAt(latestEditor.current.document, "/photos"), ...uploadedPhotos];
       const digests = allPhotos.map((it) => textAt(it, "/sha256"));
       latestEditor.current.change(
@@ -100,7 +100,7 @@ export function PhotoFields(): ReactElement {
     <div className={css.entries}>
       {photos.map((photo, index) => (
         <fieldset key={textAt(photo, "/sha256")} aria-label={t("entry.photos", { n: index + 1 })}>
-          <Item at={`/photos/${index}/caption`} label={t("captionOf", { n: index + 1 })} optional />
+          <SchemaField pointer={`/photos/${index}/caption`} label={t("captionOf", { n: index + 1 })} optional />
           <Button kind="link" onClick={() => editor.change("/photos", photos.toSpliced(index, 1))}>
             {t("remove")}
           </Button>

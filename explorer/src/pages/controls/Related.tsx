@@ -19,7 +19,7 @@ import { List } from "../../ui/tables";
  * Two results are related if they share an operator in one of these roles. Carriers and declarants are excluded,
  * because they serve many unrelated firms.
  */
-const TRADERS = ["exporter", "importer", "seller", "buyer"];
+const TRADER_ROLES = ["exporter", "importer", "seller", "buyer"];
 
 /**
  * The number of recent results to show for each firm. Showing a partner's result counts as a read, which is reported to
@@ -32,7 +32,7 @@ async function find(query: { identifier?: string; prompted_by?: string; limit?: 
   return (await ok(api.GET("/v1/records/{type}", { params }))).records;
 }
 
-export function Related({ of: resultId, document }: { of: Id; document: JsonObject }): ReactElement {
+export function Related({ resultId, document }: { resultId: Id; document: JsonObject }): ReactElement {
   const t = useText("resultLinks", "controls", "codes");
   const c = useText("common");
   const format = useFormat();
@@ -44,12 +44,13 @@ export function Related({ of: resultId, document }: { of: Id; document: JsonObje
     at: textAt(document, "/controlled"),
   } as const;
   const traders = listAt(document, "/operators")
-    .filter((it) => TRADERS.includes(textAt(it, "/role")))
+    .filter((it) => TRADER_ROLES.includes(textAt(it, "/role")))
     .map((it) => ({ scheme: textAt(it, "/scheme"), value: textAt(it, "/value") }))
     .filter((it) => it.scheme && it.value);
   const firms = [...new Map(traders.map((it) => [`${it.scheme} ${it.value}`, format.identifier(it)]))];
 
   async function load(): Promise<{ rows: Row[] }> {
+    // A row's `shared` text says what the row has in common with the result on this page.
     const withRelation = (shared: string) => (rows: Result[]) => rows.map((it): Row => ({ ...it, shared }));
     const lists = await Promise.all([
       resultId.member === member ? find({ prompted_by: resultId.id }).then(withRelation(t("prompted"))) : [],
@@ -57,9 +58,9 @@ export function Related({ of: resultId, document }: { of: Id; document: JsonObje
       ...firms.map(([identifier, name]) => find({ identifier, limit: RESULTS_PER_FIRM + 1 }).then(withRelation(name))),
     ]);
     const rows = new Map<string, Row>();
-    for (const it of lists.flat()) {
-      const existing = rows.get(pathOf(it));
-      rows.set(pathOf(it), existing ? { ...existing, ...it, shared: `${existing.shared}; ${it.shared}` } : it);
+    for (const row of lists.flat()) {
+      const existing = rows.get(pathOf(row));
+      rows.set(pathOf(row), existing ? { ...existing, ...row, shared: `${existing.shared}; ${row.shared}` } : row);
     }
     rows.delete(pathOf(resultId));
     return { rows: [...rows.values()] };

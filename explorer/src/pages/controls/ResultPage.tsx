@@ -43,7 +43,7 @@ export function ResultPage(id: Id): ReactElement {
               <Notices subject={RESULTS} record={result} version={version}>
                 <ResultVerdict result={result} />
               </Notices>
-              {id.member === member && <OwnerActions result={result} current={!version} />}
+              {id.member === member && <OwnerActions result={result} isNewestVersion={!version} />}
               {id.member !== member && document && can("supervisor", "inspector", "officer") && (
                 <Actions>
                   {can("inspector", "officer") && <LinkButton href={`${pathOf(id)}/answer`}>{t("answer")}</LinkButton>}
@@ -54,7 +54,7 @@ export function ResultPage(id: Id): ReactElement {
               )}
             </Stack>
             {document && <Content document={document} {...id} />}
-            {document && <Related of={id} document={document} />}
+            {document && <Related resultId={id} document={document} />}
             {document && <LinkedScans result={result} current={!version} />}
             {(version || result.version > 1) && (
               <Versions subject={RESULTS} record={result} change={(it) => <Changes of={it} />} />

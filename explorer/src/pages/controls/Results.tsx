@@ -63,7 +63,7 @@ const hasScheme = (operator: string): boolean => new RegExp(`^\\s*(${SCHEMES.joi
 export function Results(): ReactElement {
   const t = useText("controls", "resultFields", "codes");
   const c = useText("common");
-  const l = useText("resultLinks");
+  const linkText = useText("resultLinks");
   const members = useMembers();
   const words = useWords();
   const countries = useCountries();
@@ -99,7 +99,7 @@ export function Results(): ReactElement {
         <FilterBar of={filters.value} className={css.filters}>
           <TextFilter label={t("words")} {...filters.bind("text")} />
           <TextFilter label={t("identifier")} {...filters.bind("identifier")} />
-          <TextFilter label={l("operator")} placeholder="eori NL555000111" {...filters.bind("operator")} />
+          <TextFilter label={linkText("operator")} placeholder="eori NL555000111" {...filters.bind("operator")} />
           <TextFilter label={t("field.hs")} {...filters.bind("hs")} />
           <Select
             label={c("administration")}
@@ -123,7 +123,7 @@ export function Results(): ReactElement {
           <DayInput label={t("until")} {...filters.bind("until")} />
         </FilterBar>
         {/* Open the group if one of its filters is set. Do not close it when the user clears the last one. */}
-        <details className={css.more} ref={(it) => void (it && hasPrivateFilter && (it.open = true))}>
+        <details className={css.more} ref={(details) => void (details && hasPrivateFilter && (details.open = true))}>
           <summary>{t("seizureFilters")}</summary>
           <div>
             <div className={css.filters}>
@@ -155,16 +155,16 @@ export function Results(): ReactElement {
       )}
       {!operator && !otherFilters.text && !hasPrivateFilter && (
         <Check
-          label={l("withSubjects")}
+          label={linkText("withSubjects")}
           checked={subjects === "true"}
           onChange={(it) => filters.set({ subjects: it ? "true" : "" })}
         />
       )}
       {identifier && operator ? (
-        <Note tone="ended">{l("notBoth")}</Note>
+        <Note tone="ended">{linkText("notBoth")}</Note>
       ) : operator && !hasScheme(operator) ? (
         <Note tone="suspended">
-          <p>{l("needsScheme", { value: operator })}</p>
+          <p>{linkText("needsScheme", { value: operator })}</p>
           <Actions>
             {schemes.map(([code, name]) => (
               <Button key={code} kind="link" onClick={() => filters.set({ operator: `${code} ${operator}` })}>
@@ -172,12 +172,12 @@ export function Results(): ReactElement {
               </Button>
             ))}
           </Actions>
-          <Link href={`/search?${new URLSearchParams({ q: operator })}`}>{l("searchAll")}</Link>
+          <Link href={`/search?${new URLSearchParams({ q: operator })}`}>{linkText("searchAll")}</Link>
         </Note>
       ) : (
         <ResultList query={query} empty={t(isFiltered ? "noMatches" : "noResults")} />
       )}
-      {operator && <small>{l("anyRole")}</small>}
+      {operator && <small>{linkText("anyRole")}</small>}
     </>
   );
 }

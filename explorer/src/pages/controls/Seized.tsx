@@ -9,7 +9,7 @@ import { Empty } from "../../ui/feedback";
 import { Select } from "../../ui/fields";
 import { Row, Section } from "../../ui/layout";
 import { useFilters } from "../../ui/state";
-import { type Bar, Bars, sum } from "./Bars";
+import { type Bar, Bars, sumCounts } from "./Bars";
 import css from "./controls.module.css";
 
 type Quantity = Schemas["SeizedQuantity"];
@@ -25,7 +25,7 @@ export function Seized({ summary }: { summary: Schemas["ControlSummary"] }): Rea
     seized_by_concealment: methods = [],
     seized_unknown: unknownCount = 0,
   } = summary;
-  const countResults = (kind: Quantity): number => sum(routes.filter((it) => kindOf(it) === kindOf(kind)));
+  const countResults = (kind: Quantity): number => sumCounts(routes.filter((it) => kindOf(it) === kindOf(kind)));
   const largestFirst = routes.toSorted((a, b) => Number(b.amount) - Number(a.amount));
   const kinds = [...new Map(largestFirst.map((it) => [kindOf(it), it])).values()].sort(
     (a, b) => countResults(b) - countResults(a),
@@ -52,14 +52,14 @@ export function Seized({ summary }: { summary: Schemas["ControlSummary"] }): Rea
           <div className={css.charts}>
             <Bars
               title={t("byRoute", { goods: words.goods(chosenKind) })}
-              column={t("field.route")}
-              measure={t("field.quantity")}
+              nameHeading={t("field.route")}
+              valueHeading={t("field.quantity")}
               bars={bars(routes, words.route)}
             />
             <Bars
               title={t("byConcealment", { goods: words.goods(chosenKind) })}
-              column={t("field.concealment")}
-              measure={t("field.quantity")}
+              nameHeading={t("field.concealment")}
+              valueHeading={t("field.quantity")}
               bars={bars(methods, (it) => words.concealment(it.concealment ?? ""))}
             />
           </div>

@@ -22,11 +22,11 @@ import { writeNumber } from "../../text/numbers";
 import { Button, Checks, Input, Select, TextArea, UNPARSED_PREFIX } from "../../ui/fields";
 import css from "./controls.module.css";
 
-export type Fault = Schemas["FaultAnswer"];
+export type ValidationError = Schemas["FaultAnswer"];
 
 interface Editor {
   document: JsonObject;
-  faults: Fault[];
+  faults: ValidationError[];
   /** The fields in which the user's value would replace a colleague's change. */
   clashes: string[];
   change: (pointer: string, value: Json | undefined) => void;
@@ -35,7 +35,7 @@ interface Editor {
 export const EditorContext = createContext<Editor>({ document: {}, faults: [], clashes: [], change: () => undefined });
 export const useEditor = (): Editor => useContext(EditorContext);
 
-export function useFaultText(): (fault: Fault) => string {
+export function useValidationErrorText(): (fault: ValidationError) => string {
   const t = useText("resultEntry");
   return ({ code, pointer }) => {
     if (code === "dangling" && pointer === "/prompted_by") return t("fault.dangling-prompt");
@@ -50,10 +50,10 @@ function normalize(kind: string, text: string): string {
   return kind === "hs" || kind === "national_code" ? text.replace(/[\s.]/g, "") : text;
 }
 
-interface ItemProps {
-  at: string;
+interface SchemaFieldProps {
+  pointer: string;
   /** Whether the field applies. A field with a value or a validation error is always shown. */
-  when?: boolean;
+  applies?: boolean;
   label?: string;
   hint?: string;
   wide?: boolean;
@@ -63,17 +63,17 @@ interface ItemProps {
   autoFocus?: boolean;
 }
 
-export function Item({
-  at: fieldPointer,
-  when: applies = true,
+export function SchemaField({
+  pointer: fieldPointer,
+  applies = true,
   wide,
   readOnly,
   ...props
-}: ItemProps): ReactElement | null {
+}: SchemaFieldProps): ReactElement | null {
   const { document, faults, clashes, change } = useEditor();
   const words = useWords();
   const format = useFormat();
-  const faultText = useFaultText();
+  const errorText = useValidationErrorText();
   const t = useText("resultEntry");
   const language = useLanguage();
   const [focused, setFocused] = useState(false);
@@ -88,7 +88,7 @@ export function Item({
   const field = {
     ...props,
     label: props.label ?? words.label(fieldPointer),
-    error: fault ? faultText(fault) : clashes.some((it) => isWithin(fieldPointer, it)) ? t("bothChanged") : undefined,
+    error: fault ? errorText(fault) : clashes.some((it) => isWithin(fieldPointer, it)) ? t("bothChanged") : undefined,
     // For a missing field, ignore the node's hint, because it only repeats the field's title.
     hint: (fault?.code !== "missing" && fault?.hint) || props.hint,
     value,
@@ -157,13 +157,13 @@ function UnitSelect(
 
 export const Grid = ({ children }: { children: ReactNode }): ReactElement => <div className={css.grid}>{children}</div>;
 
-function Faults({ of: faults }: { of: Fault[] }): ReactElement {
-  const faultText = useFaultText();
+function ValidationErrors({ faults }: { faults: ValidationError[] }): ReactElement {
+  const errorText = useValidationErrorText();
   return (
     <>
       {faults.map((fault) => (
         <p key={fault.pointer} className={css.fault}>
-          <strong>{faultText(fault)}</strong> <small lang="en">{fault.hint}</small>
+          <strong>{errorText(fault)}</strong> <small lang="en">{fault.hint}</small>
         </p>
       ))}
     </>
@@ -171,7 +171,7 @@ function Faults({ of: faults }: { of: Fault[] }): ReactElement {
 }
 
 /** A list of codes, as check boxes. */
-export function Choices({ at: fieldPointer }: { at: string }): ReactElement {
+export function Choices({ pointer: fieldPointer }: { pointer: string }): ReactElement {
   const { document, faults, change } = useEditor();
   const words = useWords();
   const listErrors = faults.filter((it) => isWithin(it.pointer, fieldPointer));
@@ -183,17 +183,17 @@ export function Choices({ at: fieldPointer }: { at: string }): ReactElement {
         value={listAt(document, fieldPointer).map(String)}
         onChange={(codes) => change(fieldPointer, codes)}
       />
-      <Faults of={listErrors} />
+      <ValidationErrors faults={listErrors} />
     </div>
   );
 }
 
 /** A list whose entries can be added and removed. `children` returns the fields of one entry. */
 export function Entries({
-  at: fieldPointer,
+  pointer: fieldPointer,
   children,
 }: {
-  at: string;
+  pointer: string;
   children: (entry: string) => ReactNode;
 }): ReactElement {
   const t = useText("resultEntry", "common");
@@ -221,7 +221,7 @@ export function Entries({
           </Button>
         </fieldset>
       ))}
-      <Faults of={listErrors} />
+      <ValidationErrors faults={listErrors} />
       <Button ref={addButton} kind="link" onClick={append}>
         {t.code("add", nameOf(fieldPointer))}
       </Button>
@@ -230,7 +230,7 @@ export function Entries({
 }
 
 /** A collapsed group of rarely used fields. The fields are rendered only while the group is open. */
-export function More({
+export function MoreFields({
   title,
   fields,
   children,
@@ -240,6 +240,7 @@ export function More({
   children: ReactNode;
 }): ReactElement {
   const { document, faults } = useEditor();
+  // Start with the group open if one of its number fields holds text that could not be parsed.
   const [open, setOpen] = useState(() =>
     JSON.stringify(fields.map((it) => get(document, it))).includes(`"${UNPARSED_PREFIX}`),
   );

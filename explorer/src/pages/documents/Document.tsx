@@ -40,11 +40,11 @@ export function Document({ digest }: { digest: string }): ReactElement {
     >
       <Loaded query={query}>
         {(view) => (
-          <Columns margin={<Provenance digest={digest} found={view} />}>
+          <Columns margin={<Provenance digest={digest} view={view} />}>
             {view ? (
               <>
-                <DocumentVerdict found={view} checked={Boolean(file)} />
-                <Details found={view} />
+                <DocumentVerdict view={view} isFromFile={Boolean(file)} />
+                <Details view={view} />
                 {view.goods && <Goods goods={view.goods} />}
                 {view.movements && <Movements movements={view.movements} />}
               </>
@@ -64,8 +64,8 @@ export function Document({ digest }: { digest: string }): ReactElement {
 /** The statuses in which a document can still be revoked. */
 const REVOCABLE = ["valid", "not-yet-valid", "expired"];
 
-/** The document's verdict. `checked` says whether this browser computed the digest from a file. */
-function DocumentVerdict({ found: view, checked }: { found: View; checked: boolean }): ReactElement {
+/** The document's verdict. `isFromFile` says whether this browser computed the digest from a file. */
+function DocumentVerdict({ view, isFromFile }: { view: View; isFromFile: boolean }): ReactElement {
   const t = useText("documents", "common");
   const format = useFormat();
   const members = useMembers();
@@ -80,7 +80,7 @@ function DocumentVerdict({ found: view, checked }: { found: View; checked: boole
   };
   return (
     <Stack>
-      <Verdict tone={toneOf(view.standing)} then={checked && view.standing === "valid" && t("unchanged")}>
+      <Verdict tone={toneOf(view.standing)} then={isFromFile && view.standing === "valid" && t("unchanged")}>
         {t(`verdict.${view.standing}` as "verdict.valid", values)}
       </Verdict>
       {can("officer") && view.issuer === member && REVOCABLE.includes(view.standing) && (
@@ -93,7 +93,7 @@ function DocumentVerdict({ found: view, checked }: { found: View; checked: boole
   );
 }
 
-function Details({ found: view }: { found: View }): ReactElement {
+function Details({ view }: { view: View }): ReactElement {
   const t = useText("documents", "common");
   const { title, reason, replaces, replaced_by } = view;
   const link = (digest: string): ReactElement => <Link href={`/documents/${digest}`}>{t("openOther")}</Link>;
@@ -144,7 +144,7 @@ function Goods({ goods }: { goods: Schemas["GoodsView"][] }): ReactElement {
  * Whether the proof matches the document on the page. For an unknown file, the proof must show that no such document
  * exists.
  */
-function supports(proof: Proven, digest: string, shown: View | null): boolean {
+function proofMatchesPage(proof: Proven, digest: string, shown: View | null): boolean {
   const listing = proof.claims
     .map((it) => (it.kind === "listing" ? it.documents : null))
     .find((it) => it?.digest === digest);
@@ -172,7 +172,7 @@ function supports(proof: Proven, digest: string, shown: View | null): boolean {
   return pairs.every(([inProof, onPage]) => (inProof ?? null) === (onPage ?? null));
 }
 
-function Provenance({ digest, found: view }: { digest: string; found: View | null }): ReactElement {
+function Provenance({ digest, view }: { digest: string; view: View | null }): ReactElement {
   const t = useText("documents");
   const c = useText("common");
   const members = useMembers();
@@ -192,7 +192,7 @@ function Provenance({ digest, found: view }: { digest: string; found: View | nul
         name={`document-${digest.slice(0, 8)}`}
         limits={view?.goods && t("proofLimits")}
         load={() => ok(api.GET("/v1/documents/{document}/proof", { params, parseAs: "arrayBuffer" }))}
-        supports={(proven) => supports(proven, digest, view)}
+        supports={(proven) => proofMatchesPage(proven, digest, view)}
       />
       {view && (
         <Facts

@@ -10,7 +10,7 @@ import { Day, Issuer, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
 import css from "./documents.module.css";
-import { Standing } from "./parts";
+import { DocumentStatus } from "./parts";
 
 export function IssuedDocuments(): ReactElement {
   const t = useText("documents");
@@ -58,7 +58,7 @@ export function IssuedDocuments(): ReactElement {
             title: c("status"),
             sort: "status",
             text: (it) => [t.code("standing", it.standing), members.left(it.issuer)].filter(Boolean).join(". "),
-            cell: (it) => <Standing standing={it.standing} />,
+            cell: (it) => <DocumentStatus standing={it.standing} />,
           },
           {
             title: t("issuer"),

@@ -39,7 +39,7 @@ function Overview(): ReactElement {
       <Section title={t("check")}>
         <div className={css.check}>
           <FileDigest label={t("file")} onChange={openFile} />
-          <ByDigest />
+          <DigestLookup />
         </div>
       </Section>
       <Section title={t("issued")}>
@@ -50,7 +50,7 @@ function Overview(): ReactElement {
   );
 }
 
-function ByDigest(): ReactElement {
+function DigestLookup(): ReactElement {
   const t = useText("documents");
   const [, navigate] = useLocation();
   const draft = useDraft("check-document", { digest: "" });

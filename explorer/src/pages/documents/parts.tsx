@@ -10,7 +10,7 @@ export const isDigest = (text: string): boolean => /^[0-9a-f]{64}$/i.test(text);
 export const toneOf = (standing: string): Tone =>
   standing === "valid" ? "valid" : standing === "not-yet-valid" ? "neutral" : "ended";
 
-export function Standing({ standing }: { standing: string }): ReactElement {
+export function DocumentStatus({ standing }: { standing: string }): ReactElement {
   return <Status tone={toneOf(standing)}>{useText("documents").code("standing", standing)}</Status>;
 }
 

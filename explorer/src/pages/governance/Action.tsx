@@ -9,7 +9,7 @@ import { Input, type Options, Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 
-export type ProposalForm = paths["/v1/proposals"]["post"]["requestBody"]["content"]["application/json"];
+export type ProposalRequest = paths["/v1/proposals"]["post"]["requestBody"]["content"]["application/json"];
 
 const KINDS = [
   "set-parameter",
@@ -48,7 +48,7 @@ export async function loadChoices(): Promise<Omit<Choices, "governance">> {
 export function actionBody(
   { kind, target = "", value = "" }: ActionDraft,
   { governance }: Choices,
-): ProposalForm["actions"][number] {
+): ProposalRequest["actions"][number] {
   const [contract = "", method = ""] = target.split(".");
   switch (kind) {
     case "set-parameter":
@@ -99,12 +99,12 @@ export function ActionFields({ action, choices, onChange }: Props): ReactElement
 function Fields({ action, choices: { governance, nodes, contracts, pending }, onChange }: Props): ReactNode {
   const t = useText("governance");
   const c = useText("common");
-  const l = useText("ledger");
+  const ledgerText = useText("ledger");
   const format = useFormat();
   const members = useMembers();
   const summary = useSummary();
   const { kind, target = "" } = action;
-  const value = {
+  const valueProps = {
     required: true,
     value: action.value ?? "",
     onChange: (value: string) => onChange({ ...action, value }),
@@ -114,7 +114,7 @@ function Fields({ action, choices: { governance, nodes, contracts, pending }, on
   );
   const nodeOptions: Options = nodes.map(({ id, member, role }) => [
     String(id),
-    `${t("nodeOf", { node: id, member: members.name(member) })} · ${l.code("node", role)}`,
+    `${t("nodeOf", { node: id, member: members.name(member) })} · ${ledgerText.code("node", role)}`,
   ]);
   switch (kind) {
     case "set-parameter": {
@@ -125,7 +125,7 @@ function Fields({ action, choices: { governance, nodes, contracts, pending }, on
       return (
         <>
           {targetSelect(t("parameter"), [...t.options("parameter"), ...quorums])}
-          {target && <Input type="number" label={t("newValue")} hint={hint} {...range} {...value} />}
+          {target && <Input type="number" label={t("newValue")} hint={hint} {...range} {...valueProps} />}
         </>
       );
     }
@@ -137,26 +137,26 @@ function Fields({ action, choices: { governance, nodes, contracts, pending }, on
       return (
         <>
           {targetSelect(
-            l("method"),
+            ledgerText("method"),
             [...policies.keys()].map((it) => [it, it]),
           )}
-          {target && <Input label={t("newPolicy")} hint={hint} spellCheck={false} {...value} />}
+          {target && <Input label={t("newPolicy")} hint={hint} spellCheck={false} {...valueProps} />}
         </>
       );
     }
     case "set-role":
       return (
         <Row>
-          {targetSelect(l("node"), nodeOptions)}
+          {targetSelect(ledgerText("node"), nodeOptions)}
           <Select
             label={t("newRole")}
-            options={["voter", "learner"].map((it) => [it, l.code("node", it)])}
-            {...value}
+            options={["voter", "learner"].map((it) => [it, ledgerText.code("node", it)])}
+            {...valueProps}
           />
         </Row>
       );
     case "retire-node":
-      return targetSelect(l("node"), nodeOptions, t("retireHint"));
+      return targetSelect(ledgerText("node"), nodeOptions, t("retireHint"));
     case "remove-member":
       return targetSelect(c("administration"), members.options, t("removeHint"));
     case "activate-protocol":

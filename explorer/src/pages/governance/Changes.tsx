@@ -28,7 +28,7 @@ export function Changes({ changes }: { changes: Change[] }): ReactElement {
       rows={changes}
       empty=""
       columns={[
-        { title: t("subject"), cell: (it) => <Subject of={it} /> },
+        { title: t("subject"), cell: (it) => <Subject change={it} /> },
         { title: t("before"), cell: (it) => <Value subject={it.subject} value={it.before} /> },
         { title: t("after"), cell: (it) => <Value subject={it.subject} value={it.after} /> },
       ]}
@@ -36,7 +36,7 @@ export function Changes({ changes }: { changes: Change[] }): ReactElement {
   );
 }
 
-function Subject({ of: { subject, name } }: { of: Change }): ReactElement {
+function Subject({ change: { subject, name } }: { change: Change }): ReactElement {
   const t = useText("governance");
   if (subject === "parameter") return <Parameter name={name} />;
   if (subject === "proposal")
@@ -55,7 +55,7 @@ function Subject({ of: { subject, name } }: { of: Change }): ReactElement {
  */
 function Value({ subject, value }: { subject: string; value: string | null | undefined }): ReactNode {
   const t = useText("governance", "common");
-  const l = useText("ledger", "common");
+  const ledgerText = useText("ledger", "common");
   const format = useFormat();
   const policy = usePolicy();
   if (!value) return <small>{t(subject === "parameter" ? "default" : "none")}</small>;
@@ -64,7 +64,7 @@ function Value({ subject, value }: { subject: string; value: string | null | und
   if (role && member) {
     return (
       <div className={css.lines}>
-        {l.code("node", role)}
+        {ledgerText.code("node", role)}
         <Member id={member} />
       </div>
     );
@@ -73,7 +73,7 @@ function Value({ subject, value }: { subject: string; value: string | null | und
   if (version && hash) {
     return (
       <div className={css.lines}>
-        {l("versionNo", { version })}
+        {ledgerText("versionNo", { version })}
         <Hash value={hash} />
       </div>
     );

@@ -25,11 +25,11 @@ import { Command, Warnings } from "./parts";
 import { Steps } from "./Steps";
 import { Timeline } from "./Timeline";
 
-type Props = { of: Proposal };
+type Props = { proposal: Proposal };
 
 /**
- * The page polls a pending proposal, because its warnings depend on the connections between nodes. Those change without
- * a ledger event.
+ * The page polls a pending proposal, because its warnings depend on the connections between nodes. A connection can
+ * change without a ledger event.
  */
 const POLL_MS = 5_000;
 
@@ -51,13 +51,13 @@ export function ProposalPage({ id }: { id: number }): ReactElement {
       {isUnknown ? (
         <Empty>{t("unknown")}</Empty>
       ) : (
-        <Loaded query={query}>{(proposal) => <Content of={proposal} />}</Loaded>
+        <Loaded query={query}>{(proposal) => <Content proposal={proposal} />}</Loaded>
       )}
     </Page>
   );
 }
 
-function Content({ of: proposal }: Props): ReactElement {
+function Content({ proposal }: Props): ReactElement {
   const t = useText("governance", "common");
   const format = useFormat();
   const margin = (
@@ -70,15 +70,15 @@ function Content({ of: proposal }: Props): ReactElement {
           [t("expires"), isPending(proposal) && <Time at={proposal.expires_ms} />],
         ]}
       />
-      <Timeline of={proposal} />
+      <Timeline proposal={proposal} />
     </>
   );
   return (
     <Columns margin={margin}>
       <Stack>
-        <ProposalVerdict of={proposal} />
+        <ProposalVerdict proposal={proposal} />
         <Warnings warnings={[...proposal.warnings, ...proposal.cautions]} />
-        <Steps of={proposal} />
+        <Steps proposal={proposal} />
       </Stack>
       <Section title={t("reason")}>
         <p className={css.reason}>{proposal.reason}</p>
@@ -86,15 +86,15 @@ function Content({ of: proposal }: Props): ReactElement {
       <Section title={t("changes")}>
         <Changes changes={proposal.changes} />
       </Section>
-      {proposal.new_keys.length + proposal.new_addresses.length > 0 && <NewKeysAndAddresses of={proposal} />}
-      {proposal.modules.length > 0 && <Modules of={proposal} />}
-      <Ballots of={proposal} />
-      <Installs of={proposal} />
+      {proposal.new_keys.length + proposal.new_addresses.length > 0 && <NewKeysAndAddresses proposal={proposal} />}
+      {proposal.modules.length > 0 && <Modules proposal={proposal} />}
+      <Ballots proposal={proposal} />
+      <Installs proposal={proposal} />
     </Columns>
   );
 }
 
-function ProposalVerdict({ of: proposal }: Props): ReactElement {
+function ProposalVerdict({ proposal }: Props): ReactElement {
   const t = useText("governance");
   const format = useFormat();
   const members = useMembers();
@@ -132,7 +132,7 @@ function ProposalVerdict({ of: proposal }: Props): ReactElement {
   );
 }
 
-function NewKeysAndAddresses({ of: proposal }: Props): ReactElement {
+function NewKeysAndAddresses({ proposal }: Props): ReactElement {
   const t = useText("governance");
   const members = useMembers();
   const holder = (member: string, node?: number | null): string =>
@@ -156,7 +156,7 @@ function NewKeysAndAddresses({ of: proposal }: Props): ReactElement {
   );
 }
 
-function Modules({ of: proposal }: Props): ReactElement {
+function Modules({ proposal }: Props): ReactElement {
   const t = useText("governance");
   return (
     <Section title={t("modules")}>
@@ -177,7 +177,7 @@ function Modules({ of: proposal }: Props): ReactElement {
   );
 }
 
-function Ballots({ of: proposal }: Props): ReactElement {
+function Ballots({ proposal }: Props): ReactElement {
   const t = useText("governance");
   const c = useText("common");
   const { yes, no, needed, electorate } = proposal;
@@ -225,7 +225,7 @@ function Ballots({ of: proposal }: Props): ReactElement {
 
 const INSTALL_TONES: Record<string, Tone> = { installed: "valid", failed: "ended" };
 
-function Installs({ of: { installs } }: Props): ReactNode {
+function Installs({ proposal: { installs } }: Props): ReactNode {
   const t = useText("governance");
   const c = useText("common");
   if (!installs) return null;

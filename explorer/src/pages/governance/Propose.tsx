@@ -14,7 +14,7 @@ import { Form, FormDialog } from "../../ui/forms";
 import { Actions, Facts, Page, Row, Stack } from "../../ui/layout";
 import { Time, useMembers } from "../../ui/marks";
 import { useDraft, useFilters } from "../../ui/state";
-import { ActionFields, actionBody, type Choices, type ActionDraft, loadChoices, type ProposalForm } from "./Action";
+import { ActionFields, actionBody, type Choices, type ActionDraft, loadChoices, type ProposalRequest } from "./Action";
 import { Changes } from "./Changes";
 import css from "./governance.module.css";
 import { Command, Notices, Override, Warnings } from "./parts";
@@ -23,8 +23,8 @@ const MAX_ACTIONS = 16;
 const MAX_REASON_BYTES = 1000;
 const MAX_DAYS = 365;
 
-const loadPreview = (body: ProposalForm) => ok(api.POST("/v1/proposals/preview", { body }));
-type ProposalPreview = { body: ProposalForm; preview: Awaited<ReturnType<typeof loadPreview>> };
+const loadPreview = (body: ProposalRequest) => ok(api.POST("/v1/proposals/preview", { body }));
+type ProposalPreview = { body: ProposalRequest; preview: Awaited<ReturnType<typeof loadPreview>> };
 
 export function Propose(): ReactElement {
   const t = useText("governance");
@@ -45,7 +45,7 @@ function DraftLoader(): ReactElement {
     <Loaded query={rules}>
       {(governance) => (
         <Stack>
-          <Notices of={governance} />
+          <Notices governance={governance} />
           {governance.enabled && <Loaded query={choices}>{(it) => <Draft choices={{ ...it, governance }} />}</Loaded>}
         </Stack>
       )}
@@ -69,7 +69,7 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
   const { actions, reason, days, notBefore, height } = draft.value;
   const reasonError = new TextEncoder().encode(reason).length > MAX_REASON_BYTES ? t("reasonTooLong") : "";
   async function preview(): Promise<void> {
-    const body: ProposalForm = {
+    const body: ProposalRequest = {
       reason,
       actions: actions.map((it) => actionBody(it, choices)),
       expires_ms: Date.now() + Number(days) * DAY_MS,
@@ -78,7 +78,7 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
     };
     setPreviewed({ body, preview: await loadPreview(body) });
   }
-  async function submit(body: ProposalForm): Promise<void> {
+  async function submit(body: ProposalRequest): Promise<void> {
     const { proposal } = await ok(api.POST("/v1/proposals", { body }));
     await refresh("governance");
     draft.clear();
@@ -150,7 +150,7 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
 }
 
 function Preview(
-  props: ProposalPreview & { onSubmit: (body: ProposalForm) => Promise<void>; onClose: () => void },
+  props: ProposalPreview & { onSubmit: (body: ProposalRequest) => Promise<void>; onClose: () => void },
 ): ReactElement {
   const t = useText("governance");
   const format = useFormat();

@@ -9,7 +9,7 @@ import { Table } from "../../ui/tables";
 import { Parameter } from "./Changes";
 import css from "./governance.module.css";
 
-export function Rules({ of: governance }: { of: Governance }): ReactElement {
+export function Rules({ governance }: { governance: Governance }): ReactElement {
   const t = useText("governance");
   const c = useText("common");
   const format = useFormat();
@@ -79,12 +79,12 @@ export function Rules({ of: governance }: { of: Governance }): ReactElement {
           ]}
         />
       </Section>
-      <RootStatements of={governance} />
+      <RootStatements governance={governance} />
     </div>
   );
 }
 
-function RootStatements({ of: governance }: { of: Governance }): ReactElement {
+function RootStatements({ governance }: { governance: Governance }): ReactElement {
   const t = useText("governance");
   const c = useText("common");
   const format = useFormat();

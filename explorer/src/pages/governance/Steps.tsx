@@ -18,7 +18,7 @@ import { Override, Warnings } from "./parts";
 
 type Step = "yes" | "no" | "withdraw";
 
-export function Steps({ of: proposal }: { of: Proposal }): ReactNode {
+export function Steps({ proposal }: { proposal: Proposal }): ReactNode {
   const t = useText("governance");
   const { member, can } = useSession();
   const [openStep, setOpenStep] = useState<Step>();
@@ -36,17 +36,17 @@ export function Steps({ of: proposal }: { of: Proposal }): ReactNode {
       {proposal.status === "accepted" && (
         <LinkButton href={`/governance/propose?cancel=${proposal.id}`}>{t("do.cancel")}</LinkButton>
       )}
-      {openStep && <Confirmation of={proposal} step={openStep} onClose={() => setOpenStep(undefined)} />}
+      {openStep && <Confirmation proposal={proposal} step={openStep} onClose={() => setOpenStep(undefined)} />}
     </Actions>
   );
 }
 
 function Confirmation({
-  of: proposal,
+  proposal,
   step,
   onClose,
 }: {
-  of: Proposal;
+  proposal: Proposal;
   step: Step;
   onClose: () => void;
 }): ReactElement {

@@ -20,7 +20,7 @@ export default function Governance(): ReactElement {
         <Tab content={(it) => it.enabled && <Proposals />} />
       </Route>
       <Route path="/governance/rules">
-        <Tab content={(it) => <Rules of={it} />} />
+        <Tab content={(it) => <Rules governance={it} />} />
       </Route>
       <Route path="/governance/propose" component={Propose} />
       <Route path="/governance/proposals/:id">
@@ -51,7 +51,7 @@ function Tab({ content }: { content: (overview: Overview) => ReactNode }): React
       <Loaded query={query}>
         {(overview) => (
           <>
-            <Notices of={overview} />
+            <Notices governance={overview} />
             {content(overview)}
           </>
         )}

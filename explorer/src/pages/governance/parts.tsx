@@ -13,7 +13,7 @@ export const Command = ({ children }: { children: ReactNode }): ReactElement => 
 );
 
 /** Explains why the channel accepts no proposals, or only certain kinds. */
-export function Notices({ of: governance }: { of: Governance }): ReactElement {
+export function Notices({ governance }: { governance: Governance }): ReactElement {
   const t = useText("governance");
   return (
     <>
@@ -33,7 +33,7 @@ export function Notices({ of: governance }: { of: Governance }): ReactElement {
 
 type WarningProps = { warnings: Proposal["warnings"] };
 
-/** The results of this node's pre-flight check. */
+/** Shows the problems that this node found when it checked what the proposal would change. */
 export function Warnings({ warnings }: WarningProps): ReactNode {
   const t = useText("governance");
   return warnings.map(({ code, message }, index) => (

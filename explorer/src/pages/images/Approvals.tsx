@@ -40,9 +40,11 @@ function pointsOf(annotation: Json): string {
 
 function ProposedScan({ id, document }: { id: string; document: JsonObject }): ReactElement {
   const t = useText("images", "common");
-  const types = useText("codes");
+  const codeText = useText("codes");
   const { member } = useSession();
-  const threats = listAt(document, "/goods/irregularities").map((it) => types.code("irregularity-types", String(it)));
+  const threats = listAt(document, "/goods/irregularities").map((it) =>
+    codeText.code("irregularity-types", String(it)),
+  );
   const allAnnotations = listAt(document, "/annotations");
   // If the scan is adjudicated, show only the final shapes. They are copies of the accepted annotations, which would
   // otherwise appear twice.
@@ -52,6 +54,7 @@ function ProposedScan({ id, document }: { id: string; document: JsonObject }): R
   const annotations =
     finalShapes.length > 0 ? finalShapes : allAnnotations.filter((it) => textAt(it, "/review") !== "rejected");
   const authors = new Set(allAnnotations.map((it) => textAt(it, "/author")));
+  // An answer is one annotator's submission. It is empty if the annotator marked no object.
   const emptyAnswerCount = listAt(document, "/answers").filter((it) => !authors.has(textAt(it, "/author"))).length;
   const labels = annotations.map((it) => textAt(it, "/label"));
   return (

@@ -28,10 +28,10 @@ import {
   type Selection,
   toneOf,
   useLabelTables,
-  whileIndexing,
+  pollWhileIndexing,
 } from "./library";
 import { Preview } from "./Preview";
-import { listedPath } from "./queue";
+import { scanPathInList } from "./queue";
 
 const PAGE_SIZE = 50;
 const PREVIEW_WIDTH = 320;
@@ -51,7 +51,7 @@ export function Gallery(): ReactElement {
           params: { query: { ...(queryOf(selection) as object), cursor, limit: PAGE_SIZE } },
         }),
       ),
-    refetchInterval: whileIndexing,
+    refetchInterval: pollWhileIndexing,
   });
   useEffect(() => void (isReturning() || scrollTo(0, 0)), [cursor]);
   const isFiltered = Object.keys(selection).length > 0;
@@ -91,7 +91,7 @@ export function Gallery(): ReactElement {
           </>
         )}
       </Loaded>
-      <Pages selection={selection} cursor={cursor} next={query.data?.next} />
+      <PagingLinks selection={selection} cursor={cursor} next={query.data?.next} />
       {Boolean(query.data?.total) && <ExportScans key={galleryPath(selection)} selection={selection} />}
     </Stack>
   );
@@ -147,7 +147,7 @@ function Filters({
   const { data: report } = useQuery({
     queryKey: ["library", "choices"],
     queryFn: loadReport,
-    refetchInterval: whileIndexing,
+    refetchInterval: pollWhileIndexing,
   });
   const { member } = useSession();
   const tables = useLabelTables().data?.tables.filter((it) => it.owner === member || it.owner === COMMON) ?? [];
@@ -167,7 +167,7 @@ function Filters({
       .map((it) => [it, it]);
   function select(name: keyof Selection, label: string, options: Options): ReactElement {
     const value = selection[name] ?? "";
-    // A filter value from the URL applies even if it is not among the options, so add it to them.
+    // A filter value from the URL applies even if it is not among the options, so add an option for it.
     const allOptions = !value || options.some(([it]) => it === value) ? options : [...options, [value, value] as const];
     return (
       <Select
@@ -209,7 +209,7 @@ function Tile({ scan, selection }: { scan: Schemas["ScanOutline"]; selection: Se
   ];
   return (
     <li>
-      <Link href={listedPath(scan, selection)}>
+      <Link href={scanPathInList(scan, selection)}>
         {cover ? (
           <Preview key={cover.sha256} member={member} id={id} image={cover} width={PREVIEW_WIDTH} />
         ) : (
@@ -238,7 +238,7 @@ function Tile({ scan, selection }: { scan: Schemas["ScanOutline"]; selection: Se
  * The paging links. The API's cursors only go forward, so each browser history entry stores the URLs of the earlier
  * pages.
  */
-function Pages({
+function PagingLinks({
   selection,
   cursor,
   next,

@@ -9,7 +9,7 @@ import { Section } from "../../ui/layout";
 import { Member, Status, useMembers, Withheld } from "../../ui/marks";
 import { type Column, Table } from "../../ui/tables";
 import css from "./images.module.css";
-import { galleryPath, loadReport, type Selection, toneOf, whileIndexing } from "./library";
+import { galleryPath, loadReport, type Selection, toneOf, pollWhileIndexing } from "./library";
 
 type Library = Schemas["LibraryReport"];
 type Count = Schemas["LibraryCount"];
@@ -20,7 +20,7 @@ export function Report(): ReactElement {
   const query = useQuery({
     queryKey: ["reference-data", "report"],
     queryFn: loadReport,
-    refetchInterval: whileIndexing,
+    refetchInterval: pollWhileIndexing,
   });
   return (
     <Loaded query={query}>
@@ -30,30 +30,50 @@ export function Report(): ReactElement {
         ) : report.scans === 0 ? (
           <>
             <Empty>{t("noScans")}</Empty>
-            <UnsharedScans of={report.unshared} />
+            <UnsharedScans rows={report.unshared} />
           </>
         ) : (
           <div className={css.report}>
             <Labels report={report} />
-            <UnsharedScans of={report.unshared} />
+            <UnsharedScans rows={report.unshared} />
             <Section title={t("holdings")}>
               <p>
                 {t("totals", { scans: report.scans, images: report.images })} <small>{t("countsHint")}</small>
               </p>
               <div className={css.counts}>
-                <Counts by="threat" title={c("threat")} of={report.threats} name={(it) => t.code("category", it)} />
-                <Counts by="member" title={c("administration")} of={report.members} name={(it) => <Member id={it} />} />
-                <Counts by="scanner" title={t("scanner")} of={report.scanners} name={(it) => it || <Withheld />} />
-                <Counts by="nature" title={t("nature")} of={report.natures} name={(it) => t.code("nature", it)} />
                 <Counts
-                  by="review"
+                  filterName="threat"
+                  title={c("threat")}
+                  rows={report.threats}
+                  renderName={(it) => t.code("category", it)}
+                />
+                <Counts
+                  filterName="member"
+                  title={c("administration")}
+                  rows={report.members}
+                  renderName={(it) => <Member id={it} />}
+                />
+                <Counts
+                  filterName="scanner"
+                  title={t("scanner")}
+                  rows={report.scanners}
+                  renderName={(it) => it || <Withheld />}
+                />
+                <Counts
+                  filterName="nature"
+                  title={t("nature")}
+                  rows={report.natures}
+                  renderName={(it) => t.code("nature", it)}
+                />
+                <Counts
+                  filterName="review"
                   title={t("review")}
-                  of={report.reviews}
-                  name={(it) => <Status tone={toneOf(it)}>{t.code("review", it)}</Status>}
+                  rows={report.reviews}
+                  renderName={(it) => <Status tone={toneOf(it)}>{t.code("review", it)}</Status>}
                 />
               </div>
             </Section>
-            <Agreement of={report.agreement} />
+            <AnnotatorAgreement rows={report.agreement} />
           </div>
         )
       }
@@ -90,8 +110,8 @@ function Labels({ report: { labels, member: ownMember } }: { report: Library }):
   const members = useMembers();
   const unanimous = useUnanimousColumn();
   const rows = labels
-    .map((it) => ({ ...it, theirs: it.partners.reduce((sum, { images }) => sum + images, 0) }))
-    .sort((a, b) => a.own - b.own || b.theirs - a.theirs);
+    .map((it) => ({ ...it, partnerImages: it.partners.reduce((sum, { images }) => sum + images, 0) }))
+    .sort((a, b) => a.own - b.own || b.partnerImages - a.partnerImages);
   const realCount = (count: number): ReactElement => <small>{t("realCount", { count })}</small>;
   return (
     <Section title={c("labels")}>
@@ -140,7 +160,7 @@ function Labels({ report: { labels, member: ownMember } }: { report: Library }):
   );
 }
 
-function UnsharedScans({ of: rows }: { of: Library["unshared"] }): ReactElement | false {
+function UnsharedScans({ rows }: { rows: Library["unshared"] }): ReactElement | false {
   const t = useText("images", "codes");
   const c = useText("common");
   const format = useFormat();
@@ -166,10 +186,10 @@ function UnsharedScans({ of: rows }: { of: Library["unshared"] }): ReactElement 
 }
 
 function Counts(props: {
-  by: keyof Selection;
+  filterName: keyof Selection;
   title: string;
-  of: Count[];
-  name: (name: string) => ReactNode;
+  rows: Count[];
+  renderName: (name: string) => ReactNode;
 }): ReactElement {
   const t = useText("images", "common");
   const format = useFormat();
@@ -181,14 +201,16 @@ function Counts(props: {
   return (
     <Table
       label={props.title}
-      rows={props.of}
+      rows={props.rows}
       empty=""
       columns={[
-        { title: props.title, cell: (it) => props.name(it.name) },
+        { title: props.title, cell: (it) => props.renderName(it.name) },
         {
           title: t("scans"),
           numeric: true,
-          cell: ({ name, scans }) => <CountLink count={scans} selection={name ? { [props.by]: name } : undefined} />,
+          cell: ({ name, scans }) => (
+            <CountLink count={scans} selection={name ? { [props.filterName]: name } : undefined} />
+          ),
         },
         countColumn(t("images"), "images"),
         countColumn(t("own"), "own"),
@@ -200,7 +222,7 @@ function Counts(props: {
   );
 }
 
-function Agreement({ of: rows }: { of: Library["agreement"] }): ReactElement {
+function AnnotatorAgreement({ rows }: { rows: Library["agreement"] }): ReactElement {
   const t = useText("images");
   const c = useText("common");
   const format = useFormat();

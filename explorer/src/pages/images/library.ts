@@ -26,7 +26,7 @@ const TONES: Record<string, Tone> = { contested: "suspended", reviewed: "valid",
 export const toneOf = (review: string): Tone => TONES[review] ?? "neutral";
 
 /** A `refetchInterval` function that polls every second while the node builds its index. */
-export const whileIndexing = ({ state }: { state: { data?: { indexing: boolean } } }): number | false =>
+export const pollWhileIndexing = ({ state }: { state: { data?: { indexing: boolean } } }): number | false =>
   state.data?.indexing ? 1_000 : false;
 
 export const useLabelTables = (): UseQueryResult<Schemas["LabelTables"]> =>

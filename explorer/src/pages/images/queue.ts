@@ -17,7 +17,7 @@ type Scan = { member: string; id: string };
  * Returns the URL of a scan that is opened from a list. The parameter `list` starts with "?", so that it is not empty
  * even if the list has no filters.
  */
-export const listedPath = (scan: Scan, selection: Selection, extraParams = {}): string =>
+export const scanPathInList = (scan: Scan, selection: Selection, extraParams = {}): string =>
   `${scanPath(scan)}?${new URLSearchParams({ list: `?${new URLSearchParams(selection)}`, ...extraParams })}`;
 
 /**
@@ -39,10 +39,10 @@ export interface Queue {
   /** The URL path of the list. */
   path: string;
   /**
-   * Opens the next scan, or returns to the list if none is left. `contended` says whether a colleague has just worked
-   * on the same scan.
+   * Opens the next scan, or returns to the list if none is left. `hadConflict` says whether a colleague has just
+   * worked on the same scan.
    */
-  advance: (contended: boolean, signal: AbortSignal) => Promise<void>;
+  advance: (hadConflict: boolean, signal: AbortSignal) => Promise<void>;
 }
 
 /** Returns the list from which a scan was opened, if there is one. */
@@ -60,15 +60,15 @@ export function useQueue(scan: Scan, captured: string | undefined, task: Task): 
   const query = task === "adjudicate" ? { review: "contested", ...selection, answered: false } : queryOf(selection);
   return {
     path,
-    async advance(contended, signal) {
+    async advance(hadConflict, signal) {
       const scans = await scansAfter(scan, captured, query);
       // Two people who filter by the same review state would collide at every scan, so after a collision this user
       // skips ahead. Without a review filter, each person handles every scan.
-      const skipCount = contended && query.review ? Math.floor(scans.length / 2) : 0;
+      const skipCount = hadConflict && query.review ? Math.floor(scans.length / 2) : 0;
       const next = scans[skipCount];
       if (signal.aborted) return;
       if (skipCount > 0) announce(t("movedAhead", { count: skipCount }));
-      if (next) navigate(listedPath(next, selection, { mode: task }));
+      if (next) navigate(scanPathInList(next, selection, { mode: task }));
       else navigate(path, { state: { ended: true } });
       scrollTo(0, 0);
     },

@@ -33,7 +33,7 @@ export function Comparison({ scan, viewer }: { scan: ScanData; viewer: Viewer })
         <select
           aria-label={t(side === 0 ? "firstAnnotator" : "secondAnnotator")}
           value={authorIndex}
-          onChange={(it) => setAuthorIndexes(authorIndexes.with(side, Number(it.target.value)))}
+          onChange={(event) => setAuthorIndexes(authorIndexes.with(side, Number(event.target.value)))}
         >
           {authors.map((pseudonym, value) => (
             <option key={pseudonym} value={value}>

@@ -19,23 +19,23 @@ import type { Viewer } from "./viewer";
 interface Props {
   scan: ScanData;
   viewer: Viewer;
-  work: EditorDraft;
+  draft: EditorDraft;
 }
 
 /** Returns the annotators' shapes in the current view, to be drawn beneath the adjudicator's final shapes. */
-export function answersBeneath(
-  { scan, viewer, work }: Props,
+export function annotatorShapesOf(
+  { scan, viewer, draft }: Props,
   classes: Classes,
   title: (number: number) => string,
 ): LabelledShape[] {
   return objectsOf(scan)
     .filter((it) => it.image === viewer.index)
     .flatMap((object) => {
-      const answers = object.marks.filter((it) => !isFinal(scan, it));
-      const label = [...new Set(answers.map((it) => classes.name(it.label)))].join(" / ");
-      const kind = isUndecided(object, work) ? "disputed" : "rejected";
+      const annotations = object.marks.filter((it) => !isFinal(scan, it));
+      const label = [...new Set(annotations.map((it) => classes.name(it.label)))].join(" / ");
+      const kind = isUndecided(object, draft) ? "disputed" : "rejected";
       const number = title(object.number);
-      return answers.map((annotation): LabelledShape => ({
+      return annotations.map((annotation): LabelledShape => ({
         shape: annotation.shape,
         colour: classes.colour(annotation.label),
         kind,
@@ -45,12 +45,12 @@ export function answersBeneath(
     });
 }
 
-export function Decisions({ scan, viewer, work }: Props): ReactElement {
+export function Decisions({ scan, viewer, draft }: Props): ReactElement {
   const t = useText("scan", "common");
   const authorOf = useAnnotationAuthor(scan);
   const classes = useClasses(scan);
-  const { marks, decided } = work;
-  const objects = objectsOf(scan).filter((it) => it.marks.length > 0 && (!it.unanimous || !chosenShapeOf(it, work)));
+  const { marks, decided } = draft;
+  const objects = objectsOf(scan).filter((it) => it.marks.length > 0 && (!it.unanimous || !chosenShapeOf(it, draft)));
   function choose(object: MatchedObject, mark?: Annotation): void {
     marks.set([...marks.all.filter((it) => !isFrom(object, it)), ...(mark ? [copyOf(mark)] : [])]);
     marks.select(undefined);
@@ -62,10 +62,10 @@ export function Decisions({ scan, viewer, work }: Props): ReactElement {
       <SawNothing scan={scan} />
       <div className={css.choices}>
         {objects.map((object) => {
-          const chosen = chosenShapeOf(object, work);
+          const chosenShape = chosenShapeOf(object, draft);
           const radio = { type: "radio", name: `object-${object.number}`, required: true };
           return (
-            <fieldset key={keyOf(object)} className={css.choice} data-open={isUndecided(object, work) || undefined}>
+            <fieldset key={keyOf(object)} className={css.choice} data-open={isUndecided(object, draft) || undefined}>
               <legend>
                 <ShowButton viewer={viewer} marks={object.marks} text={t("objectNo", { number: object.number })} />
               </legend>
@@ -79,21 +79,21 @@ export function Decisions({ scan, viewer, work }: Props): ReactElement {
                       <small>{authorOf(mark)}</small>
                     </>
                   }
-                  checked={chosen?.source === mark.id}
+                  checked={chosenShape?.source === mark.id}
                   onChange={() => choose(object, mark)}
                 />
               ))}
               <Check
                 {...radio}
                 label={t("dropObject")}
-                checked={!chosen && !isUndecided(object, work)}
+                checked={!chosenShape && !isUndecided(object, draft)}
                 onChange={() => choose(object)}
               />
             </fieldset>
           );
         })}
       </div>
-      <Input label={t("reason")} required pattern=".*\S.*" maxLength={500} {...work.reason} />
+      <Input label={t("reason")} required pattern=".*\S.*" maxLength={500} {...draft.reason} />
     </Section>
   );
 }

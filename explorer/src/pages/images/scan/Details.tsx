@@ -25,7 +25,7 @@ function useAgreedObjects(scan: ScanData): string {
   return [...counts].map(([label, count]) => `${classes.name(label)} (${count})`).join(", ");
 }
 
-function Correct({ id }: { id: string }): ReactElement {
+function CorrectButton({ id }: { id: string }): ReactElement {
   const t = useText("scanFacts");
   const [open, setOpen] = useState(false);
   const close = (): void => setOpen(false);
@@ -61,7 +61,7 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
       ? entries.map(({ description, hs }, index) => <p key={index}>{[description, hs && `(${hs})`].join(" ")}</p>)
       : undefined;
   return (
-    <Section title={t("details")} actions={isEditable && can(...SCANS.authors) && <Correct id={record.id} />}>
+    <Section title={t("details")} actions={isEditable && can(...SCANS.authors) && <CorrectButton id={record.id} />}>
       <Facts
         items={[
           [t("nature"), t.code("nature", facts.nature)],
@@ -88,8 +88,9 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
 }
 
 /** The record fields that change when an annotator saves. */
-const ANSWER_FIELDS = ["annotations", "answers", "agreement"];
+const ANNOTATION_FIELDS = ["annotations", "answers", "agreement"];
 
+/** Returns a function that describes how a version of a scan differs from the previous version. */
 export function useChange(): (version: Version, before: Version) => string {
   const t = useText("scan", "records");
   const format = useFormat();
@@ -102,6 +103,6 @@ export function useChange(): (version: Version, before: Version) => string {
       version.changes?.filter(({ pointer }) => pointer.split("/")[1] === field) ?? [];
     if (changesOf("adjudication").some(({ after }) => after !== undefined && after !== null)) return t("adjudication");
     if (changesOf("control_result").length > 0) return t("linkChanged");
-    return t(ANSWER_FIELDS.some((it) => changesOf(it).length > 0) ? "annotated" : "corrected");
+    return t(ANNOTATION_FIELDS.some((it) => changesOf(it).length > 0) ? "annotated" : "corrected");
   };
 }

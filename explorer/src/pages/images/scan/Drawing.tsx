@@ -23,13 +23,13 @@ import type { Tools } from "./tools";
 import type { Viewer } from "./viewer";
 
 /** A pointer movement of at most this many screen pixels counts as a click. */
-const CLICK_TOLERANCE = 3;
+const CLICK_TOLERANCE_PX = 3;
 /** A click within this many screen pixels of a corner hits the corner. */
-const HIT_RADIUS = 7;
+const HIT_RADIUS_PX = 7;
 
 interface Gesture {
   /** The index of the edited shape; absent for a new box. */
-  at?: number;
+  markIndex?: number;
   from: Point;
   to?: Point;
   shapeAt: (to: Point, from: Point) => Shape;
@@ -41,15 +41,15 @@ interface Props {
   tools: Tools;
   classes: Classes;
   /** Other people's shapes, which cannot be edited. Only the disputed ones have a label. */
-  beneath: LabelledShape[];
+  backgroundShapes: LabelledShape[];
 }
 
-export function Drawing({ viewer, marks, tools, classes, beneath }: Props): ReactElement {
+export function Drawing({ viewer, marks, tools, classes, backgroundShapes }: Props): ReactElement {
   const { tool, corners, setCorners } = tools;
   const { view, scale, toPane } = viewer;
   const [gesture, setGesture] = useState<Gesture>();
   const [cursor, setCursor] = useState<Point>();
-  const locate = (event: PointerEvent): Point => viewer.toImage(positionIn(event.currentTarget, event));
+  const imagePointOf = (event: PointerEvent): Point => viewer.toImage(positionIn(event.currentTarget, event));
   const draggedShape = gesture?.to && gesture.shapeAt(gesture.to, gesture.from);
 
   /**
@@ -61,29 +61,31 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
     event.stopPropagation();
     action(event);
   };
-  function begin(event: PointerEvent, index: number | undefined, shapeAt: Gesture["shapeAt"]): void {
+  function beginGesture(event: PointerEvent, index: number | undefined, shapeAt: Gesture["shapeAt"]): void {
     event.currentTarget.closest("[data-drawing]")?.setPointerCapture(event.pointerId);
     marks.select(index);
-    setGesture({ at: index, from: locate(event), shapeAt });
+    setGesture({ markIndex: index, from: imagePointOf(event), shapeAt });
   }
   function trackPointer(event: PointerEvent): void {
-    const to = locate(event);
+    const to = imagePointOf(event);
     if (corners.length > 0) setCursor(to);
-    if (gesture && (gesture.to || distance(to, gesture.from) * scale > CLICK_TOLERANCE)) setGesture({ ...gesture, to });
+    if (gesture && (gesture.to || distance(to, gesture.from) * scale > CLICK_TOLERANCE_PX))
+      setGesture({ ...gesture, to });
   }
-  function end(event: PointerEvent): void {
+  function endGesture(event: PointerEvent): void {
     setGesture(undefined);
-    if (!gesture || (!gesture.to && distance(locate(event), gesture.from) * scale <= CLICK_TOLERANCE)) return;
-    const shape = gesture.shapeAt(locate(event), gesture.from);
+    if (!gesture || (!gesture.to && distance(imagePointOf(event), gesture.from) * scale <= CLICK_TOLERANCE_PX)) return;
+    const shape = gesture.shapeAt(imagePointOf(event), gesture.from);
     if (problemOf(shape, view)) return;
-    if (gesture.at === undefined) tools.add(shape);
-    else marks.update(gesture.at, { shape });
+    if (gesture.markIndex === undefined) tools.add(shape);
+    else marks.update(gesture.markIndex, { shape });
   }
   function draw(event: PointerEvent): void {
-    if (tool === "box") return begin(event, undefined, (to, from) => boxAround([snap(from, view), snap(to, view)]));
-    const point = snap(locate(event), view);
+    if (tool === "box")
+      return beginGesture(event, undefined, (to, from) => boxAround([snap(from, view), snap(to, view)]));
+    const point = snap(imagePointOf(event), view);
     // A click near the first or last corner closes the polygon. This includes the second click of a double click.
-    if ([corners[0], corners.at(-1)].some((it) => it && distance(it, point) * scale <= HIT_RADIUS))
+    if ([corners[0], corners.at(-1)].some((it) => it && distance(it, point) * scale <= HIT_RADIUS_PX))
       return tools.closePolygon();
     marks.select(undefined);
     setCursor(point);
@@ -101,14 +103,14 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
       const cornerHandle = handle(`corner ${corner}`, point, 5, (event) => {
         if (event.altKey && shape.polygon && points.length > 3)
           marks.update(index, { shape: { polygon: shape.polygon.toSpliced(corner, 1) } });
-        else begin(event, index, (to) => reshaped(shape, corner, snap(to, view), view));
+        else beginGesture(event, index, (to) => reshaped(shape, corner, snap(to, view), view));
       });
-      if (shape.box || points.length >= MAX_CORNERS || distance(point, next) * scale < 4 * HIT_RADIUS)
+      if (shape.box || points.length >= MAX_CORNERS || distance(point, next) * scale < 4 * HIT_RADIUS_PX)
         return [cornerHandle];
       const middle = { x: (point.x + next.x) / 2, y: (point.y + next.y) / 2 };
       const insert = (to: Point): Shape =>
         polygonThrough(points.toSpliced(corner + 1, 0, to).map((it) => snap(it, view)));
-      return [cornerHandle, handle(`edge ${corner}`, middle, 3.5, (event) => begin(event, index, insert))];
+      return [cornerHandle, handle(`edge ${corner}`, middle, 3.5, (event) => beginGesture(event, index, insert))];
     });
   }
 
@@ -121,15 +123,15 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
   const visibleShapes = marks.all
     .map((it, index) => ({
       ...it,
-      at: index,
+      markIndex: index,
       number: index + 1,
       kind: kindOf(index),
-      shape: (gesture?.at === index && draggedShape) || it.shape,
+      shape: (gesture?.markIndex === index && draggedShape) || it.shape,
     }))
     .filter((it) => it.image === viewer.index)
     .map((it) => ({ ...it, label: classes.name(it.label), colour: classes.colour(it.label) }))
     .toSorted((a, b) => area(b.shape) - area(a.shape));
-  const selected = visibleShapes.find((it) => it.at === marks.selected);
+  const selected = visibleShapes.find((it) => it.markIndex === marks.selected);
   const colour = classes.colour(tools.label ?? "");
   const firstCorner = corners[0] && toPane(corners[0]);
   return (
@@ -137,7 +139,7 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
       className={css.drawing}
       data-drawing={tool}
       onPointerMove={trackPointer}
-      onPointerUp={end}
+      onPointerUp={endGesture}
       onPointerCancel={() => setGesture(undefined)}
     >
       <rect
@@ -145,27 +147,31 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
         height="100%"
         onPointerDown={tool === "select" ? () => marks.select(undefined) : onMainPress(draw)}
       />
-      {beneath.map((it, index) => (
+      {backgroundShapes.map((it, index) => (
         <Outline key={index} viewer={viewer} {...it} />
       ))}
-      {visibleShapes.map(({ at: index, shape, kind, colour }) => (
+      {visibleShapes.map(({ markIndex: index, shape, kind, colour }) => (
         <g
           key={index}
           className={css.movable}
           onPointerDown={onMainPress((event) =>
-            begin(event, index, (to, from) => moved(shape, { x: to.x - from.x, y: to.y - from.y }, view)),
+            beginGesture(event, index, (to, from) => moved(shape, { x: to.x - from.x, y: to.y - from.y }, view)),
           )}
         >
           <Outline {...{ viewer, shape, kind, colour }} />
         </g>
       ))}
-      <Labels viewer={viewer} items={[...distinct(beneath.filter((it) => it.kind === "disputed")), ...visibleShapes]} />
-      {draggedShape && gesture.at === undefined && (
+      <Labels
+        viewer={viewer}
+        items={[...distinct(backgroundShapes.filter((it) => it.kind === "disputed")), ...visibleShapes]}
+      />
+      {draggedShape && gesture.markIndex === undefined && (
         <Outline viewer={viewer} shape={draggedShape} kind="selected" colour={colour} />
       )}
-      {selected && handles(selected.at, selected.shape)}
+      {selected && handles(selected.markIndex, selected.shape)}
       {firstCorner && (
         <g className={css.outline} data-kind="selected" color={colour}>
+          {/* The line is drawn twice: a wide dark line for contrast, and the coloured line on top. */}
           {[0, 1].map((layer) => (
             <polyline key={layer} points={pointsText([...corners, ...(cursor ? [cursor] : [])].map(toPane))} />
           ))}

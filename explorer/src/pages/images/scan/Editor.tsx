@@ -18,7 +18,7 @@ import { Outdated } from "../../../ui/Outdated";
 import { useLabelTables } from "../library";
 import { useQueue } from "../queue";
 import { useClasses } from "./classes";
-import { answersBeneath, Decisions } from "./Decisions";
+import { annotatorShapesOf, Decisions } from "./Decisions";
 import { markOf, type Task, useEditorDraft } from "./draft";
 import { Drawing } from "./Drawing";
 import { LightTable } from "./LightTable";
@@ -48,14 +48,14 @@ export function Editor(props: Props): ReactElement {
 function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Schemas["LabelTables"]): ReactElement {
   const t = useText("scan", "common");
   const { pseudonym } = useSession().account;
-  const work = useEditorDraft(scan, task);
-  const { marks } = work;
-  const choice = useTableChoice(scan, tables, work);
+  const draft = useEditorDraft(scan, task);
+  const { marks } = draft;
+  const choice = useTableChoice(scan, tables, draft);
   const storedClasses = useClasses(scan);
   const tools = useTools(viewer, marks, choice);
   const queue = useQueue(scan.record, scan.content?.captured, task);
-  const contended = useRef(false);
-  const handleConflict = useConflicts(() => (contended.current = true));
+  const hadConflict = useRef(false);
+  const handleConflict = useConflicts(() => (hadConflict.current = true));
   const nextButton = useRef<HTMLButtonElement>(null);
   const unmountController = useRef(new AbortController());
   useEffect(() => {
@@ -63,7 +63,7 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
     return () => controller.abort();
   }, []);
   const advance = useMutation({
-    mutationFn: async () => queue?.advance(contended.current, unmountController.current.signal),
+    mutationFn: async () => queue?.advance(hadConflict.current, unmountController.current.signal),
   });
   const isAdjudicating = task === "adjudicate";
   const isEmpty = marks.all.length === 0;
@@ -103,13 +103,13 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
     const params = { ...WAIT, path: { id } };
     // The cast is needed because the OpenAPI document does not describe the fields of a shape.
     const body = { version, taxonomy: choice.chosen, annotations: marks.all.map(markOf) as never };
-    const reason = work.reason.value.trim();
+    const reason = draft.reason.value.trim();
     const request = isAdjudicating
       ? api.POST("/v1/library/scans/{id}/adjudication", { params, body: { ...body, reason } })
       : api.PUT("/v1/library/scans/{id}/annotations", { params, body });
     const { outcome } = await ok(request).then(requireFiled).catch(handleConflict);
     // Keep the draft of a proposed change, because a supervisor may still decline it.
-    if (outcome !== "proposed") work.clear();
+    if (outcome !== "proposed") draft.clear();
     return outcome;
   }
   async function saveAndNext(): Promise<void> {
@@ -120,18 +120,18 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
     await advance.mutateAsync().catch(reload);
   }
   function discard(): void {
-    if (work.changed && !confirm(t("discardQuestion"))) return;
-    work.clear();
+    if (draft.changed && !confirm(t("discardQuestion"))) return;
+    draft.clear();
     onClose();
   }
 
-  const beneath = isAdjudicating
-    ? answersBeneath({ scan, viewer, work }, storedClasses, (number) => t("objectNo", { number }))
+  const backgroundShapes = isAdjudicating
+    ? annotatorShapesOf({ scan, viewer, draft }, storedClasses, (number) => t("objectNo", { number }))
     : [];
   const displayedMarks = { ...marks, all: marks.all.map((it) => ({ ...it, label: choice.labelOf(it) })) };
-  const shapes = <Drawing {...{ viewer, tools, beneath }} marks={displayedMarks} classes={choice.classes} />;
+  const shapes = <Drawing {...{ viewer, tools, backgroundShapes }} marks={displayedMarks} classes={choice.classes} />;
   const action = `${isAdjudicating ? "decide" : "save"}${isEmpty ? "Nothing" : ""}` as const;
-  const changesAnswer = !isAdjudicating && (marks.changed || !hasAnswered(scan, pseudonym));
+  const changesOwnAnnotations = !isAdjudicating && (marks.changed || !hasAnswered(scan, pseudonym));
   const queueLinks = queue && (
     <>
       <Button kind="link" aria-disabled={advance.isPending} onClick={() => advance.isPending || advance.mutate()}>
@@ -159,24 +159,24 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
         submit={t(action)}
         onSubmit={() => save().then(onSaved)}
         other={queue && { submit: t(`${action}AndNext`), onSubmit: saveAndNext, ref: nextButton }}
-        cancel={work.changed ? t("discardDraft") : undefined}
+        cancel={draft.changed ? t("discardDraft") : undefined}
         onCancel={discard}
         further={queueLinks}
       >
         <div className={isAdjudicating ? css.beside : undefined}>
           <LightTable viewer={viewer} tools={<Toolbar {...{ tools, choice }} />} panes={[{ shapes }]} />
-          {isAdjudicating && <Decisions {...{ scan, viewer, work }} />}
+          {isAdjudicating && <Decisions {...{ scan, viewer, draft }} />}
         </div>
         {isEmpty && <Unseen viewer={viewer} />}
         {!isAdjudicating && <Others {...{ scan, marks }} />}
         <Section
           title={t(isAdjudicating ? "finalShapes" : "yourShapes")}
-          actions={work.changed && <small>{t("unsaved")}</small>}
+          actions={draft.changed && <small>{t("unsaved")}</small>}
         >
           <TableField choice={choice} />
           <MarkList {...{ viewer, marks, choice }} onAdd={tools.add} />
         </Section>
-        <Losses record={scan.record} dropsAdjudication={changesAnswer && Boolean(scan.content?.adjudication)} />
+        <Losses record={scan.record} dropsAdjudication={changesOwnAnnotations && Boolean(scan.content?.adjudication)} />
         {queue && <small>{t(isEmpty ? "nextKeysNothing" : "nextKeys")}</small>}
       </Form>
     </div>

@@ -51,7 +51,11 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
       <section id={TABLE_ID} className={css.table} aria-label={t("lightTable")}>
         <div className={css.bar}>
           {views.length > 1 && (
-            <select aria-label={t("view")} value={index} onChange={(it) => viewer.choose(Number(it.target.value))}>
+            <select
+              aria-label={t("view")}
+              value={index}
+              onChange={(event) => viewer.choose(Number(event.target.value))}
+            >
               {views.map((_, index) => (
                 <option key={index} value={index}>
                   {name(index)}
@@ -137,7 +141,7 @@ function Controls({ viewer }: { viewer: Viewer }): ReactElement {
           // Use finer steps at high contrast, where only a narrow range of values is visible.
           step={2 ** -Math.max(-1, Math.floor(levels.contrast / 10) - 2)}
           value={(levels.centre - 0.5) * brightnessScale}
-          onChange={(it) => adjust({ centre: 0.5 + it.target.valueAsNumber / brightnessScale })}
+          onChange={(event) => adjust({ centre: 0.5 + event.target.valueAsNumber / brightnessScale })}
         />
       </label>
       <label className={css.group}>
@@ -147,7 +151,7 @@ function Controls({ viewer }: { viewer: Viewer }): ReactElement {
           min={-10}
           max={MAX_CONTRAST}
           value={levels.contrast}
-          onChange={(it) => adjust({ contrast: it.target.valueAsNumber })}
+          onChange={(event) => adjust({ contrast: event.target.valueAsNumber })}
         />
       </label>
       <div className={css.group}>
@@ -168,12 +172,13 @@ function PixelReadout({ viewer, pixels, pointer }: { viewer: Viewer; pixels: Pix
   const t = useText("scan");
   const { view } = viewer;
   const [from = 0, to = 0] = windowOf(pixels, viewer.levels).map(Math.round);
-  const inside = pointer && pointer.x >= 0 && pointer.y >= 0 && pointer.x < view.width && pointer.y < view.height;
+  const isPointerInImage =
+    pointer && pointer.x >= 0 && pointer.y >= 0 && pointer.x < view.width && pointer.y < view.height;
   return (
     <>
       <span>{t("window", { from, to })}</span>
       <span className={css.pointer}>
-        {inside &&
+        {isPointerInImage &&
           `x ${Math.floor(pointer.x)}, y ${Math.floor(pointer.y)}: ${valuesAt(pixels, view, pointer).join(" ")}`}
       </span>
     </>

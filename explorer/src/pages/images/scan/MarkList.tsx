@@ -22,7 +22,7 @@ export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) =>
   const t = useText("scan");
   const { viewer, marks } = props;
   const [addedIndex, setAddedIndex] = useState<number>();
-  const addBox = useRef<HTMLButtonElement>(null);
+  const addBoxButton = useRef<HTMLButtonElement>(null);
   /** Adds a shape in the middle of the visible area. */
   function add(createShape: typeof boxAround): void {
     const { pane, view, toImage } = viewer;
@@ -33,28 +33,22 @@ export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) =>
   function remove(index: number): void {
     marks.remove(index);
     setAddedIndex(undefined);
-    addBox.current?.focus();
+    addBoxButton.current?.focus();
   }
   function removeAll(): void {
     marks.set([]);
     marks.select(undefined);
     setAddedIndex(undefined);
-    addBox.current?.focus();
+    addBoxButton.current?.focus();
   }
   return (
     <div className={css.list}>
       {marks.all.length === 0 && <Empty>{t("noShapes")}</Empty>}
       {marks.all.map((mark, index) => (
-        <Row
-          key={index}
-          {...props}
-          {...{ mark, at: index }}
-          focus={index === addedIndex}
-          onRemove={() => remove(index)}
-        />
+        <Row key={index} {...props} {...{ mark, index }} focus={index === addedIndex} onRemove={() => remove(index)} />
       ))}
       <Actions>
-        <Button ref={addBox} onClick={() => add(boxAround)}>
+        <Button ref={addBoxButton} onClick={() => add(boxAround)}>
           {t("addBox")}
         </Button>
         <Button onClick={() => add(polygonThrough)}>{t("addPolygon")}</Button>
@@ -64,8 +58,8 @@ export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) =>
   );
 }
 
-function Row(props: Props & { mark: DraftMark; at: number; focus: boolean; onRemove: () => void }): ReactElement {
-  const { viewer, marks, mark, at: index } = props;
+function Row(props: Props & { mark: DraftMark; index: number; focus: boolean; onRemove: () => void }): ReactElement {
+  const { viewer, marks, mark, index } = props;
   const { labels, classes, labelled, labelOf, meaningChangeOf } = props.choice;
   const t = useText("scan", "common");
   const { shape } = mark;
@@ -82,7 +76,7 @@ function Row(props: Props & { mark: DraftMark; at: number; focus: boolean; onRem
       before: meaningChange.before.description ?? t("undescribed"),
       now: meaningChange.now.description ?? t("undescribed"),
     });
-  const label = {
+  const labelProps = {
     label: t("label"),
     required: true,
     autoFocus: props.focus,
@@ -102,13 +96,13 @@ function Row(props: Props & { mark: DraftMark; at: number; focus: boolean; onRem
       </div>
       {labels ? (
         <Select
-          {...label}
+          {...labelProps}
           ref={(select) => select?.setCustomValidity(meaningError ?? "")}
           error={meaningError}
           options={[...new Set([...labels, mark.label])].filter(Boolean).map((it) => [it, classes.fullName(it)])}
         />
       ) : (
-        <Input {...label} maxLength={64} />
+        <Input {...labelProps} maxLength={64} />
       )}
       <div className={css.coordinates}>
         {shape.box ? (
@@ -123,7 +117,7 @@ function Row(props: Props & { mark: DraftMark; at: number; focus: boolean; onRem
                 const [number = "", alternative] = readNumber(text, language);
                 return DECIMAL.test(number) && !alternative ? { box: { ...shape.box, [side]: number } } : undefined;
               }}
-              unreadable={t("notDecimal")}
+              parseErrorText={t("notDecimal")}
               problem={error}
               onShape={(shape) => marks.update(index, { shape }, `${index} ${side}`)}
             />
@@ -134,7 +128,7 @@ function Row(props: Props & { mark: DraftMark; at: number; focus: boolean; onRem
             shape={shape}
             print={cornersText}
             parse={parseCorners}
-            unreadable={t("notCorners")}
+            parseErrorText={t("notCorners")}
             problem={error}
             onShape={(shape) => marks.update(index, { shape }, `${index} corners`)}
           />
@@ -151,18 +145,26 @@ interface ShapeFieldProps extends Pick<ComponentProps<typeof Input>, "label" | "
   print: (shape: Shape) => string;
   parse: (text: string) => Shape | undefined;
   /** The error message to show if the text cannot be parsed. */
-  unreadable: string;
+  parseErrorText: string;
   /** An error message about the whole shape, for example that it is outside the image. */
   problem?: string;
   onShape: (shape: Shape) => void;
 }
 
 /** A field of a shape. Text that does not parse stays in the field, and stops the form from being sent. */
-function ShapeField({ shape, print, parse, unreadable, problem, onShape, ...field }: ShapeFieldProps): ReactElement {
+function ShapeField({
+  shape,
+  print,
+  parse,
+  parseErrorText,
+  problem,
+  onShape,
+  ...field
+}: ShapeFieldProps): ReactElement {
   // The typed text is shown until something else changes the value.
   const [typed, setTyped] = useState<{ text: string; value: string }>();
   const text = typed?.value === print(shape) ? typed.text : print(shape);
-  const error = text === print(shape) || parse(text) ? undefined : unreadable;
+  const error = text === print(shape) || parse(text) ? undefined : parseErrorText;
   function change(text: string): void {
     const parsed = parse(text);
     setTyped({ text, value: print(parsed ?? shape) });
