@@ -166,7 +166,7 @@ impl Propose {
         let shares_photos = self.photos;
         // Add `photos` directly to the JSON, because a new field in the Rust client's type would be
         // a breaking change.
-        let mut body = serde_json::to_value(self.agreement())?;
+        let mut body = serde_json::to_value(self.into_agreement())?;
         for share in body["terms"]["shares"].as_array_mut().into_iter().flatten() {
             if shares_photos && share["type"] == RecordType::ControlResult.name() {
                 share["photos"] = true.into();
@@ -182,14 +182,14 @@ impl Propose {
     /// otherwise share more records than the user intended.
     fn check_filters(&self) -> Result<(), Failure> {
         use RecordType::{Aeo, ControlResult, ReferenceData};
-        let limits: [(_, _, &[RecordType]); 5] = [
+        let filters: [(_, _, &[RecordType]); 5] = [
             ("--photos", usize::from(self.photos), &[ControlResult]),
             ("--chapter", self.chapters.len(), &[ControlResult]),
             ("--category", self.categories.len(), &[ControlResult, ReferenceData]),
             ("--types", self.types.len(), &[Aeo]),
             ("--roles", self.roles.len(), &[Aeo]),
         ];
-        for (option, value_count, applicable_types) in limits {
+        for (option, value_count, applicable_types) in filters {
             if value_count > 0 && !applicable_types.iter().any(|it| self.shared.contains(it)) {
                 let hint = format!(
                     "this option applies only to --share {}",
@@ -205,13 +205,14 @@ impl Propose {
         Ok(())
     }
 
-    fn agreement(self) -> NewAgreement {
+    fn into_agreement(self) -> NewAgreement {
         // Each filter is set only for the record types to which it applies.
-        let only_if = |applies: bool, limit: Vec<String>| if applies { limit } else { Vec::new() };
+        let only_if =
+            |applies: bool, filter: Vec<String>| if applies { filter } else { Vec::new() };
         let is_aeo = |it: &RecordType| *it == RecordType::Aeo;
         let share = |record_type: &RecordType| Share {
             record_type: record_type.to_string(),
-            withheld: withheld(&self.withhold, &self.shared, *record_type),
+            withheld: withheld_fields_for(&self.withhold, &self.shared, *record_type),
             chapters: match record_type {
                 RecordType::ControlResult => self.chapters.clone(),
                 _ => Vec::new(),
@@ -244,7 +245,11 @@ impl Propose {
 
 /// Selects the `fields` that exist in the record type `target_type`. Fields that exist in none of
 /// the `shared` types are selected too, so that the node refuses them.
-fn withheld(fields: &[String], shared: &[RecordType], target_type: RecordType) -> Vec<String> {
+fn withheld_fields_for(
+    fields: &[String],
+    shared: &[RecordType],
+    target_type: RecordType,
+) -> Vec<String> {
     let has_field = |record_type: RecordType, field: &str| Schema::newest(record_type).has(field);
     let is_known = |field: &str| shared.iter().any(|it| has_field(*it, field));
     fields.iter().filter(|it| has_field(target_type, it) || !is_known(it)).cloned().collect()
@@ -270,12 +275,12 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
         output::json(&agreement);
         return Ok(());
     }
-    let added: additions::Agreement = agreement.decode()?;
+    let extra_fields: additions::Agreement = agreement.decode()?;
     let Agreement { id, terms, parties } = agreement.value;
     let mut table = Table::new(["AGREEMENT", &id]);
     let mut row = |name: &str, value: String| table.row([name.to_owned(), value]);
-    for (share, added) in terms.shares.iter().zip(&added.terms.shares) {
-        row("shared", describe_share(share, added));
+    for (share, extra_fields) in terms.shares.iter().zip(&extra_fields.terms.shares) {
+        row("shared", describe_share(share, extra_fields));
     }
     if terms.shares.is_empty() {
         row("shared", NO_RECORDS.into());
@@ -292,14 +297,14 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
     }
     if let Some(replaced) = terms.replaces {
         row("replaces", replaced);
-        for change in added.changes.iter().flatten() {
+        for change in extra_fields.changes.iter().flatten() {
             row(&format!("  {}", change.effect), describe_change(change));
         }
     }
     if terms.two_persons {
         row("approval", "four-eyes approval by each party".into());
     }
-    row("status", status(&added).into());
+    row("status", describe_status(&extra_fields).into());
     for party in &parties {
         row(&format!("party {}", party.member), party_status(party));
     }
@@ -308,7 +313,7 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
 }
 
 /// Describes the agreement's overall status, as the node reports it.
-fn status(agreement: &additions::Agreement) -> &str {
+fn describe_status(agreement: &additions::Agreement) -> &str {
     match agreement.among_all.as_deref().unwrap_or("-") {
         "in-force" => "in force",
         "not-signed" => "not signed by all",
@@ -354,9 +359,9 @@ fn describe_change(change: &TermChange) -> String {
     text
 }
 
-/// Describes the terms for one record type. `added` holds the response fields that newer releases
-/// add to `share`.
-fn describe_share(share: &Share, added: &additions::Share) -> String {
+/// Describes the terms for one record type. `extra_fields` holds the response fields that newer
+/// releases add to `share`.
+fn describe_share(share: &Share, extra_fields: &additions::Share) -> String {
     let mut text = share.record_type.clone();
     if !share.chapters.is_empty() {
         let chapters: Vec<String> = share.chapters.iter().map(|it| format!("{it:02}")).collect();
@@ -371,7 +376,7 @@ fn describe_share(share: &Share, added: &additions::Share) -> String {
     if !share.aeo_roles.is_empty() {
         text += &format!(", with role {}", share.aeo_roles.join(" or "));
     }
-    if added.photos {
+    if extra_fields.photos {
         text += ", with photos";
     }
     if !share.withheld.is_empty() {
@@ -388,14 +393,14 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
     }
     let mut table =
         Table::new(["AGREEMENT", "SHARED", "FROM (UTC)", "UNTIL (UTC)", "PARTIES", "STATUS"]);
-    let added: additions::Agreements = response.decode()?;
-    let agreements = response.value.agreements.into_iter().zip(&added.agreements);
-    for (Agreement { id, terms, parties }, added) in agreements {
-        let party = |it: &Party| match it {
-            Party { left_ms: Some(_), .. } => format!("{} (left)", it.member),
-            Party { suspended_ms: Some(_), .. } => format!("{} (suspended)", it.member),
-            Party { signed_ms: None, .. } => format!("{} (not signed)", it.member),
-            _ => it.member.clone(),
+    let extra_fields: additions::Agreements = response.decode()?;
+    let agreements = response.value.agreements.into_iter().zip(&extra_fields.agreements);
+    for (Agreement { id, terms, parties }, extra_fields) in agreements {
+        let describe_party = |party: &Party| match party {
+            Party { left_ms: Some(_), .. } => format!("{} (left)", party.member),
+            Party { suspended_ms: Some(_), .. } => format!("{} (suspended)", party.member),
+            Party { signed_ms: None, .. } => format!("{} (not signed)", party.member),
+            _ => party.member.clone(),
         };
         let types: Vec<&str> = terms.shares.iter().map(|it| it.record_type.as_str()).collect();
         table.row([
@@ -403,8 +408,8 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
             if types.is_empty() { NO_RECORDS.into() } else { types.join("+") },
             terms.valid_from,
             terms.valid_until.unwrap_or_else(|| "-".into()),
-            parties.iter().map(party).collect::<Vec<_>>().join(", "),
-            status(added).into(),
+            parties.iter().map(describe_party).collect::<Vec<_>>().join(", "),
+            describe_status(extra_fields).into(),
         ]);
     }
     output::table(&table);
@@ -423,11 +428,11 @@ async fn check(
         return Ok(());
     }
     let mut table = Table::new(["RECORDS", "SHARED", "AGREEMENT"]);
-    let added: additions::Grants = response.decode()?;
-    let grants = response.value.grants.into_iter().zip(added.grants);
-    for (Grant { record_type, reason, agreement, share }, added) in grants {
-        let records =
-            share.map_or(record_type, |it| describe_share(&it, &added.share.unwrap_or_default()));
+    let extra_fields: additions::Grants = response.decode()?;
+    let grants = response.value.grants.into_iter().zip(extra_fields.grants);
+    for (Grant { record_type, reason, agreement, share }, extra_fields) in grants {
+        let records = share
+            .map_or(record_type, |it| describe_share(&it, &extra_fields.share.unwrap_or_default()));
         let verdict = if reason == "granted" { "yes".into() } else { format!("no: {reason}") };
         table.row([records, verdict, agreement.unwrap_or_else(|| "-".into())]);
     }
@@ -443,7 +448,7 @@ mod tests {
     fn a_withheld_field_applies_to_the_record_types_that_have_it() {
         let types = [RecordType::ControlResult, RecordType::ReferenceData];
         let fields = ["/result", "/nonsense"].map(str::to_owned);
-        assert_eq!(withheld(&fields, &types, types[0]), fields);
-        assert_eq!(withheld(&fields, &types, types[1]), fields[1..]);
+        assert_eq!(withheld_fields_for(&fields, &types, types[0]), fields);
+        assert_eq!(withheld_fields_for(&fields, &types, types[1]), fields[1..]);
     }
 }

@@ -73,7 +73,7 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
             let main = ChannelFiles::read(&node_dir)?.configuration()?;
             let draft = Draft::new(&name, &members, nodes, &main)?;
             draft.write(&to)?;
-            warn(&draft);
+            print_warnings(&draft);
             let to = to.display();
             output::result(
                 json,
@@ -88,7 +88,7 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
         ChannelCommand::Join { draft: file, node_dir, options } => {
             let mut draft = Draft::read(&file)?;
             let join_status = draft.join(&node_dir, &options, &file)?;
-            warn(&draft);
+            print_warnings(&draft);
             print_join_status(&join_status, &draft, &file.display(), json);
             Ok(())
         }
@@ -112,7 +112,7 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
     }
 }
 
-fn warn(draft: &Draft) {
+fn print_warnings(draft: &Draft) {
     if let Some(risk) = precinto_api::fault_tolerance_warning(draft.voters()) {
         output::notice(format_args!(
             "warning: {risk}. `channel draft --nodes` sets each member's voters"
@@ -175,9 +175,9 @@ async fn list(target: &Target, json: bool) -> anyhow::Result<()> {
     let main = target.in_channel(MAIN_CHANNEL).client()?.status().await?;
     let mut table = Table::new(["CHANNEL", "GENESIS"]);
     table.row([MAIN_CHANNEL.to_owned(), main.channel.to_string()]);
-    for it in additional.value.channels {
-        let problem = it.problem.map(|problem| format!("failed to start: {problem}"));
-        table.row([it.name, it.channel.or(problem).unwrap_or_default()]);
+    for entry in additional.value.channels {
+        let problem = entry.problem.map(|problem| format!("failed to start: {problem}"));
+        table.row([entry.name, entry.channel.or(problem).unwrap_or_default()]);
     }
     output::table(&table);
     Ok(())

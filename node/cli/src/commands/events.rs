@@ -55,8 +55,8 @@ pub async fn run(command: EventsCommand, target: &Target, json: bool) -> anyhow:
     }
 }
 
-fn warn_of_outage(mark: CutOff) {
-    let since = output::time(mark.since_ms);
+fn warn_of_outage(cut_off: CutOff) {
+    let since = output::time(cut_off.since_ms);
     output::notice(format_args!(
         "warning: the node is cut off from the network since {since} UTC, so later events are missing until it reconnects"
     ));

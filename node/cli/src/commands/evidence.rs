@@ -49,15 +49,15 @@ pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Res
     }
     let mut table =
         Table::new(["NUMBER", "MEMBER", "NODE", "MISCONDUCT", "DETECTED (UTC)", "ON THE LEDGER"]);
-    for it in &response.evidence {
-        let misconduct = it.misconduct.as_deref();
-        let height = it.notarized_height.map(|height| format!("at height {height}"));
+    for entry in &response.evidence {
+        let misconduct = entry.misconduct.as_deref();
+        let height = entry.notarized_height.map(|height| format!("at height {height}"));
         table.row([
-            it.number.to_string(),
-            it.member.clone(),
-            it.node.to_string(),
+            entry.number.to_string(),
+            entry.member.clone(),
+            entry.node.to_string(),
             misconduct.unwrap_or("none proven: has a different history").into(),
-            output::time(it.noticed_ms),
+            output::time(entry.noticed_ms),
             height.unwrap_or_else(|| "-".into()),
         ]);
     }

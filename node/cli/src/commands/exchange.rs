@@ -29,9 +29,9 @@ pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyho
         _ if json => output::json(&report),
         ExchangeCommand::Status => {
             print_status(&report.status.partners);
-            for it in &report.status.erasures {
-                let member = &it.member;
-                let count = it.count;
+            for erasures in &report.status.erasures {
+                let member = &erasures.member;
+                let count = erasures.count;
                 output::line(format_args!("Records that {member} has yet to erase: {count}"));
             }
             print_losses(&report);
@@ -42,21 +42,19 @@ pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyho
 }
 
 fn print_losses(report: &ExchangeReport) {
-    let records = report
-        .lost
-        .iter()
-        .map(|it| (it, format!("Records that {} has lost", it.member), "`precinto fsck`"));
-    let files = report
-        .lost_files
-        .iter()
-        .map(|it| (it, "Own records with a lost or never attached file".to_owned(), "the log"));
-    for (it, heading, source) in records.chain(files) {
-        output::line(format_args!("{heading}: {}", it.count));
-        for record in &it.records {
+    let records = report.lost.iter().map(|losses| {
+        (losses, format!("Records that {} has lost", losses.member), "`precinto fsck`")
+    });
+    let files = report.lost_files.iter().map(|losses| {
+        (losses, "Own records with a lost or never attached file".to_owned(), "the log")
+    });
+    for (losses, heading, full_list_source) in records.chain(files) {
+        output::line(format_args!("{heading}: {}", losses.count));
+        for record in &losses.records {
             output::line(format_args!("  {} {}", record.record_type, record.id));
         }
-        if it.count > it.records.len() as u64 {
-            output::line(format_args!("  ... {source} at the owner's node lists more"));
+        if losses.count > losses.records.len() as u64 {
+            output::line(format_args!("  ... {full_list_source} at the owner's node lists more"));
         }
     }
     let Some(recovery) = &report.recovery else { return };
@@ -89,17 +87,17 @@ fn print_status(partners: &[Partner]) {
         "OLDEST (UTC)",
     ]);
     for Partner { member, agreements, .. } in partners {
-        for (agreement, it) in agreements {
+        for (agreement, counts) in agreements {
             table.row([
                 member.clone(),
                 agreement.clone(),
-                it.given.to_string(),
-                it.owed.to_string(),
-                it.sent.to_string(),
-                it.refused.to_string(),
-                it.held.to_string(),
-                it.lacking.to_string(),
-                time(it.owed_since_ms.into_iter().chain(it.lacking_since_ms).min()),
+                counts.given.to_string(),
+                counts.owed.to_string(),
+                counts.sent.to_string(),
+                counts.refused.to_string(),
+                counts.held.to_string(),
+                counts.lacking.to_string(),
+                time_or_dash(counts.owed_since_ms.into_iter().chain(counts.lacking_since_ms).min()),
             ]);
         }
     }
@@ -109,11 +107,13 @@ fn print_status(partners: &[Partner]) {
 fn print_access_reports(partners: &[Partner]) {
     let mut table = Table::new(["MEMBER", "REPORTED UNTIL (UTC)", "MISSING REPORTS"]);
     for partner in partners {
-        table.row([partner.member.clone(), time(partner.told_ms), partner.untold.to_string()]);
+        let reported_until = time_or_dash(partner.told_ms);
+        let missing_reports = partner.untold.to_string();
+        table.row([partner.member.clone(), reported_until, missing_reports]);
     }
     output::table(&table);
 }
 
-fn time(ms: Option<u64>) -> String {
+fn time_or_dash(ms: Option<u64>) -> String {
     ms.map_or_else(|| "-".into(), output::time)
 }

@@ -39,27 +39,27 @@ pub struct FsckArgs {
 /// Checks the node's data, and repairs it with `--repair`. The exit code is 0 if no damage remains,
 /// 1 if damage remains, and 2 if the data could not be checked.
 pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
-    let node = StoppedNode::new(&args.node_dir).map_err(not_checked)?;
-    let report = node.examine(args.replay).map_err(not_checked)?;
-    let worst = report.worst();
+    let node = StoppedNode::new(&args.node_dir).map_err(not_checked_error)?;
+    let report = node.examine(args.replay).map_err(not_checked_error)?;
+    let worst_severity = report.worst();
     // With `--json`, only the final report is printed.
-    if !(json && args.repair && worst.is_some()) {
+    if !(json && args.repair && worst_severity.is_some()) {
         print(&report, None, json);
     }
-    let Some(worst) = worst else { return ensure_vault_checked(&report) };
+    let Some(worst_severity) = worst_severity else { return ensure_vault_checked(&report) };
     if !args.repair {
         return Err(ProblemsFound.into());
     }
-    let repaired = repair(args, &node, worst).inspect_err(|_| {
+    let repair_result = repair(args, &node, worst_severity).inspect_err(|_| {
         if json {
             print(&report, None, true);
         }
     });
-    let damaged_ledger = repaired?;
+    let damaged_ledger = repair_result?;
     if !json {
         output::line(format_args!("The repair is complete. The result of a second check follows."));
     }
-    let report_after = node.examine(false).map_err(not_checked)?;
+    let report_after = node.examine(false).map_err(not_checked_error)?;
     print(&report_after, damaged_ledger, json);
     match report_after.worst() {
         None => ensure_vault_checked(&report_after),
@@ -75,28 +75,32 @@ fn ensure_vault_checked(report: &Report) -> anyhow::Result<()> {
 
 /// Asks for confirmation, and repairs the damage if that is safe. If the ledger was rebuilt,
 /// returns the path to which the damaged ledger was moved.
-fn repair(args: &FsckArgs, node: &StoppedNode, worst: Severity) -> anyhow::Result<Option<PathBuf>> {
-    if worst == Severity::Promise {
-        return Err(not_repairable(
+fn repair(
+    args: &FsckArgs,
+    node: &StoppedNode,
+    worst_severity: Severity,
+) -> anyhow::Result<Option<PathBuf>> {
+    if worst_severity == Severity::Promise {
+        return Err(not_repairable_error(
             args,
             "the Raft log or the record of what this node signed is damaged".into(),
         ));
     }
-    confirm(args, worst)?;
-    if worst == Severity::Vault {
+    confirm(args, worst_severity)?;
+    if worst_severity == Severity::Vault {
         let hint = "no record was changed. Restore the vault from a backup. If the vault still opens, you can instead file \
                     the missing records and attach the missing files again";
         let to_failure = |error| Failure::failed("not-repairable", format!("{error:#}"), hint);
         return Ok(node.repair_vault().map(|()| None).map_err(to_failure)?);
     }
-    let repaired = match worst {
+    let repair_result = match worst_severity {
         Severity::Derived => node.reindex().map(|()| None),
         _ => node.repair().map(Some),
     };
-    repaired.map_err(|error| not_repairable(args, format!("{error:#}")))
+    repair_result.map_err(|error| not_repairable_error(args, format!("{error:#}")))
 }
 
-fn not_checked(error: anyhow::Error) -> anyhow::Error {
+fn not_checked_error(error: anyhow::Error) -> anyhow::Error {
     let (code, hint) = match error.downcast_ref::<StorageError>() {
         Some(StorageError::InUse { .. }) => ("node-running", "stop the node, then run fsck again"),
         Some(StorageError::Missing { .. }) => (
@@ -109,7 +113,7 @@ fn not_checked(error: anyhow::Error) -> anyhow::Error {
 }
 
 /// Builds the error for a node that cannot be repaired, with the commands that replace the node.
-fn not_repairable(args: &FsckArgs, reason: String) -> anyhow::Error {
+fn not_repairable_error(args: &FsckArgs, reason: String) -> anyhow::Error {
     let dir = args.node_dir.display();
     let hint = format!(
         "nothing was changed. Do not run this node again under its number. Replace it with a new node, \
@@ -120,11 +124,11 @@ fn not_repairable(args: &FsckArgs, reason: String) -> anyhow::Error {
     Failure::failed("not-repairable", reason, hint).into()
 }
 
-fn confirm(args: &FsckArgs, worst: Severity) -> anyhow::Result<()> {
+fn confirm(args: &FsckArgs, worst_severity: Severity) -> anyhow::Result<()> {
     if args.yes {
         return Ok(());
     }
-    let consequences = match worst {
+    let consequences = match worst_severity {
         Severity::Vault => {
             "If the vault's write-ahead log is damaged, all writes from the damaged point onward will be permanently \
              discarded. Copy the vault first. If you have a backup, restore the backup instead."
@@ -180,12 +184,13 @@ struct ReportView<'a> {
     halted: Option<&'a str>,
     checks: Vec<CheckView<'a>>,
     findings: Vec<FindingView<'a>>,
+    /// The path to which a repair moved the damaged ledger.
     #[serde(skip_serializing_if = "Option::is_none")]
     set_aside: Option<PathBuf>,
 }
 
 impl CheckView<'_> {
-    fn of(check: &CheckResult) -> CheckView<'_> {
+    fn new(check: &CheckResult) -> CheckView<'_> {
         CheckView {
             name: check.name,
             rows: check.rows,
@@ -197,7 +202,7 @@ impl CheckView<'_> {
 }
 
 impl FindingView<'_> {
-    fn of<'a>(check: &CheckResult, finding: &'a Finding) -> FindingView<'a> {
+    fn new<'a>(check: &CheckResult, finding: &'a Finding) -> FindingView<'a> {
         FindingView {
             check: check.name,
             code: finding.problem.code(),
@@ -212,12 +217,12 @@ impl FindingView<'_> {
 
 fn findings(report: &Report) -> Vec<FindingView<'_>> {
     let checks = report.checks.iter();
-    checks.flat_map(|check| check.findings.iter().map(|it| FindingView::of(check, it))).collect()
+    checks.flat_map(|check| check.findings.iter().map(|it| FindingView::new(check, it))).collect()
 }
 
-fn print(report: &Report, set_aside: Option<PathBuf>, json: bool) {
+fn print(report: &Report, damaged_ledger: Option<PathBuf>, json: bool) {
     if !json {
-        return print_tables(report, set_aside);
+        return print_tables(report, damaged_ledger);
     }
     output::json(&ReportView {
         node: report.node,
@@ -225,14 +230,14 @@ fn print(report: &Report, set_aside: Option<PathBuf>, json: bool) {
         begins_at: report.first_height,
         height: report.last_height,
         halted: report.halted.as_deref(),
-        checks: report.checks.iter().map(CheckView::of).collect(),
+        checks: report.checks.iter().map(CheckView::new).collect(),
         findings: findings(report),
-        set_aside,
+        set_aside: damaged_ledger,
     });
 }
 
-fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
-    if let Some(damaged_ledger) = set_aside {
+fn print_tables(report: &Report, damaged_ledger: Option<PathBuf>) {
+    if let Some(damaged_ledger) = damaged_ledger {
         let damaged_ledger = damaged_ledger.display();
         output::line(format_args!(
             "The ledger was rebuilt. The damaged ledger is in {damaged_ledger}; delete it when it is no longer needed.\n"
@@ -260,9 +265,10 @@ fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
         }
         output::line(format_args!(""));
         output::table(&table);
-        let hidden = report.checks.iter().map(|it| it.count).sum::<u64>() - findings.len() as u64;
-        if hidden > 0 {
-            output::line(format_args!("... and {hidden} more"));
+        let unlisted_count =
+            report.checks.iter().map(|it| it.count).sum::<u64>() - findings.len() as u64;
+        if unlisted_count > 0 {
+            output::line(format_args!("... and {unlisted_count} more"));
         }
         output::line(format_args!(""));
         let hints: BTreeSet<(&str, &str)> = findings.iter().map(|f| (f.severity, f.hint)).collect();

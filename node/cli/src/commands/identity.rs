@@ -33,7 +33,7 @@ use crate::{
 const PAGE_SIZE: u32 = 100;
 
 /// Minimum length of an abbreviated key id, in hexadecimal characters.
-const MIN_PREFIX: usize = 8;
+const MIN_PREFIX_CHARS: usize = 8;
 
 /// The subcommands of `precinto identity`.
 #[derive(Debug, Subcommand)]
@@ -169,15 +169,15 @@ pub async fn run(command: IdentityCommand, target: &Target, json: bool) -> anyho
         }
         IdentityCommand::Prove { key } => {
             let status = client.status().await?;
-            let proven = ProvenKey::of(&MemberKey::open(&key)?, &status)?;
+            let proven = ProvenKey::prove(&MemberKey::open(&key)?, &status)?;
             print_proof(&proven, json);
             Ok(())
         }
-        change => self::change(&client, change, target, json).await,
+        change => submit_change(&client, change, target, json).await,
     }
 }
 
-async fn change(
+async fn submit_change(
     client: &Client,
     command: IdentityCommand,
     target: &Target,
@@ -193,10 +193,10 @@ async fn change(
             roles.dedup();
             let valid_from_ms = now_ms;
             let valid_until_ms = until_ms(admin.valid_days);
-            let admin = admin.key(target, &own_member)?;
+            let admin = admin.open_key(target, &own_member)?;
             let with_passphrase = admin.is_protected() && roles.contains(&Role::Admin);
             let ProvenKey { public_key, possession } =
-                key.source(with_passphrase)?.proven(&status)?;
+                key.open_or_generate(with_passphrase)?.proven(&status)?;
             let options: String = roles.iter().map(|it| format!(" --role {it}")).collect();
             let enrol = Enrol { public_key, roles, valid_from_ms, valid_until_ms, possession };
             let method = (governance::CONTRACT, "enrol");
@@ -210,8 +210,9 @@ async fn change(
         IdentityCommand::Rotate { old, key, overlap_days, admin } => {
             let old = find(client, &own_member, &old).await?;
             let valid_days = admin.valid_days;
-            let admin = admin.key(target, &own_member)?;
-            let new = key.source(admin.is_protected() && old.roles.contains(&Role::Admin))?;
+            let admin = admin.open_key(target, &own_member)?;
+            let new =
+                key.open_or_generate(admin.is_protected() && old.roles.contains(&Role::Admin))?;
             let rotation = rotate::Rotation {
                 old: KeyId::of(&old.public_key),
                 new,
@@ -222,7 +223,7 @@ async fn change(
             rotation.run(target, &own_member, json).await
         }
         IdentityCommand::Revoke { key, reason, admin } => {
-            let admin = admin.key(target, &own_member)?;
+            let admin = admin.open_key(target, &own_member)?;
             revoke::revoke(target, &own_member, (&key, reason), &admin, json).await
         }
         IdentityCommand::List { .. }
@@ -252,7 +253,7 @@ struct ProvenKey {
 
 impl ProvenKey {
     /// Signs the proof of possession of `key`, for the channel and the member in `status`.
-    fn of(key: &MemberKey, status: &NodeStatus) -> anyhow::Result<ProvenKey> {
+    fn prove(key: &MemberKey, status: &NodeStatus) -> anyhow::Result<ProvenKey> {
         let public_key = key.public();
         let challenge = governance::key_possession(&status.channel, &status.member, &public_key);
         Ok(ProvenKey { public_key, possession: key.sign(challenge.as_bytes())? })
@@ -269,7 +270,7 @@ enum Source {
 impl Source {
     fn proven(&self, status: &NodeStatus) -> anyhow::Result<ProvenKey> {
         match self {
-            Source::Local(key) => ProvenKey::of(key, status),
+            Source::Local(key) => ProvenKey::prove(key, status),
             Source::Remote(proven) => Ok(*proven),
         }
     }
@@ -278,7 +279,7 @@ impl Source {
 impl NewKey {
     /// Returns the key that the options specify. With `--new-key`, generates and stores the key
     /// first.
-    fn source(&self, with_passphrase: bool) -> anyhow::Result<Source> {
+    fn open_or_generate(&self, with_passphrase: bool) -> anyhow::Result<Source> {
         if let Some(name) = &self.new_key {
             let key = MemberKey::generate(name)?;
             return key.store(name, with_passphrase).map(|()| Source::Local(key));
@@ -287,13 +288,13 @@ impl NewKey {
             return MemberKey::open(name).map(Source::Local);
         }
         Ok(Source::Remote(ProvenKey {
-            public_key: bytes(self.public_key.as_deref(), "public key")?,
-            possession: bytes(self.proof.as_deref(), "proof")?,
+            public_key: parse_hex(self.public_key.as_deref(), "public key")?,
+            possession: parse_hex(self.proof.as_deref(), "proof")?,
         }))
     }
 }
 
-fn bytes<const N: usize>(text: Option<&str>, label: &str) -> anyhow::Result<[u8; N]> {
+fn parse_hex<const N: usize>(text: Option<&str>, label: &str) -> anyhow::Result<[u8; N]> {
     let text = text.unwrap_or_default();
     let mut bytes = [0; N];
     hex::decode_to_slice(text, &mut bytes).map_err(|_| {
@@ -315,7 +316,7 @@ fn print_proof(proven: &ProvenKey, json: bool) {
 }
 
 impl Admin {
-    fn key(&self, target: &Target, member: &str) -> anyhow::Result<MemberKey> {
+    fn open_key(&self, target: &Target, member: &str) -> anyhow::Result<MemberKey> {
         match self.admin_key.clone().or_else(|| target.admin_key(member)) {
             Some(file) => MemberKey::open(&file),
             None => {
@@ -358,7 +359,7 @@ async fn find(client: &Client, member: &str, key: &str) -> anyhow::Result<Identi
         let hint = format!("run `precinto identity list --member {member}` to see all keys");
         Failure::failed("unknown-identity", format!("key id {key:?} of {member} {problem}"), hint)
     };
-    if key.len() < MIN_PREFIX {
+    if key.len() < MIN_PREFIX_CHARS {
         return Err(failure("is too short").into());
     }
     let mut matches = identities(client, member).await?;

@@ -369,7 +369,8 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
         "HISTORY",
     ]);
     for node in nodes.nodes.iter().cloned() {
-        let signed = checkpoints.checkpoints.iter().find(|checkpoint| checkpoint.node == node.id);
+        let signed_checkpoint =
+            checkpoints.checkpoints.iter().find(|checkpoint| checkpoint.node == node.id);
         table.row([
             node.member,
             node.id.to_string(),
@@ -381,7 +382,7 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
             },
             if node.leader { "leader" } else { "" }.to_owned(),
             node.lag.map(|lag| lag.to_string()).unwrap_or_default(),
-            signed.map(|s| format!("{} leaves", s.size)).unwrap_or_default(),
+            signed_checkpoint.map(|it| format!("{} leaves", it.size)).unwrap_or_default(),
             match history_from.get(&node.id) {
                 Some(0) => "whole".to_owned(),
                 Some(height) => format!("from block {height}"),

@@ -150,18 +150,18 @@ pub async fn run(
         NodeCommand::Run { node_dir } => node::run(&node_dir, log_format, crate::pages::file).await,
         NodeCommand::Config { node_dir } => {
             let file = node_dir.join(NODE_FILE);
-            let explained = node_config::explain(&file)?;
+            let annotated_config = node_config::explain(&file)?;
             let config = node_config::NodeConfig::read(&file)?;
             let key = config.secrets.key()?;
             let problems =
                 config.tls.iter().flat_map(|it| it.problems(config.public_url.as_deref(), key));
-            let checked = Problems::check(file, problems.map(|it| it.to_string()).collect());
+            let tls_check = Problems::check(file, problems.map(|it| it.to_string()).collect());
             // With --json, the output is one document: the settings or the error.
-            if checked.is_ok() || !json {
-                let settings: toml::Table = explained.parse()?;
-                output::result(json, &settings, format_args!("{}", explained.trim_end()));
+            if tls_check.is_ok() || !json {
+                let settings: toml::Table = annotated_config.parse()?;
+                output::result(json, &settings, format_args!("{}", annotated_config.trim_end()));
             }
-            Ok(checked?)
+            Ok(tls_check?)
         }
         NodeCommand::Show => network::node(&Target::from_args(target)?, json).await,
         NodeCommand::RotateKey => {
@@ -177,12 +177,13 @@ pub async fn run(
                 .await
         }
         NodeCommand::ProtectKeys { node_dir, key_source } => {
-            let changed = protection::protect(&node_dir, key_source.as_ref())?;
-            let files: String = changed.iter().map(|it| format!("\n  {}", it.display())).collect();
+            let changed_files = protection::protect(&node_dir, key_source.as_ref())?;
+            let files: String =
+                changed_files.iter().map(|it| format!("\n  {}", it.display())).collect();
             let verb = if key_source == Some(KeySource::File) { "decrypted" } else { "encrypted" };
-            let text = format_args!("Files that were {verb}: {}{files}", changed.len());
-            output::result(json, &json!({ "changed": changed }), text);
-            if !changed.is_empty() {
+            let text = format_args!("Files that were {verb}: {}{files}", changed_files.len());
+            output::result(json, &json!({ "changed": changed_files }), text);
+            if !changed_files.is_empty() {
                 output::notice(format_args!(
                     "note: earlier backups and the disk's free blocks keep these keys as they were. Root and admin keys, \
                      the files in tokens/, and secrets outside the node's directory are unchanged"
@@ -281,7 +282,7 @@ async fn replace(
             "note: before node {new} starts, copy {CONTACTS_FILE}{epoch_note} from {dir_name} to the node's directory"
         ));
     }
-    let (start, option) = match channel {
+    let (start, channel_option) = match channel {
         MAIN_CHANNEL => (format!("precinto node run {dir_name}"), String::new()),
         _ => (format!("start node {new}, or restart it"), format!(" --channel {channel}")),
     };
@@ -291,7 +292,7 @@ async fn replace(
         format_args!(
             "Node {old} is retired, and node {new} is registered as its replacement. Next:\n\n  \
          {start}\n  \
-         precinto{option} node promote {new} --admin-key FILE   (if it replaces a voter)\n"
+         precinto{channel_option} node promote {new} --admin-key FILE   (if it replaces a voter)\n"
         ),
     );
     Ok(())

@@ -1,7 +1,8 @@
 //! Shows and cancels the scheduled changes of an authorization.
 //!
-//! This module also shows *kept statuses*. An amendment can be backdated by at most 366 days. If it
-//! changes the last day of validity, any period further back keeps its old status.
+//! This module also shows *kept statuses*. An amendment can be backdated by at most 366 days. An
+//! amendment of the last day of validity therefore cannot change the status of an earlier period.
+//! The status that such a period retains is called a kept status.
 
 use clap::Args;
 use precinto_client::{
@@ -71,9 +72,9 @@ impl Schedule {
         client: &Client,
         member: &str,
         number: &str,
-        known: Option<&str>,
+        recorded_by: Option<&str>,
     ) -> Result<Schedule, ClientError> {
-        let response = client.aeo_versions(member, number, known, Consistency::Local).await?;
+        let response = client.aeo_versions(member, number, recorded_by, Consistency::Local).await?;
         let mut scheduled = response.versions;
         scheduled.retain(|it| it.phase == Phase::Scheduled.name());
         scheduled.sort_by_key(|it| it.effective_ms);
@@ -88,12 +89,12 @@ impl Schedule {
 
     /// Prints one line for each kept status and each scheduled change.
     pub fn print(&self) {
-        for kept in &self.kept {
+        for kept_status in &self.kept {
             output::line(format_args!(
                 "{} of {} {}",
                 self.number,
                 self.member,
-                describe_kept(kept)
+                describe_kept(kept_status)
             ));
         }
         for change in &self.scheduled {
@@ -121,19 +122,19 @@ pub fn describe(version: &AuthorizationVersion) -> String {
 }
 
 /// Describes a kept status. The caller puts the authorization's number in front of the text.
-pub fn describe_kept(kept: &KeptStatus) -> String {
+pub fn describe_kept(kept_status: &KeptStatus) -> String {
     format!(
         "still counts as {} from {} until {} UTC. The changed last day of that period applies only from the \
          amendment's effective time, which is at most 366 days before the amendment",
-        kept.standing,
-        output::time(kept.from_ms),
-        output::time(kept.until_ms)
+        kept_status.standing,
+        output::time(kept_status.from_ms),
+        output::time(kept_status.until_ms)
     )
 }
 
 /// Whether `new` schedules the same changes as `old`. Only the target values are compared: amending
 /// the present terms records a scheduled renewal again, but with different previous values.
-fn restates(new: &AuthorizationVersion, old: &AuthorizationVersion) -> bool {
+fn schedules_same_changes(new: &AuthorizationVersion, old: &AuthorizationVersion) -> bool {
     let keeps_values = old.changes.iter().all(|old_change| {
         new.changes.iter().any(|it| it.term == old_change.term && it.to == old_change.to)
     });
@@ -168,8 +169,9 @@ pub async fn write_and_report(
     }
     report(&outcome, json)?;
     if let (Ok(before), Ok(after)) = (before, after) {
-        let is_still_scheduled =
-            |old: &AuthorizationVersion| after.scheduled.iter().any(|it| restates(it, old));
+        let is_still_scheduled = |old: &AuthorizationVersion| {
+            after.scheduled.iter().any(|it| schedules_same_changes(it, old))
+        };
         for change in before.scheduled.iter().filter(|it| !is_still_scheduled(it)) {
             output::notice(format_args!("No longer scheduled: {}", describe_with_time(change)));
         }

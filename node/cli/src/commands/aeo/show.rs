@@ -59,13 +59,13 @@ impl Show {
     /// Shows the authorizations that match an operator's identifier or an authorization number.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let number = self.number.map(|it| SchemeOrNumber::Number(normal_number(&it)));
-        let lookup = Lookup { client, asked: self.times.into(), proof: self.proof, json };
+        let lookup = Lookup { client, query_options: self.times.into(), proof: self.proof, json };
         let in_force = match (self.first.or(number), self.identifier) {
             (Some(SchemeOrNumber::Scheme(scheme)), Some(identifier)) => {
-                lookup.operator(scheme.name(), &identifier).await?
+                lookup.show_by_identifier(scheme.name(), &identifier).await?
             }
             (Some(SchemeOrNumber::Number(number)), None) => {
-                lookup.number(self.member, &number).await?
+                lookup.show_by_number(self.member, &number).await?
             }
             _ => return Err(wrong_arguments("SCHEME IDENTIFIER, or NUMBER").into()),
         };
@@ -73,33 +73,37 @@ impl Show {
     }
 }
 
-/// The context of an `aeo show` lookup. The methods `operator` and `number` print the matches, and
-/// return whether any of them is in force.
+/// The context of an `aeo show` lookup. The `show_by_*` methods print the matching
+/// authorizations, and return whether any of them is in force.
 struct Lookup<'a> {
     client: &'a Client,
-    asked: Asked,
+    query_options: Asked,
     proof: ProofArgs,
     json: bool,
 }
 
 impl Lookup<'_> {
-    async fn operator(&self, scheme: &str, identifier: &str) -> anyhow::Result<bool> {
-        let response =
-            self.client.aeo_find_with_names(scheme, identifier, &self.asked).received().await;
-        let is_miss = match &response {
+    async fn show_by_identifier(&self, scheme: &str, identifier: &str) -> anyhow::Result<bool> {
+        let response = self
+            .client
+            .aeo_find_with_names(scheme, identifier, &self.query_options)
+            .received()
+            .await;
+        let has_no_match = match &response {
             Ok(response) => response.operators.is_empty(),
             Err(ClientError::Problem(problem)) => problem.code == "invalid-parameter",
             Err(_) => false,
         };
-        if is_miss && !self.json {
+        if has_no_match && !self.json {
             self.suggest_number(&normal_number(identifier)).await;
         }
         let response = response?;
-        let added: additions::FoundOperators = response.decode()?;
+        let extra_fields: additions::FoundOperators = response.decode()?;
         let mut schedules = Vec::new();
-        for it in authorizations(&response) {
+        for detailed in authorizations(&response) {
             schedules.push(
-                Schedule::read(self.client, &it.public.authorization, &response.as_of).await?,
+                Schedule::read(self.client, &detailed.public.authorization, &response.as_of)
+                    .await?,
             );
         }
         if self.json {
@@ -107,16 +111,16 @@ impl Lookup<'_> {
             response["schedules"] = serde_json::json!(schedules);
             output::json(&response);
         } else {
-            print_found(&response, &added, &schedules);
-            added.operators.iter().for_each(|it| print_withholdings(&it.authorizations));
+            print_operators(&response, &extra_fields, &schedules);
+            extra_fields.operators.iter().for_each(|it| print_withholdings(&it.authorizations));
             print_former(
                 self.client,
                 authorizations(&response).map(|it| &it.public.authorization.member).collect(),
             )
             .await?;
         }
-        note_head_office(added.head_office.as_deref(), self.json);
-        let identifier = added.head_office.as_deref().unwrap_or(identifier);
+        print_head_office_note(extra_fields.head_office.as_deref(), self.json);
+        let identifier = extra_fields.head_office.as_deref().unwrap_or(identifier);
         self.proof
             .write_answer(self.client, ProofOf::Operator { scheme, identifier }, &response.as_of)
             .await?;
@@ -136,7 +140,7 @@ impl Lookup<'_> {
         }
     }
 
-    async fn number(&self, member: Option<String>, number: &str) -> anyhow::Result<bool> {
+    async fn show_by_number(&self, member: Option<String>, number: &str) -> anyhow::Result<bool> {
         let members = match member {
             Some(member) => {
                 known_member(self.client, &member).await?;
@@ -144,18 +148,23 @@ impl Lookup<'_> {
             }
             None => all_members(self.client).await?,
         };
-        let mut found = Received::list();
+        let mut matches = Received::list();
         let mut schedules = Vec::new();
         let mut as_of = None;
         for member in &members {
-            match self.client.aeo_number_with_names(member, number, &self.asked).received().await {
+            match self
+                .client
+                .aeo_number_with_names(member, number, &self.query_options)
+                .received()
+                .await
+            {
                 Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => {}
                 response => {
                     let response = response?;
                     let authorization = &response.authorization.public.authorization;
                     schedules
                         .push(Schedule::read(self.client, authorization, &response.as_of).await?);
-                    found.push(response.part("authorization", |it| it.authorization.clone()));
+                    matches.push(response.part("authorization", |it| it.authorization.clone()));
                     as_of = Some(response.as_of);
                 }
             }
@@ -163,7 +172,7 @@ impl Lookup<'_> {
         match &as_of {
             _ if self.json => {
                 output::json(
-                    &serde_json::json!({ "authorizations": found, "schedules": schedules, "as_of": as_of }),
+                    &serde_json::json!({ "authorizations": matches, "schedules": schedules, "as_of": as_of }),
                 );
             }
             None => output::line(format_args!(
@@ -171,28 +180,28 @@ impl Lookup<'_> {
                  identifier, run: precinto aeo find TEXT"
             )),
             Some(as_of) => {
-                output::table(&authorization_table(found.iter(), |_| false));
+                output::table(&authorization_table(matches.iter(), |_| false));
                 schedules.iter().for_each(Schedule::print);
                 print_as_known(as_of);
-                print_withholdings(&found.decode::<Vec<additions::Authorization>>()?);
+                print_withholdings(&matches.decode::<Vec<additions::Authorization>>()?);
                 print_former(
                     self.client,
-                    found.iter().map(|it| &it.public.authorization.member).collect(),
+                    matches.iter().map(|it| &it.public.authorization.member).collect(),
                 )
                 .await?;
             }
         }
-        if let ([only], Some(as_of)) = (&found[..], &as_of) {
+        if let ([only], Some(as_of)) = (&matches[..], &as_of) {
             let member = &only.public.authorization.member;
             self.proof
                 .write_answer(self.client, ProofOf::Authorization { member, number }, as_of)
                 .await?;
         } else if self.proof.proof.is_some() {
-            let message = format!("a proof needs exactly one authorization, not {}", found.len());
+            let message = format!("a proof needs exactly one authorization, not {}", matches.len());
             let hint = "check the number, and specify the issuer with --member";
             return Err(Failure::usage("invalid-argument", message, hint).into());
         }
-        Ok(found.iter().any(|it| it.public.in_force))
+        Ok(matches.iter().any(|it| it.public.in_force))
     }
 }
 
@@ -202,7 +211,7 @@ fn authorizations(response: &DetailedFound) -> impl Iterator<Item = &Detailed> {
 
 /// Tells the user that the identifier belongs to a branch, and that the result describes its head
 /// office. Prints nothing with `--json`.
-fn note_head_office(head_office: Option<&str>, json: bool) {
+fn print_head_office_note(head_office: Option<&str>, json: bool) {
     if !json && let Some(head_office) = head_office {
         output::line(format_args!(
             "The identifier is that of a branch; the result is that of its head office, {head_office}"
@@ -215,13 +224,13 @@ pub fn name(details: Option<&OperatorDetails>) -> String {
     details.map_or("-", |it| &it.name).to_owned()
 }
 
-fn print_found(
+fn print_operators(
     response: &DetailedFound,
-    added: &additions::FoundOperators,
+    extra_fields: &additions::FoundOperators,
     schedules: &[Schedule],
 ) {
     let DetailedFound { scheme, identifier, .. } = response;
-    if added.matched.as_deref() == Some("ambiguous") {
+    if extra_fields.matched.as_deref() == Some("ambiguous") {
         output::line(format_args!(
             "{scheme} {identifier} fits several operators; to list them, run: precinto aeo check --entry \"{scheme} {identifier}\""
         ));
@@ -329,7 +338,7 @@ pub struct History {
 }
 
 impl History {
-    /// Shows all that was recorded about the operator.
+    /// Shows every recorded change of the operator's authorizations.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         if self.member.is_some() {
             // This request only validates `--member`: the node refuses an unknown member, but
@@ -338,11 +347,11 @@ impl History {
             client.aeo_list(&filter, None, Some(1)).await?;
         }
         let Operator { scheme, identifier } = &self.operator;
-        let found = client.aeo_find(scheme.name(), identifier, Consistency::Local).await?;
+        let response = client.aeo_find(scheme.name(), identifier, Consistency::Local).await?;
         let mut entries = Received::list();
         let mut versions = Vec::new();
         let number_filter = self.number.as_deref().map(normal_number);
-        for standing in found.authorizations() {
+        for standing in response.authorizations() {
             let member = &standing.authorization.member;
             let number = &standing.authorization.number;
             let accepts =
@@ -357,17 +366,17 @@ impl History {
         }
         if json {
             output::json(
-                &serde_json::json!({ "entries": entries, "versions": versions, "as_of": found.as_of.state }),
+                &serde_json::json!({ "entries": entries, "versions": versions, "as_of": response.as_of.state }),
             );
         } else if entries.is_empty() {
             let now = Asked::default();
-            let found =
+            let response =
                 client.aeo_find_with_names(scheme.name(), identifier, &now).received().await?;
-            print_found(&found, &found.decode::<additions::FoundOperators>()?, &[]);
+            print_operators(&response, &response.decode::<additions::FoundOperators>()?, &[]);
         } else {
             print_history(&entries, &versions);
             print_former(client, entries.iter().map(|it| &it.member).collect()).await?;
-            print_as_of(&found.as_of.state);
+            print_as_of(&response.as_of.state);
         }
         Ok(())
     }
@@ -482,7 +491,7 @@ impl Benefit {
             consistency: consistency(self.linearizable),
         };
         let response = client.aeo_benefit(&query).received().await?;
-        let added: additions::Benefit = response.decode()?;
+        let extra_fields: additions::Benefit = response.decode()?;
         if json {
             output::json(&response);
         } else {
@@ -490,21 +499,22 @@ impl Benefit {
             if let Some(since_ms) = response.since_ms {
                 output::line(format_args!("Since {} UTC", output::time(since_ms)));
             }
-            if let Some(description) = added.withheld.as_ref().map(withholding::describe) {
+            if let Some(description) = extra_fields.withheld.as_ref().map(withholding::describe) {
                 output::line(format_args!("{description}"));
             }
-            if let Some(it) = &response.authorization {
-                Schedule::read(client, &it.authorization, &response.as_of).await?.print();
+            if let Some(standing) = &response.authorization {
+                Schedule::read(client, &standing.authorization, &response.as_of).await?.print();
             }
             print_as_known(&response.as_of);
         }
-        note_head_office(added.head_office.as_deref(), json);
-        if let Some(head_office) = added.head_office {
+        print_head_office_note(extra_fields.head_office.as_deref(), json);
+        if let Some(head_office) = extra_fields.head_office {
             query.identifier = head_office;
         }
         query.date = None;
         query.known = None;
         self.proof.write_answer(client, ProofOf::Benefit(&query), &response.as_of).await?;
-        crate::cut_off::verdict(self.check, response.due)
+        let is_eligible = response.due;
+        crate::cut_off::verdict(self.check, is_eligible)
     }
 }

@@ -45,13 +45,14 @@ pub struct Operators {
 /// The operators to add or remove, in the format of the request.
 #[derive(Default)]
 struct WatchEntries {
+    /// The lookup tags of operators with an authorization.
     tags: Vec<String>,
     /// The identifiers of firms without an authorization.
     firms: Vec<Value>,
 }
 
 /// Reads an entry that is a scheme followed by an identifier.
-fn identifier(entry: &str) -> Option<Value> {
+fn parse_identifier(entry: &str) -> Option<Value> {
     let (scheme, identifier) = entry.trim().split_once([' ', ':'])?;
     let scheme: Scheme = scheme.to_ascii_lowercase().parse().ok()?;
     Some(json!({ "scheme": scheme.name(), "identifier": identifier }))
@@ -60,7 +61,7 @@ fn identifier(entry: &str) -> Option<Value> {
 impl Operators {
     /// Returns the operators, or fails if an entry is neither a single authorized operator nor a
     /// full identifier.
-    async fn read(self, client: &Client) -> anyhow::Result<WatchEntries> {
+    async fn resolve(self, client: &Client) -> anyhow::Result<WatchEntries> {
         let list = ListCheck::new(self.entries);
         let response = OPERATORS.with_progress(client, client.aeo_check(&list).received()).await?;
         let checked: CheckAnswer = response.decode()?;
@@ -68,7 +69,7 @@ impl Operators {
         for CheckRow { entry, result, .. } in checked.rows {
             if let Some(authorization) = &result.authorization {
                 entries.tags.push(authorization.operator.clone());
-            } else if let Some(firm) = identifier(&entry) {
+            } else if let Some(firm) = parse_identifier(&entry) {
                 entries.firms.push(firm);
             } else {
                 let message =
@@ -90,14 +91,15 @@ impl Operators {
 pub async fn run(command: WatchCommand, client: &Client, json: bool) -> anyhow::Result<()> {
     let mut body = match command {
         WatchCommand::Add(operators) => {
-            let WatchEntries { tags, firms } = operators.read(client).await?;
+            let WatchEntries { tags, firms } = operators.resolve(client).await?;
             json!({ "add": tags, "add_firms": firms })
         }
         WatchCommand::Remove(operators) => {
             // Remove each entry both by identifier and by lookup tag: a firm that was added by its
             // identifier may since have been authorized.
-            let firms = Vec::from_iter(operators.entries.iter().filter_map(|it| identifier(it)));
-            json!({ "remove": operators.read(client).await?.tags, "remove_firms": firms })
+            let firms =
+                Vec::from_iter(operators.entries.iter().filter_map(|it| parse_identifier(it)));
+            json!({ "remove": operators.resolve(client).await?.tags, "remove_firms": firms })
         }
         WatchCommand::List => return list(client, json).await,
     };
@@ -120,8 +122,8 @@ pub async fn run(command: WatchCommand, client: &Client, json: bool) -> anyhow::
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
     let response = client.aeo_watch_list().received().await?;
-    let added: additions::WatchList = response.decode()?;
-    let firms = response.part("firms", |_| added.firms);
+    let extra_fields: additions::WatchList = response.decode()?;
+    let firms = response.part("firms", |_| extra_fields.firms);
     let mut query = RegisterQuery::default();
     query.watched = true;
     print_register(client, query, usize::MAX, json.then(|| json!({ "firms": firms }))).await?;

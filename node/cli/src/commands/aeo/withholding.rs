@@ -1,5 +1,10 @@
 //! `aeo withhold`, `aeo lift` and `aeo withholdings`: a party's decisions on operators' benefits at
 //! its own border.
+//!
+//! One firm can be listed as several linked operators. Withholding the benefits of one operator
+//! (the *source*) also withholds those of each linked operator, through an *extension*. A *release*
+//! lifts an extension directly, without lifting the source's withholding. The *grounds* of a
+//! decision are its reason, its reference and its control result.
 
 use clap::Args;
 use precinto_client::{Client, Request, types::TransactionAnswer};
@@ -61,19 +66,19 @@ impl Decision {
     pub async fn run(self, client: &Client, withholds: bool, json: bool) -> anyhow::Result<()> {
         let Decision { number, issuer, reason, reference, result, effective } = self;
         let class = reason.to_string();
-        let form = WithholdingForm { number, member: issuer, class, reference, result, effective };
+        let body = WithholdingForm { number, member: issuer, class, reference, result, effective };
         let path = [&PATH[..], if withholds { &[] } else { &["lift"] }].concat();
         let wait = [("wait", "committed".to_owned()), ("timeout_ms", WAIT.as_millis().to_string())];
-        let request = client.call(Request::Signed(&form), &path, &wait).received();
+        let request = client.call(Request::Signed(&body), &path, &wait).received();
         let response: Received<TransactionAnswer> =
             OPERATORS.with_progress(client, request).await?;
         tx::report(&response, json)?;
         let own_member = client.status().await?.member;
-        let rows = read(client, Some(&own_member), true).await?;
-        let is_own_decision = |it: &WithholdingAnswer| {
-            Some(it.recorded_ms) == response.time_ms && it.extends.is_none()
+        let rows = fetch_withholdings(client, Some(&own_member), true).await?;
+        let is_own_decision = |decision: &WithholdingAnswer| {
+            Some(decision.recorded_ms) == response.time_ms && decision.extends.is_none()
         };
-        let number = normal_number(&form.number);
+        let number = normal_number(&body.number);
         let decided_row = rows.iter().find(|row| {
             row.authorizations.iter().any(|it| it.number == number)
                 && row.earlier.iter().chain([&row.last]).any(is_own_decision)
@@ -88,11 +93,13 @@ fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms:
     let source = Some(&decided_row.last.operator);
     for row in rows {
         let is_open = row.last.action == "withhold";
-        let is_lifted_too = |it: &WithholdingAnswer| {
-            it.action == "lift" && it.extends.as_ref() == source && Some(it.recorded_ms) >= time_ms
+        let is_lifted_too = |decision: &WithholdingAnswer| {
+            decision.action == "lift"
+                && decision.extends.as_ref() == source
+                && Some(decision.recorded_ms) >= time_ms
         };
         let was_lifted = row.earlier.iter().chain([&row.last]).any(is_lifted_too);
-        let operator = titles(&row.authorizations);
+        let operator = describe_authorizations(&row.authorizations);
         if is_open && row.last.extends.as_ref() == source {
             output::notice(format_args!("The withholding extends to {operator}"));
         } else if was_lifted && !is_open {
@@ -103,11 +110,11 @@ fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms:
             output::notice(format_args!(
                 "warning: {operator} stays withheld, because it is linked with {}. Lift that withholding, or release this \
                  operator with another `precinto aeo lift`",
-                title(other)
+                describe_authorization(other)
             ));
         }
     }
-    warn_of_unrecorded(rows.iter().filter(|it| it.last.extends.as_ref() == source));
+    warn_of_unrecorded_extensions(rows.iter().filter(|it| it.last.extends.as_ref() == source));
     let release = release_since(decided_row, time_ms).filter(|_| decided_row.last.action == "lift");
     let Some((source, _)) = release else { return };
     for row in rows {
@@ -118,13 +125,17 @@ fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms:
         let since = output::time(effective_ms);
         output::notice(format_args!(
             "{} is released from {since} UTC",
-            titles(&row.authorizations)
+            describe_authorizations(&row.authorizations)
         ));
     }
-    let is_same_firm =
-        |it: &WithholdingAnswer| it.operator == *source || it.extends.as_ref() == Some(source);
+    let is_same_firm = |decision: &WithholdingAnswer| {
+        decision.operator == *source || decision.extends.as_ref() == Some(source)
+    };
     for row in rows.iter().filter(|it| it.last.action == "withhold" && is_same_firm(&it.last)) {
-        output::notice(format_args!("{} stays withheld", titles(&row.authorizations)));
+        output::notice(format_args!(
+            "{} stays withheld",
+            describe_authorizations(&row.authorizations)
+        ));
     }
 }
 
@@ -154,9 +165,9 @@ pub struct EraseGrounds {
 impl EraseGrounds {
     /// Erases the grounds of the member's decisions on the operator.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let form = GroundsForm { number: self.number, member: self.issuer };
+        let body = GroundsForm { number: self.number, member: self.issuer };
         let path = [&PATH[..], &["erase-grounds"]].concat();
-        let request = client.call(Request::Post(&form), &path, &()).received();
+        let request = client.call(Request::Post(&body), &path, &()).received();
         let response: Received<GroundsErased> = OPERATORS.with_progress(client, request).await?;
         let erased = output::count_with_noun(response.erased, "decision");
         output::result(json, &response, format_args!("This node erased the grounds of {erased}"));
@@ -184,7 +195,7 @@ pub struct List {
 impl List {
     /// Prints the withholdings.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let rows = read(client, self.party.as_deref(), self.all).await?;
+        let rows = fetch_withholdings(client, self.party.as_deref(), self.all).await?;
         if json {
             output::json(&json!({ "withholdings": rows }));
         } else {
@@ -193,12 +204,12 @@ impl List {
             output::line(format_args!("Open withholdings: {open_count}"));
             crate::cut_off::print();
         }
-        warn_of_unrecorded(rows.iter());
+        warn_of_unrecorded_extensions(rows.iter());
         Ok(())
     }
 }
 
-fn warn_of_unrecorded<'a>(rows: impl Iterator<Item = &'a WithholdingRow>) {
+fn warn_of_unrecorded_extensions<'a>(rows: impl Iterator<Item = &'a WithholdingRow>) {
     let unrecorded = rows.filter(|it| it.last.unrecorded).count();
     if unrecorded > 0 {
         output::notice(format_args!(
@@ -209,7 +220,7 @@ fn warn_of_unrecorded<'a>(rows: impl Iterator<Item = &'a WithholdingRow>) {
     }
 }
 
-async fn read(
+async fn fetch_withholdings(
     client: &Client,
     party: Option<&str>,
     include_lifted: bool,
@@ -220,7 +231,7 @@ async fn read(
         let query =
             json!({ "party": party, "lifted": include_lifted, "limit": 1000, "after": after });
         let query: Vec<_> =
-            query.as_object().into_iter().flatten().filter(|it| !it.1.is_null()).collect();
+            query.as_object().into_iter().flatten().filter(|(_, value)| !value.is_null()).collect();
         let request = client.call(Request::<()>::Get, &PATH, &query).received();
         let page: Received<WithholdingsAnswer> = OPERATORS.with_progress(client, request).await?;
         after = rows.gather(page, "withholdings", |it| &mut it.withholdings).next;
@@ -244,22 +255,24 @@ pub(super) fn print(rows: &[WithholdingRow], include_earlier: bool) {
         "NAME",
     ]);
     for row in rows {
-        let authorizations = titles(&row.authorizations);
+        let authorizations = describe_authorizations(&row.authorizations);
         let name = row.authorizations.iter().find_map(|it| it.name.as_deref());
-        for it in row.earlier.iter().filter(|_| include_earlier).chain([&row.last]).cloned() {
-            let (mut class, reference) = shown_grounds(&it);
-            if let Some(source) =
-                row.source.as_ref().filter(|linked| it.extends.as_ref() == Some(&linked.operator))
+        for decision in row.earlier.iter().filter(|_| include_earlier).chain([&row.last]).cloned() {
+            let (mut class, reference) = shown_grounds(&decision);
+            if let Some(source) = row
+                .source
+                .as_ref()
+                .filter(|linked| decision.extends.as_ref() == Some(&linked.operator))
             {
                 class = format!("linked with {}", source.number);
             }
             table.row([
-                output::time(it.effective_ms),
-                it.action,
-                it.party,
+                output::time(decision.effective_ms),
+                decision.action,
+                decision.party,
                 class,
                 reference,
-                it.result.unwrap_or_default(),
+                decision.result.unwrap_or_default(),
                 authorizations.clone(),
                 output::plain(name.unwrap_or("-")),
             ]);
@@ -282,24 +295,25 @@ fn shown_grounds(decision: &WithholdingAnswer) -> (String, String) {
     }
 }
 
-fn title(authorization: &WithheldAuthorization) -> String {
+fn describe_authorization(authorization: &WithheldAuthorization) -> String {
     format!("{} of {} ({})", authorization.number, authorization.member, authorization.standing)
 }
 
-fn titles(authorizations: &[WithheldAuthorization]) -> String {
-    Vec::from_iter(authorizations.iter().map(title)).join(", ")
+fn describe_authorizations(authorizations: &[WithheldAuthorization]) -> String {
+    Vec::from_iter(authorizations.iter().map(describe_authorization)).join(", ")
 }
 
 /// Describes a decision in words.
-pub(crate) fn describe(it: &WithholdingAnswer) -> String {
-    let verb = if it.action == "lift" { "lifted its withholding" } else { "withheld the benefits" };
-    let (class, reference) = shown_grounds(it);
-    let reference = Some(reference).filter(|it| !it.is_empty());
-    let result = it.result.as_ref().map(|id| format!("control result {id}"));
+pub(crate) fn describe(decision: &WithholdingAnswer) -> String {
+    let verb =
+        if decision.action == "lift" { "lifted its withholding" } else { "withheld the benefits" };
+    let (class, reference) = shown_grounds(decision);
+    let reference = Some(reference).filter(|text| !text.is_empty());
+    let result = decision.result.as_ref().map(|id| format!("control result {id}"));
     let grounds = Vec::from_iter([class].into_iter().chain(reference).chain(result));
-    let since = output::time(it.effective_ms);
+    let since = output::time(decision.effective_ms);
     let grounds = output::plain(&grounds.join(", "));
-    format!("{} {verb} from {since} UTC ({grounds})", it.party)
+    format!("{} {verb} from {since} UTC ({grounds})", decision.party)
 }
 
 /// Returns when `party` began to withhold benefits from an authorization's holder, or `None` if it

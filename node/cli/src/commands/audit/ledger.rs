@@ -69,20 +69,20 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
         print(&summary, json);
         return Ok(());
     }
-    let required_by_clap = "clap asks for it unless a summary is to be checked";
+    let required_by_clap = "clap requires this option unless --check is specified";
     let from = args.from.expect(required_by_clap);
     let audit_dir = args.to.expect(required_by_clap);
     let genesis = read_genesis(&args.genesis.expect(required_by_clap))?;
     // Read the key first, so that a bad key file is reported before an audit that may take hours.
     let key = args.key.as_deref().map(keyfile::read_signing_key).transpose()?;
-    let source = source(&from, target, genesis.hash())?;
+    let source = open_source(&from, target, genesis.hash())?;
     let directory = audit_dir.clone();
     let audit = move || {
         let mut progress = Progress::new("Auditing blocks", None, !json);
         let mut start_height = None;
-        Auditor::open(&directory, &genesis, source)?.run(&mut |height, newest| {
+        Auditor::open(&directory, &genesis, source)?.run(&mut |height, newest_height| {
             let start_height = *start_height.get_or_insert(height - 1);
-            progress.expect((newest - start_height) as usize);
+            progress.expect((newest_height - start_height) as usize);
             progress.add(1);
         })
     };
@@ -105,7 +105,7 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
 
 /// Opens the ledger to audit. `from` is the URL of a running node, or the directory of a stopped
 /// node.
-fn source(from: &str, target: &TargetArgs, genesis: Hash) -> anyhow::Result<Arc<dyn Source>> {
+fn open_source(from: &str, target: &TargetArgs, genesis: Hash) -> anyhow::Result<Arc<dyn Source>> {
     if !from.contains("://") {
         let config = NodeConfig::read(&Path::new(from).join(NODE_FILE))?;
         return Ok(Arc::new(StoppedNode::open(config, &genesis).map_err(explain_error)?));

@@ -59,17 +59,19 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
     let Filter { of: account, from_ms, to_ms } = filter;
     let mut filter = AuditFilter { account, from_ms, to_ms, after: None, limit: Some(PAGE_SIZE) };
     let mut entries = Received::list();
-    let head = loop {
+    let (head_seq, head_hash) = loop {
         let page = client.audit(kind, &filter).received().await?;
-        let added: additions::AuditPage<Gap> = page.decode()?;
-        if let Some(first_seq) = added.first_seq.filter(|it| *it > 1 && filter.after.is_none()) {
+        let extra_fields: additions::AuditPage<Gap> = page.decode()?;
+        if let Some(first_seq) =
+            extra_fields.first_seq.filter(|it| *it > 1 && filter.after.is_none())
+        {
             output::notice(format_args!(
                 "note: the lines before {first_seq} were moved away from the node, and are not listed"
             ));
         }
         if filter.after.is_none() {
-            for gap in &added.gaps {
-                output::notice(format_args!("warning: {}", describe(gap)));
+            for gap in &extra_fields.gaps {
+                output::notice(format_args!("warning: {}", describe_gap(gap)));
             }
         }
         let page = entries.gather(page, "entries", |it| &mut it.entries);
@@ -94,40 +96,40 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
         ]);
     }
     output::table(&table);
-    output::line(format_args!("The trail ends with line {}, hash {}", head.0, head.1));
+    output::line(format_args!("The trail ends with line {head_seq}, hash {head_hash}"));
     Ok(())
 }
 
 /// Verifies the hash chain of audit trail files.
 pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
     let mut head: Option<Head> = None;
-    let mut lines = 0;
+    let mut line_count = 0;
     let mut gaps = Vec::new();
     for path in files {
         let name = path.display();
         let file = File::open(path).with_context(|| format!("cannot read {name}"))?;
         let checked = audit::verify(BufReader::new(file), &mut head, &mut gaps);
-        lines += checked.with_context(|| format!("{name} failed verification"))?;
+        line_count += checked.with_context(|| format!("{name} failed verification"))?;
     }
     let Some(Head { seq, hash }) = head else {
         bail!("these files contain no audit trail entries")
     };
-    let first_seq = seq + 1 - lines;
+    let first_seq = seq + 1 - line_count;
     let hash = hash.to_string();
     output::result(
         json,
-        &serde_json::json!({ "lines": lines, "first_seq": first_seq, "head_seq": seq, "head_hash": hash, "gaps": gaps }),
+        &serde_json::json!({ "lines": line_count, "first_seq": first_seq, "head_seq": seq, "head_hash": hash, "gaps": gaps }),
         format_args!(
-            "{lines} lines are intact, from {first_seq} to {seq}; the last hash is {hash}"
+            "{line_count} lines are intact, from {first_seq} to {seq}; the last hash is {hash}"
         ),
     );
     for gap in gaps.iter().filter(|_| !json) {
-        output::line(format_args!("GAP: {}", describe(gap)));
+        output::line(format_args!("GAP: {}", describe_gap(gap)));
     }
     Ok(())
 }
 
-fn describe(&Gap { old_node, node, from_ms, to_ms, seq }: &Gap) -> String {
+fn describe_gap(&Gap { old_node, node, from_ms, to_ms, seq }: &Gap) -> String {
     let from = if from_ms == 0 { "its first start".into() } else { output::time(from_ms) };
     format!(
         "node {node} replaced node {old_node}, whose lines from {from} to {} UTC are missing. From line {seq} on, the \

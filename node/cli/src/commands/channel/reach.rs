@@ -43,12 +43,12 @@ pub(crate) async fn print_other_channel_commands(
 pub(crate) async fn warn_of_other_nodes(client: &Client, member: &str) -> anyhow::Result<()> {
     let own_node = client.status().await?.node;
     let nodes = client.nodes().await?.nodes;
-    for it in nodes.iter().filter(|it| it.member == member && it.retired_ms.is_none()) {
-        if it.id != own_node {
+    for node in nodes.iter().filter(|it| it.member == member && it.retired_ms.is_none()) {
+        if node.id != own_node {
             output::notice(format_args!(
                 "note: node {} of {member} may serve other channels. `precinto status` at that node lists those that \
                  still need this change",
-                it.id
+                node.id
             ));
         }
     }
@@ -62,10 +62,10 @@ pub(crate) async fn differences(
 ) -> anyhow::Result<Vec<ChannelDifference>> {
     match client.channel_differences(member).await {
         Err(ClientError::Problem(problem)) if problem.status == 404 => {
-            for it in client.channels().await?.channels {
+            for channel in client.channels().await?.channels {
                 output::notice(format_args!(
                     "note: the target node runs an earlier release, which cannot compare the keys of channel {} with main",
-                    it.name
+                    channel.name
                 ));
             }
             Ok(Vec::new())
@@ -103,28 +103,28 @@ pub(crate) fn all_succeeded(
 /// Returns a warning for each channel that may stop permanently when node `old` is replaced. Covers
 /// only channels that the target node does not serve, and therefore cannot check.
 ///
-/// The channels are read from the `successor` directory, and from the old node's directory beside
-/// it.
+/// The channels are read from the `successor` directory, and from the old node's directory if
+/// both have the same parent directory.
 pub(crate) async fn unchecked_channel_warnings(
     client: &Client,
     successor: &Path,
     old: NodeId,
 ) -> anyhow::Result<Vec<ProposalWarning>> {
-    let served = client.channels().await?.channels;
+    let served_channels = client.channels().await?.channels;
     let mut channels = channels_of(successor)?;
     channels.extend(channels_of(&successor.join("..").join(old.to_string()))?);
-    channels.retain(|hash, it| {
-        it.version < GOVERNED_VERSION
-            && it.nodes.iter().any(|node| node.id == old)
-            && fault_tolerance_warning(it.nodes.len()).is_some()
-            && !served.iter().any(|it| it.channel == Some(hash.to_hex()))
+    channels.retain(|hash, channel| {
+        channel.version < GOVERNED_VERSION
+            && channel.nodes.iter().any(|node| node.id == old)
+            && fault_tolerance_warning(channel.nodes.len()).is_some()
+            && !served_channels.iter().any(|it| it.channel == Some(hash.to_hex()))
     });
-    let warnings = channels.values().map(|it| ProposalWarning {
+    let warnings = channels.values().map(|channel| ProposalWarning {
         code: code::WOULD_LOSE_QUORUM.into(),
         message: format!(
             "channel {} stops permanently without node {old} unless its governance is enabled, which the target node cannot \
              check: run this command through a node of that channel",
-            it.name
+            channel.name
         ),
     });
     Ok(warnings.collect())

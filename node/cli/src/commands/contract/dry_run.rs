@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Maximum number of characters of a value in the table. `--json` prints longer values.
-const CELL_CHARS: usize = 48;
+const MAX_CELL_CHARS: usize = 48;
 
 #[derive(Serialize)]
 struct Report {
@@ -31,7 +31,7 @@ pub(super) async fn run(
     proposal: u64,
     proposed: &[ProposalModule],
     directory: PathBuf,
-    blocks: u64,
+    block_count: u64,
     target: &Target,
     json: bool,
 ) -> anyhow::Result<()> {
@@ -52,8 +52,11 @@ pub(super) async fn run(
         });
         let replay = move || {
             let mut progress = Progress::new("Replaying blocks", None, !json);
-            Auditor::open(&directory, &genesis, source)?
-                .dry_run(&modules, blocks, &mut |_, _| progress.add(1))
+            Auditor::open(&directory, &genesis, source)?.dry_run(
+                &modules,
+                block_count,
+                &mut |_, _| progress.add(1),
+            )
         };
         report.run = spawn_blocking(replay).await?.map_err(explain_error)?;
     }
@@ -78,7 +81,7 @@ fn print(run: &DryRun) {
         ));
     }
     if !differences.is_empty() {
-        let cell = |text: &str| match text.char_indices().nth(CELL_CHARS) {
+        let truncate = |text: &str| match text.char_indices().nth(MAX_CELL_CHARS) {
             Some((end, _)) => format!("{}...", &text[..end]),
             None => text.to_owned(),
         };
@@ -90,8 +93,8 @@ fn print(run: &DryRun) {
                 difference.transaction.as_deref().map_or("-", output::short).to_owned(),
                 difference.method.as_deref().unwrap_or("-").to_owned(),
                 difference.kind.to_owned(),
-                cell(&difference.before),
-                cell(&difference.after),
+                truncate(&difference.before),
+                truncate(&difference.after),
             ]);
         }
         output::table(&table);

@@ -62,18 +62,18 @@ pub async fn run(command: ContractCommand, mut args: TargetArgs, json: bool) -> 
                 args.account = Some("auditor".into());
                 target = Target::from_args(&args)?;
             }
-            let modules = modules(&target, proposal).await?;
+            let modules = proposed_modules(&target, proposal).await?;
             dry_run::run(proposal, &modules, audit, blocks, &target, json).await
         }
         ContractCommand::Check { proposal, contracts } => {
-            let modules = modules(&Target::from_args(&args)?, proposal).await?;
+            let modules = proposed_modules(&Target::from_args(&args)?, proposal).await?;
             check::run(proposal, &modules, &contracts, json)
         }
         ContractCommand::Export { to } => embedded::export_contracts(&to, json),
     }
 }
 
-async fn modules(target: &Target, proposal: u64) -> anyhow::Result<Vec<ProposalModule>> {
+async fn proposed_modules(target: &Target, proposal: u64) -> anyhow::Result<Vec<ProposalModule>> {
     let modules = target.client()?.proposal(proposal).await?.proposal.modules;
     if modules.is_empty() {
         let message = format!("proposal {proposal} installs no contract");

@@ -31,7 +31,7 @@ pub struct Move {
     day: Date,
     /// Goods that crossed, as ITEM:PIECES; 1:3,2:1 means three pieces of item 1 and one piece of
     /// item 2
-    #[arg(long, required = true, value_name = "ITEM:PIECES", value_delimiter = ',', value_parser = goods)]
+    #[arg(long, required = true, value_name = "ITEM:PIECES", value_delimiter = ',', value_parser = parse_goods)]
     goods: Vec<Goods>,
     /// Number on the voucher; required for a crossing with the same type, date and goods as an
     /// earlier one
@@ -39,7 +39,7 @@ pub struct Move {
     voucher: Option<u32>,
 }
 
-fn goods(text: &str) -> Result<Goods, String> {
+fn parse_goods(text: &str) -> Result<Goods, String> {
     let parse = || {
         let (item, pieces) = text.split_once(':')?;
         Some(Goods { item: item.trim().parse().ok()?, pieces: pieces.trim().parse().ok()? })
@@ -86,9 +86,9 @@ mod tests {
 
     #[test]
     fn goods_parse_as_an_item_number_and_a_piece_count() {
-        assert_eq!(goods("2:15"), Ok(Goods { item: 2, pieces: 15 }));
+        assert_eq!(parse_goods("2:15"), Ok(Goods { item: 2, pieces: 15 }));
         for bad in ["", "2", "2:", "2:-1", "a:1", "1:2:3"] {
-            assert!(goods(bad).is_err(), "{bad}");
+            assert!(parse_goods(bad).is_err(), "{bad}");
         }
     }
 }

@@ -115,7 +115,7 @@ async fn next_transfer(client: &Client, document: Hash, to: [u8; 32]) -> anyhow:
         let hint = "only a document that was issued with --holder-key can be transferred";
         Failure::failed("no-title", "the document is not a title and has no holder", hint)
     })?;
-    let holder = title.holder.as_deref().map(public_key).transpose();
+    let holder = title.holder.as_deref().map(parse_public_key).transpose();
     let from = holder.map_err(anyhow::Error::msg)?.unwrap_or(ISSUER);
     Ok(HandOver { channel, document, from, to, number: title.number + 1 })
 }
@@ -137,10 +137,11 @@ impl Transfer {
     /// Signs the transfer with the keys of both holders, and submits it.
     pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
         let key = keyfile::read_signing_key(&self.key)?;
-        let to = keyfile::read_signing_key(&self.to_key)?;
+        let new_holder_key = keyfile::read_signing_key(&self.to_key)?;
         let hand_over =
-            next_transfer(client, self.document.digest()?, to.public().to_bytes()).await?;
-        SignedOffer::new(&hand_over, &key).accept(client, hand_over, &to).await
+            next_transfer(client, self.document.digest()?, new_holder_key.public().to_bytes())
+                .await?;
+        SignedOffer::new(&hand_over, &key).accept(client, hand_over, &new_holder_key).await
     }
 }
 
@@ -153,11 +154,11 @@ pub struct Offer {
     #[arg(long, value_name = "FILE")]
     key: PathBuf,
     /// Public key of the new holder, as printed by `document key`
-    #[arg(long, value_name = "HEX", value_parser = public_key)]
+    #[arg(long, value_name = "HEX", value_parser = parse_public_key)]
     to: [u8; 32],
 }
 
-fn public_key(text: &str) -> Result<[u8; 32], String> {
+fn parse_public_key(text: &str) -> Result<[u8; 32], String> {
     let mut key = [0; 32];
     let is_valid =
         hex::decode_to_slice(text, &mut key).is_ok() && PublicKey::from_bytes(&key).is_ok();
@@ -197,13 +198,13 @@ impl Accept {
         let document = self.document.digest()?;
         let key = keyfile::read_signing_key(&self.key)?;
         let to = key.public().to_bytes();
-        let offer = read(&self.offer, document, &to)?;
+        let offer = read_offer(&self.offer, document, &to)?;
         offer.accept(client, next_transfer(client, document, to).await?, &key).await
     }
 }
 
 /// Reads an offer file, and checks that it offers `document` to the key `to`.
-fn read(file: &Path, document: Hash, to: &[u8; 32]) -> anyhow::Result<SignedOffer> {
+fn read_offer(file: &Path, document: Hash, to: &[u8; 32]) -> anyhow::Result<SignedOffer> {
     let name = file.display();
     let offer: SignedOffer = serde_json::from_slice(&input::read_all(file, MAX_OFFER_BYTES)?)
         .with_context(|| format!("{name} is not a valid offer"))?;
@@ -250,11 +251,12 @@ mod tests {
         let offer = SignedOffer::new(&hand_over, &sender);
         std::fs::write(file.path(), serde_json::to_vec(&offer).unwrap()).unwrap();
 
-        let read_back = read(file.path(), document, &to).unwrap();
+        let read_back = read_offer(file.path(), document, &to).unwrap();
         let mut signature = [0; 64];
         hex::decode_to_slice(read_back.signature, &mut signature).unwrap();
         assert!(hand_over.is_signed_by(&from, &signature));
-        let error_text = |document, key| read(file.path(), document, key).unwrap_err().to_string();
+        let error_text =
+            |document, key| read_offer(file.path(), document, key).unwrap_err().to_string();
         assert!(error_text(Hash([8; 32]), &to).ends_with("offers another document"));
         assert!(error_text(document, &from).ends_with("to another key"));
     }

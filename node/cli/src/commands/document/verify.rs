@@ -40,26 +40,26 @@ impl Verify {
         let digest = self.document.digest()?;
         let effective = self.date.as_deref();
         let consistency = consistency(self.linearizable);
-        let found = match client.detailed_document(digest, effective, consistency).received().await
-        {
-            // An unknown document is a valid result, which can be proven too.
-            Err(error) if error.code() == Some("unknown-document") => None,
-            response => Some(response?),
-        };
-        match &found {
-            _ if json => output::json(&found),
+        let details =
+            match client.detailed_document(digest, effective, consistency).received().await {
+                // An unknown document is a valid result, which can be proven too.
+                Err(error) if error.code() == Some("unknown-document") => None,
+                response => Some(response?),
+            };
+        match &details {
+            _ if json => output::json(&details),
             Some(document) => print(document, effective.is_some()),
             None => print_unknown(digest),
         }
         // The proof is checked against the result as of this time. An unknown document gets time 0,
         // so that any entry in the proof counts as a contradiction.
-        let answered_ms =
-            found.as_ref().and_then(|it| it.document.as_of).map_or(0, |it| it.time_ms);
+        let result_time_ms =
+            details.as_ref().and_then(|it| it.document.as_of).map_or(0, |it| it.time_ms);
         self.proof
-            .write_at(client, ProofOf::Document(digest), answered_ms, [effective, None])
+            .write_at(client, ProofOf::Document(digest), result_time_ms, [effective, None])
             .await?;
         let in_force =
-            found.is_some_and(|it| it.document.standing == DocumentStanding::Valid.name());
+            details.is_some_and(|it| it.document.standing == DocumentStanding::Valid.name());
         crate::cut_off::verdict(self.check, in_force)
     }
 }
@@ -77,22 +77,22 @@ fn print_unknown(digest: Hash) {
 
 /// Prints a document. `has_effective_time` is true if the user asked for the status at a specific
 /// time. The goods are always shown at their current location.
-fn print(found: &DetailedDocument, has_effective_time: bool) {
-    let DetailedDocument { document, later_status, movements, .. } = found;
+fn print(details: &DetailedDocument, has_effective_time: bool) {
+    let DetailedDocument { document, later_status, movements, .. } = details;
     let issued = output::time(document.issued_ms);
     let transaction = document.transaction;
     output::line(format_args!(
         "existence  on record since {issued} UTC: transaction {transaction}"
     ));
     output::line(format_args!("integrity  unchanged since then: SHA-256 {}", document.document));
-    output::line(format_args!("origin     {}", origin(document)));
-    if let Some(removed_ms) = found.issuer_left_ms {
+    output::line(format_args!("origin     {}", describe_origin(document)));
+    if let Some(removed_ms) = details.issuer_left_ms {
         output::line(format_args!("           {}", members::left(&document.issuer, removed_ms)));
     }
     if let Some(status) = later_status {
         output::line(format_args!("           {} after that time", status.to_uppercase()));
     }
-    output::line(format_args!("ownership  {}", ownership(document)));
+    output::line(format_args!("ownership  {}", describe_ownership(document)));
     for goods in &document.goods {
         let when = if has_effective_time { "now " } else { "" };
         output::line(format_args!("goods      {when}{}", describe_location(goods)));
@@ -103,7 +103,7 @@ fn print(found: &DetailedDocument, has_effective_time: bool) {
     document.as_of.iter().for_each(print_as_of);
 }
 
-fn origin(document: &DocumentAnswer) -> String {
+fn describe_origin(document: &DocumentAnswer) -> String {
     let DocumentAnswer { issuer, kind, valid_from, standing, .. } = document;
     let until = document.valid_until.as_ref().map(|day| format!(" to {day}")).unwrap_or_default();
     let explanation = match (&document.reason, &document.replaced_by) {
@@ -116,7 +116,7 @@ fn origin(document: &DocumentAnswer) -> String {
     )
 }
 
-fn ownership(document: &DocumentAnswer) -> String {
+fn describe_ownership(document: &DocumentAnswer) -> String {
     let Some(title) = &document.title else {
         return "no holder: the document is not transferable".into();
     };

@@ -49,7 +49,7 @@ impl Rotation {
             }
         }
         reach::warn_of_other_nodes(&target.client()?, own_member).await?;
-        let command = |(name, _): &(String, _)| {
+        let retry_command = |(name, _): &(String, _)| {
             let precinto = format!("precinto --channel {name} identity");
             let key = match self.new {
                 Source::Local(_) => "--key NEW_KEY".to_owned(),
@@ -60,7 +60,7 @@ impl Rotation {
                 "\n  {precinto} rotate {old} {key} --overlap-days {overlap_days} --valid-days {valid_days}"
             )
         };
-        let commands: String = failures.iter().map(command).collect();
+        let commands: String = failures.iter().map(retry_command).collect();
         reach::all_succeeded(
             failures,
             &format!("To finish, run with the same admin key:{commands}"),
@@ -79,9 +79,11 @@ impl Rotation {
         let status = client.status().await?;
         let until_ms = |days: u32| status.as_of.time_ms + u64::from(days) * DAY_MS;
         let keys = identities(&client, &status.member).await?;
-        let old = keys.iter().find(|it| KeyId::of(&it.public_key) == self.old);
-        let Some(old) = old.filter(|it| {
-            is_selected || (it.status == IdentityStatus::Active && it.valid_until_ms > until_ms(0))
+        let old_identity = keys.iter().find(|it| KeyId::of(&it.public_key) == self.old);
+        let Some(old_identity) = old_identity.filter(|identity| {
+            is_selected
+                || (identity.status == IdentityStatus::Active
+                    && identity.valid_until_ms > until_ms(0))
         }) else {
             return Ok(None);
         };
@@ -94,7 +96,7 @@ impl Rotation {
             old: self.old,
             public_key,
             possession,
-            old_until_ms: until_ms(self.overlap_days).min(old.valid_until_ms),
+            old_until_ms: until_ms(self.overlap_days).min(old_identity.valid_until_ms),
             valid_until_ms: until_ms(self.valid_days),
         });
         let response = statement::submit(&client, &self.admin, (CONTRACT, "rotate"), args).await?;

@@ -121,8 +121,9 @@ async fn when_indexed<T, F: Future<Output = Result<T, ClientError>>>(
     request: impl Fn() -> F,
     is_indexing: impl Fn(&T) -> bool,
 ) -> anyhow::Result<Received<T>> {
-    let fetch = || SCANS.when_complete(client, || request().received(), |it| is_indexing(it));
-    let mut response = fetch().await?;
+    let fetch_response =
+        || SCANS.when_complete(client, || request().received(), |it| is_indexing(it));
+    let mut response = fetch_response().await?;
     let start = Instant::now();
     // Poll until the timeout, because the node reports no progress while it indexes newly arrived
     // records.
@@ -131,12 +132,12 @@ async fn when_indexed<T, F: Future<Output = Result<T, ClientError>>>(
             let message = "the node is still indexing the library";
             return Err(Failure::retry("incomplete", message, "try again in a minute").into());
         }
-        response = fetch().await?;
+        response = fetch_response().await?;
     }
     Ok(response)
 }
 
-fn print_page(page: &ScanPage, added: &additions::ScanPage) {
+fn print_page(page: &ScanPage, extra_fields: &additions::ScanPage) {
     if page.scans.is_empty() {
         return output::line(format_args!("No scans found."));
     }
@@ -152,9 +153,9 @@ fn print_page(page: &ScanPage, added: &additions::ScanPage) {
         "SCANNER",
         "REVIEW",
     ]);
-    for (scan, added) in page.scans.iter().zip(&added.scans) {
+    for (scan, extra_fields) in page.scans.iter().zip(&extra_fields.scans) {
         let mut reference = scan.reference.as_deref().unwrap_or("-").to_owned();
-        if let Some(name) = &added.file_name {
+        if let Some(name) = &extra_fields.file_name {
             reference = format!("{reference} ({name})");
         }
         let captured = scan.captured.as_deref().unwrap_or("-");
@@ -162,7 +163,7 @@ fn print_page(page: &ScanPage, added: &additions::ScanPage) {
         let day = captured.get(..10).unwrap_or(captured);
         let images = scan.images.to_string();
         let labels = scan.labels.join(", ");
-        let threats = match added.clean {
+        let threats = match extra_fields.clean {
             Some(true) => "none".into(),
             Some(false) if scan.threats.is_empty() => "unknown".into(),
             _ => scan.threats.join(", "),

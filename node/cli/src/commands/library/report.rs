@@ -7,7 +7,7 @@ use precinto_wire::additions;
 use crate::output::{self, Table, plain};
 
 /// Prints the summary, then the detailed tables.
-pub(super) fn print(report: &LibraryReport, added: &additions::LibraryReport) {
+pub(super) fn print(report: &LibraryReport, extra_fields: &additions::LibraryReport) {
     let LibraryReport { member, scans, images, .. } = report;
     if *scans == 0 {
         output::line(format_args!("The library of {member} has no scans."));
@@ -26,15 +26,15 @@ pub(super) fn print(report: &LibraryReport, added: &additions::LibraryReport) {
         ] {
             print_section(&format!("Images by {grouping}"), &count_table(grouping, counts));
         }
-        print_section("Images by agreed label", &label_table(report, added));
+        print_section("Images by agreed label", &label_table(report, extra_fields));
         print_section(
             "Annotator agreement (scans with two or more annotators)",
             &agreement_table(report),
         );
     }
     let mut table = Table::new(["MEMBER", "THREAT", "IMAGES"]);
-    for it in &report.unshared {
-        table.row([plain(&it.member), plain(&it.threat), it.images.to_string()]);
+    for unshared in &report.unshared {
+        table.row([plain(&unshared.member), plain(&unshared.threat), unshared.images.to_string()]);
     }
     print_section("Images on the ledger that are not shared with you, or have not arrived", &table);
 }
@@ -51,27 +51,28 @@ fn count_table(grouping: &str, counts: &[LibraryCount]) -> Table {
     let heading = grouping.to_uppercase();
     let mut table =
         Table::new([heading.as_str(), "SCANS", "IMAGES", "OWN", "REAL", "STAGED", "SYNTHETIC"]);
-    for it in counts {
-        let name = if it.name.is_empty() { "(withheld)".to_owned() } else { plain(&it.name) };
+    for count in counts {
+        let name = if count.name.is_empty() { "(withheld)".to_owned() } else { plain(&count.name) };
         let [scans, images, own, real, staged, synthetic] =
-            [it.scans, it.images, it.own, it.real, it.staged, it.synthetic]
-                .map(|it| it.to_string());
+            [count.scans, count.images, count.own, count.real, count.staged, count.synthetic]
+                .map(|number| number.to_string());
         table.row([name, scans, images, own, real, staged, synthetic]);
     }
     table
 }
 
-fn label_table(report: &LibraryReport, added: &additions::LibraryReport) -> Table {
+fn label_table(report: &LibraryReport, extra_fields: &additions::LibraryReport) -> Table {
     let mut table = Table::new(["LABEL", "DESCRIPTION", "OWN", "OWN REAL", "AT PARTNERS"]);
-    for (it, added) in report.labels.iter().zip(&added.labels) {
-        let partners =
-            it.partners.iter().map(|it| format!("{} {} ({} real)", it.member, it.images, it.real));
+    for (label, extra_fields) in report.labels.iter().zip(&extra_fields.labels) {
+        let partners = label.partners.iter().map(|partner| {
+            format!("{} {} ({} real)", partner.member, partner.images, partner.real)
+        });
         let partners = partners.collect::<Vec<_>>().join(", ");
         table.row([
-            plain(&it.label),
-            plain(added.description.as_deref().unwrap_or_default()),
-            it.own.to_string(),
-            it.own_real.to_string(),
+            plain(&label.label),
+            plain(extra_fields.description.as_deref().unwrap_or_default()),
+            label.own.to_string(),
+            label.own_real.to_string(),
             plain(&partners),
         ]);
     }
@@ -80,10 +81,16 @@ fn label_table(report: &LibraryReport, added: &additions::LibraryReport) -> Tabl
 
 fn agreement_table(report: &LibraryReport) -> Table {
     let mut table = Table::new(["MEMBER", "SCANS", "OBJECTS", "UNANIMOUS", "MEAN IOU"]);
-    for it in &report.agreement {
-        let [scans, objects, unanimous] =
-            [it.scans, it.objects, it.unanimous].map(|it| it.to_string());
-        table.row([plain(&it.member), scans, objects, unanimous, format!("{:.2}", it.overlap)]);
+    for agreement in &report.agreement {
+        let [scans, objects, unanimous] = [agreement.scans, agreement.objects, agreement.unanimous]
+            .map(|count| count.to_string());
+        table.row([
+            plain(&agreement.member),
+            scans,
+            objects,
+            unanimous,
+            format!("{:.2}", agreement.overlap),
+        ]);
     }
     table
 }

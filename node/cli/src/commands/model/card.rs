@@ -13,7 +13,7 @@ use crate::output::{self, Table};
 pub(super) const BUDGET: u8 = 5;
 
 /// The inspection budget, in percent, at which each threat's recall is reported.
-const THREAT_BUDGET: u8 = 1;
+const THREAT_BUDGET_PERCENT: u8 = 1;
 
 /// The introduction to the table of threats.
 pub(super) const THREATS: &str =
@@ -130,14 +130,16 @@ pub(super) fn selection_bias(data: &Data) -> String {
 /// Describes the model's performance on random controls; `None` if the card has no such metrics.
 pub(super) fn random_control_summary(evaluation: &Evaluation) -> Option<String> {
     let RandomControls { cases, findings, mean_score, metrics } = evaluation.random.as_ref()?;
-    let tested = format!(
+    let test_description = format!(
         "{cases} own random controls from {} on, {findings} of them irregular",
         evaluation.from
     );
     Some(match metrics.as_ref().and_then(|it| Some((it.auc, it.at(BUDGET)?))) {
-        None => format!("At the border: unknown. There are too few random controls: {tested}."),
+        None => format!(
+            "At the border: unknown. There are too few random controls: {test_description}."
+        ),
         Some((auc, at_budget)) => format!(
-            "At the border, measured on {tested} (95 % intervals): AUC {auc}, precision at {BUDGET} % {}, recall {}. \
+            "At the border, measured on {test_description} (95 % intervals): AUC {auc}, precision at {BUDGET} % {}, recall {}. \
              The mean score is {:.3}, and the hit rate {:.3}.",
             at_budget.precision,
             at_budget.recall,
@@ -148,26 +150,26 @@ pub(super) fn random_control_summary(evaluation: &Evaluation) -> Option<String> 
 }
 
 pub(super) fn threats(threats: &[ThreatCard]) -> Table {
-    let recall = format!("RECALL AT {THREAT_BUDGET} %");
+    let recall = format!("RECALL AT {THREAT_BUDGET_PERCENT} %");
     let mut table =
         Table::new(["THREAT", "FINDINGS", "IN THE TEST", "AUC", &recall, "WITH THE OVERALL SCORE"]);
     for ThreatCard { threat, findings, evaluation, .. } in threats {
-        let cells = evaluation.as_ref().and_then(|it| {
-            let threat_recall = it.metrics.at(THREAT_BUDGET)?.recall;
-            let overall_recall = it.single.at(THREAT_BUDGET)?.recall;
+        let cells = evaluation.as_ref().and_then(|evaluation| {
+            let threat_recall = evaluation.metrics.at(THREAT_BUDGET_PERCENT)?.recall;
+            let overall_recall = evaluation.single.at(THREAT_BUDGET_PERCENT)?.recall;
             Some([
-                it.findings.to_string(),
-                it.metrics.auc.to_string(),
+                evaluation.findings.to_string(),
+                evaluation.metrics.auc.to_string(),
                 threat_recall.to_string(),
                 overall_recall.to_string(),
             ])
         });
-        let [tested, auc, threat_recall, overall_recall] =
+        let [test_findings, auc, threat_recall, overall_recall] =
             cells.unwrap_or_else(|| ["-"; 4].map(String::from));
         table.row([
             threat.to_string(),
             findings.to_string(),
-            tested,
+            test_findings,
             auc,
             threat_recall,
             overall_recall,
@@ -186,10 +188,10 @@ pub(super) fn recovered(money: &Recovered) -> String {
 pub(super) fn recovered_shares(money: &Recovered) -> Table {
     let mut table =
         Table::new(["TOP", "BY MONEY AT STAKE", "BY THE SCORE FOR REVENUE", "BY VALUE ALONE"]);
-    for it in &money.budgets {
+    for budget in &money.budgets {
         let [at_stake, score, value] =
-            [it.at_stake, it.score, it.value].map(|it| format!("{:.2}", it.0));
-        table.row([format!("{} %", it.percent), at_stake, score, value]);
+            [budget.at_stake, budget.score, budget.value].map(|share| format!("{:.2}", share.0));
+        table.row([format!("{} %", budget.percent), at_stake, score, value]);
     }
     table
 }
@@ -209,11 +211,12 @@ pub(super) fn test_cases(evaluation: &Evaluation) -> String {
 pub(super) fn methods(evaluation: &Evaluation, budget: u8) -> Table {
     let [precision, recall] = ["PRECISION", "RECALL"].map(|it| format!("{it} AT {budget} %"));
     let mut table = Table::new(["METHOD", "AUC", &precision, &recall]);
-    for it in &evaluation.methods {
-        let Some(at_budget) = it.metrics.at(budget) else { continue };
+    for performance in &evaluation.methods {
+        let Some(at_budget) = performance.metrics.at(budget) else { continue };
         let [auc, precision, recall] =
-            [it.metrics.auc, at_budget.precision, at_budget.recall].map(|it| it.to_string());
-        table.row([it.method.to_string(), auc, precision, recall]);
+            [performance.metrics.auc, at_budget.precision, at_budget.recall]
+                .map(|estimate| estimate.to_string());
+        table.row([performance.method.to_string(), auc, precision, recall]);
     }
     table
 }

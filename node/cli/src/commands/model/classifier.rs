@@ -15,7 +15,7 @@ use crate::output::{self, Table, plain, progress::Progress};
 pub(super) struct UsableScans(BTreeMap<(String, RecordId), (u32, Hash)>);
 
 impl UsableScans {
-    /// Lists the scans. No document is read.
+    /// Lists the scans, without fetching their content.
     pub(super) async fn read(client: &Client, json: bool) -> anyhow::Result<UsableScans> {
         let mut usable = BTreeMap::new();
         let mut cursor = None::<String>;
@@ -54,36 +54,37 @@ pub(super) fn print(card: &ClassifierCard, status: &str) {
     );
     output::line(format_args!("Model {} ({status})\n{}\n", card.reference, plain(&summary)));
     let mut table = Table::new(["MEMBER", "AGREEMENT", "REAL", "STAGED", "SYNTHETIC"]);
-    for it in sources {
-        let agreement = it.agreement.clone().unwrap_or_else(|| "(own)".into());
-        let [real, staged, synthetic] = [it.real, it.staged, it.synthetic].map(|it| it.to_string());
-        table.row([it.member.clone(), agreement, real, staged, synthetic]);
+    for source in sources {
+        let agreement = source.agreement.clone().unwrap_or_else(|| "(own)".into());
+        let [real, staged, synthetic] =
+            [source.real, source.staged, source.synthetic].map(|count| count.to_string());
+        table.row([source.member.clone(), agreement, real, staged, synthetic]);
     }
     output::table(&table);
     federation.iter().for_each(super::federation::print);
 
     output::line(format_args!("\nImages by label:"));
     let mut table = Table::new(["LABEL", "TRAINING", "VALIDATION"]);
-    for it in labels {
-        table.row([it.label.clone(), it.train.to_string(), it.validation.to_string()]);
+    for label in labels {
+        table.row([label.label.clone(), label.train.to_string(), label.validation.to_string()]);
     }
     output::table(&table);
 
     let mut table = Table::new(["OWNER", "NATURE", "IMAGES", "POSITIVE", "METHOD", "AUC"]);
-    for it in results.iter().filter(|it| it.label.is_none()) {
-        let method = match it.method.as_str() {
+    for result in results.iter().filter(|result| result.label.is_none()) {
+        let method = match result.method.as_str() {
             "pooled" => "This model",
             "local" => "Own images only",
             "histogram" => "Grey-value histogram",
             other => other,
         };
         table.row([
-            it.owner.clone(),
-            it.nature.clone(),
-            it.cases.to_string(),
-            it.positives.to_string(),
+            result.owner.clone(),
+            result.nature.clone(),
+            result.cases.to_string(),
+            result.positives.to_string(),
             method.to_owned(),
-            it.auc.to_string(),
+            result.auc.to_string(),
         ]);
     }
     if !table.is_empty() {

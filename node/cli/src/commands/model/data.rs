@@ -63,7 +63,7 @@ async fn for_each_result(
     Ok(())
 }
 
-fn record(result: &TrainingResult) -> anyhow::Result<TrainingRecord> {
+fn training_record(result: &TrainingResult) -> anyhow::Result<TrainingRecord> {
     Ok(TrainingRecord {
         owner: result.member.clone(),
         id: result.id.parse()?,
@@ -97,12 +97,12 @@ pub(super) async fn read_with(
     for_each_result(client, query, Progress::new("Reading", total, !json), |result| {
         let text = result.record.as_ref().map_or("null", |it| it.get());
         let document: Value = serde_json::from_str(text)?;
-        let mut read = ControlResult::read(&document, &result.member, result.recorded_ms);
-        amend(&result.member, &document, &mut read);
+        let mut control_result = ControlResult::read(&document, &result.member, result.recorded_ms);
+        amend(&result.member, &document, &mut control_result);
         excluded_members.extend(result.findings_only.then(|| result.member.clone()));
         inputs.push(Input {
-            record: record(&result)?,
-            result: read.pack(),
+            record: training_record(&result)?,
+            result: control_result.pack(),
             agreement: result.agreement,
             findings_only: result.findings_only,
         });
@@ -124,18 +124,18 @@ const FIRMS_PER_REQUEST: usize = 1000;
 
 /// Maps each operator that has an alias to the hash that identifies its firm. The map is empty if
 /// the node is too old to support this request.
-async fn aliases(
+async fn fetch_aliases(
     client: &Client,
     operators: BTreeSet<(Scheme, Arc<str>)>,
 ) -> anyhow::Result<BTreeMap<Scheme, BTreeMap<String, Hash>>> {
     let mut firm_by_alias: BTreeMap<Scheme, BTreeMap<String, Hash>> = BTreeMap::new();
     for batch in Vec::from_iter(operators).chunks(FIRMS_PER_REQUEST) {
-        let written = |(scheme, identifier): &(Scheme, Arc<str>)| WrittenIdentifier {
+        let to_identifier = |(scheme, identifier): &(Scheme, Arc<str>)| WrittenIdentifier {
             scheme: scheme.name().into(),
             identifier: identifier.to_string(),
         };
-        let written: Vec<_> = batch.iter().map(written).collect();
-        let firms = match OPERATORS.when_loaded(client, || client.aeo_firms(&written)).await {
+        let identifiers: Vec<_> = batch.iter().map(to_identifier).collect();
+        let firms = match OPERATORS.when_loaded(client, || client.aeo_firms(&identifiers)).await {
             Err(error) if error.code() == Some("unknown-path") => break,
             firms => firms?,
         };
@@ -171,7 +171,7 @@ pub(super) async fn references(
     // Use `extend` to save memory: it drops duplicates immediately, while `collect` would first
     // buffer all of them.
     operators.extend(inputs.iter().flat_map(|it| it.result.unpack().consignment().firms()));
-    let firm_by_alias = aliases(client, operators).await?;
+    let firm_by_alias = fetch_aliases(client, operators).await?;
     let firm = move |scheme, identifier: &str| firm_by_alias.get(&scheme)?.get(identifier).copied();
     Ok(Arc::new(References::new(&tables).with_aliases(firm)))
 }
@@ -222,17 +222,17 @@ pub(super) async fn training_set(
     })
 }
 
-/// Fails if an agreement no longer allows training. `used` lists each member whose results were
-/// read, with the agreement that covered them.
+/// Fails if an agreement no longer allows training. `used_agreements` lists each member whose
+/// results were read, with the agreement that covered them.
 pub(super) async fn check_agreements<'a>(
     client: &Client,
-    used: impl Iterator<Item = (&'a str, &'a Option<String>)>,
+    used_agreements: impl Iterator<Item = (&'a str, &'a Option<String>)>,
 ) -> anyhow::Result<()> {
     let current_sources = TRAINING_RESULTS.coverage(client).await?.sources;
     let is_covered = |member: &str, agreement: &Option<String>| {
         current_sources.iter().any(|it| it.member == member && it.agreement == *agreement)
     };
-    let ended = used.filter(|(member, agreement)| !is_covered(member, agreement));
+    let ended = used_agreements.filter(|(member, agreement)| !is_covered(member, agreement));
     let ended = ended.filter_map(|(member, id)| Some(format!("{} with {member}", id.as_ref()?)));
     let ended: Vec<String> = BTreeSet::from_iter(ended).into_iter().collect();
     if ended.is_empty() {
@@ -262,7 +262,7 @@ pub(super) struct Changes {
 }
 
 impl Changes {
-    /// Compares a manifest's records with those that are usable now. No document is read.
+    /// Compares a manifest's records with those that are usable now, without fetching content.
     pub(super) async fn of(
         client: &Client,
         records: &[TrainingRecord],
@@ -271,7 +271,7 @@ impl Changes {
         let mut usable = BTreeMap::new();
         let query = ResultsQuery { outline: true, ..ResultsQuery::default() };
         for_each_result(client, query, Progress::new("Checking", None, !json), |result| {
-            let TrainingRecord { owner, id, commitment, .. } = record(&result)?;
+            let TrainingRecord { owner, id, commitment, .. } = training_record(&result)?;
             usable.insert((owner, id), commitment);
             Ok(())
         })
@@ -279,15 +279,15 @@ impl Changes {
         Ok(Changes::against(records, |it| usable.get(&(it.owner.clone(), it.id)).copied()))
     }
 
-    /// Counts the changes. `usable` returns the commitment of a record's newest version, if
-    /// training may use it.
+    /// Counts the changes. `newest_commitment` returns the commitment of a record's newest version,
+    /// if training may use the record.
     pub(super) fn against(
         records: &[TrainingRecord],
-        usable: impl Fn(&TrainingRecord) -> Option<Hash>,
+        newest_commitment: impl Fn(&TrainingRecord) -> Option<Hash>,
     ) -> Changes {
         let mut changes = Changes::default();
         for record in records {
-            match usable(record) {
+            match newest_commitment(record) {
                 None => changes.unusable += 1,
                 Some(commitment) => changes.corrected += u64::from(commitment != record.commitment),
             }

@@ -91,7 +91,7 @@ pub(super) async fn comparison(
     Ok(summary(&serde_json::from_value(evaluate.request(client).await?)?))
 }
 
-fn cases(review: &Review) -> String {
+fn describe_cases(review: &Review) -> String {
     let Review { cases, from, findings, .. } = review;
     match &review.until {
         Some(until) => format!(
@@ -115,10 +115,11 @@ fn holdout_note(model: &ReviewedModel) -> Option<String> {
 /// Returns lines that describe the test cases, each model's main metrics, and the difference
 /// between two models.
 pub(crate) fn summary(review: &Review) -> Vec<String> {
-    let mut lines = vec![cases(review)];
-    for it in &review.models {
-        let metrics = it.evaluation.as_ref().and_then(|it| Some(&it.of(Method::Pooled)?.metrics));
-        let name = if it.model.is_empty() { "The model" } else { &it.model };
+    let mut lines = vec![describe_cases(review)];
+    for model in &review.models {
+        let metrics =
+            model.evaluation.as_ref().and_then(|it| Some(&it.of(Method::Pooled)?.metrics));
+        let name = if model.model.is_empty() { "The model" } else { &model.model };
         lines.extend(metrics.and_then(|it| Some((it.auc, it.at(BUDGET)?))).map(
             |(auc, at_budget)| {
                 format!(
@@ -150,7 +151,7 @@ pub(crate) fn summary(review: &Review) -> Vec<String> {
 
 fn print_details(review: &Review, model: &ReviewedModel) {
     output::line(format_args!("Model {}\n{}", model.model, model.judgement.summary));
-    output::line(format_args!("\n{}", cases(review)));
+    output::line(format_args!("\n{}", describe_cases(review)));
     holdout_note(model).inspect(|it| output::line(format_args!("{it}")));
     if let Some(evaluation) = &model.evaluation {
         output::table(&card::methods(evaluation, BUDGET));
@@ -160,24 +161,24 @@ fn print_details(review: &Review, model: &ReviewedModel) {
             output::table(&card::recovered_shares(money));
         }
     }
-    for (threat, it) in &model.threats {
+    for (threat, evaluation) in &model.threats {
         output::line(format_args!(
             "Threat {threat}: AUC {} on {} findings.",
-            it.metrics.auc, it.findings
+            evaluation.metrics.auc, evaluation.findings
         ));
     }
     let mut table = Table::new(["CONTROLS", "MONTH", "CASES", "HIT RATE", "MEAN SCORE", "AUC"]);
     for (kind, Controls { months, .. }) in
         [("random", &model.random), ("selected", &model.selected)]
     {
-        for (month, it) in months {
+        for (month, totals) in months {
             table.row([
                 kind.into(),
                 month.clone(),
-                it.cases.to_string(),
-                percent(it.findings, it.cases),
-                format!("{:.3}", it.mean_score.0),
-                it.auc.map_or_else(|| "-".into(), |auc| auc.to_string()),
+                totals.cases.to_string(),
+                percent(totals.findings, totals.cases),
+                format!("{:.3}", totals.mean_score.0),
+                totals.auc.map_or_else(|| "-".into(), |auc| auc.to_string()),
             ]);
         }
     }

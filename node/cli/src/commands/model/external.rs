@@ -50,11 +50,11 @@ pub(super) struct Options {
     trained_on: Option<String>,
     /// Add a metric that you measured to the model card, where it is marked as unverified; may be
     /// repeated
-    #[arg(long, value_name = "NAME=VALUE", value_parser = metric)]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_metric)]
     metric: Vec<Metric>,
 }
 
-fn metric(text: &str) -> Result<Metric, &'static str> {
+fn parse_metric(text: &str) -> Result<Metric, &'static str> {
     let (name, value) = text.rsplit_once('=').ok_or("write a name, an equals sign and a value")?;
     Ok(Metric { name: name.trim().into(), value: value.trim().into() })
 }
@@ -66,7 +66,7 @@ impl Options {
         family: &str,
         json: bool,
     ) -> anyhow::Result<()> {
-        let invalid = |path: &PathBuf, cause: &dyn std::fmt::Display| {
+        let invalid_file_error = |path: &PathBuf, cause: &dyn std::fmt::Display| {
             let message = plain(&format!("{}: {cause:#}", path.display()));
             Failure::failed(
                 "invalid-model",
@@ -75,21 +75,23 @@ impl Options {
             )
         };
         let records_file = input::read_all(&self.records, MAX_RECORDS_BYTES)?;
-        let records = read_records(&records_file).map_err(|it| invalid(&self.records, &it))?;
+        let records =
+            read_records(&records_file).map_err(|it| invalid_file_error(&self.records, &it))?;
         let header = records_file.split(|it| *it == b'\n').next().unwrap_or_default();
         let default_kind =
             if String::from_utf8_lossy(header).contains(TRAINING_SET) { SCANS } else { RESULTS };
         let manifest = Manifest { seed: keyfile::random(), records };
-        let root = manifest
-            .root()
-            .ok_or_else(|| invalid(&self.records, &"the name of a member is not valid"))?;
-        let open = || {
+        let root = manifest.root().ok_or_else(|| {
+            invalid_file_error(&self.records, &"the name of a member is not valid")
+        })?;
+        let open_model_file = || {
             File::open(&self.external)
                 .with_context(|| format!("cannot read {}", self.external.display()))
         };
-        let (sha256, bytes) = digest(&mut open()?).map_err(|it| invalid(&self.external, &it))?;
-        ensure!(bytes > 0, invalid(&self.external, &"the file is empty"));
-        let encoded = cbor::encode(&manifest);
+        let (sha256, bytes) = digest(&mut open_model_file()?)
+            .map_err(|it| invalid_file_error(&self.external, &it))?;
+        ensure!(bytes > 0, invalid_file_error(&self.external, &"the file is empty"));
+        let encoded_manifest = cbor::encode(&manifest);
         let unverified = "The node has not run this model. The list of its training records and any figures on this card are the team's statement.";
         let card = ExternalCard {
             reference: String::new(),
@@ -100,7 +102,7 @@ impl Options {
                 bytes,
                 media_type: "application/octet-stream".into(),
             },
-            manifest: registry::file_entry(&encoded, "application/cbor"),
+            manifest: registry::file_entry(&encoded_manifest, "application/cbor"),
             manifest_root: root.to_hex(),
             external: Origin {
                 record_type: self.trained_on.clone().unwrap_or(default_kind.record_type.into()),
@@ -110,10 +112,16 @@ impl Options {
             warnings: vec![Warning::new("unverified-model", unverified)],
         };
         registry::check_can_register(client).await?;
-        let is_same = |other: &AnyCard| matches!(other, AnyCard::External(it) if (&it.file, &it.engine, &it.external) == (&card.file, &card.engine, &card.external) && it.reference.starts_with(&format!("{family}/")));
+        let is_same = |other: &AnyCard| {
+            let AnyCard::External(other) = other else { return false };
+            other.file == card.file
+                && other.engine == card.engine
+                && other.external == card.external
+                && other.reference.starts_with(&format!("{family}/"))
+        };
         let store = async || {
-            upload(&mut open()?, client, json).await?;
-            upload(&mut Cursor::new(&encoded), client, json).await.map(drop)
+            upload(&mut open_model_file()?, client, json).await?;
+            upload(&mut Cursor::new(&encoded_manifest), client, json).await.map(drop)
         };
         let unnamed_card = serde_json::to_value(&card)?;
         let Some(model) =

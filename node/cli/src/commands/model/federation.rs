@@ -31,7 +31,7 @@ pub(super) async fn status(client: &Client, run: &Federation) -> anyhow::Result<
 /// Refuses a registration unless all participants still approve the run.
 pub(super) async fn check_approved(client: &Client, run: &Federation) -> anyhow::Result<()> {
     let status = status(client, run).await?;
-    let message = format!("nothing was registered: {}", not_approved(run, &status));
+    let message = format!("nothing was registered: {}", describe_missing_approval(run, &status));
     let hint = format!("check `precinto agreement show {}`", run.agreement);
     ensure!(status == IN_FORCE, Failure::failed("agreement-ended", message, hint));
     Ok(())
@@ -57,7 +57,7 @@ pub(super) fn check_manifest(
     Ok(())
 }
 
-fn not_approved(run: &Federation, status: &str) -> String {
+fn describe_missing_approval(run: &Federation, status: &str) -> String {
     let cause = match status {
         "no-agreement" => "is about another plan or other participants",
         "agreement-suspended" => "is suspended",
@@ -75,13 +75,16 @@ pub(super) fn print(run: &Federation) {
         plain(&run.agreement)
     ));
     let mut table = Table::new(["PARTICIPANT", "SCANS", "IMAGES", "IMAGES BY LABEL"]);
-    for it in &run.participants {
-        let labels: Vec<_> =
-            it.labels.iter().map(|it| format!("{} {}", it.label, it.train)).collect();
+    for participant in &run.participants {
+        let labels: Vec<_> = participant
+            .labels
+            .iter()
+            .map(|label| format!("{} {}", label.label, label.train))
+            .collect();
         table.row([
-            it.member.clone(),
-            it.scans.to_string(),
-            it.images.to_string(),
+            participant.member.clone(),
+            participant.scans.to_string(),
+            participant.images.to_string(),
             labels.join(", "),
         ]);
     }
@@ -103,6 +106,6 @@ pub(super) fn print_changes(own_changes: Option<Changes>, partners: &[String]) {
 /// Warns if the run's agreement is no longer in force.
 pub(super) fn print_status(run: &Federation, status: &str) {
     if status != IN_FORCE {
-        output::line(format_args!("warning: {}.", not_approved(run, status)));
+        output::line(format_args!("warning: {}.", describe_missing_approval(run, status)));
     }
 }

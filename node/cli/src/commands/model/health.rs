@@ -39,9 +39,11 @@ pub(crate) fn warn(warnings: &[ModelWarning]) {
 }
 
 /// Prints a note on standard error if the model's performance cannot be assessed yet.
-pub(crate) fn warn_if_inconclusive(standing: Option<&ModelStanding>) {
-    if let Some(it) = standing.filter(|it| ["too-few-cases", "pending"].contains(&&*it.verdict)) {
-        output::notice(format_args!("{}", it.summary));
+pub(crate) fn warn_if_inconclusive(assessment: Option<&ModelStanding>) {
+    if let Some(assessment) =
+        assessment.filter(|assessment| ["too-few-cases", "pending"].contains(&&*assessment.verdict))
+    {
+        output::notice(format_args!("{}", assessment.summary));
     }
 }
 

@@ -109,22 +109,23 @@ impl Import {
         }
         let mut inputs = data::read(client, ResultsQuery::default(), None, json).await?;
         inputs.retain(|it| manifest.records.binary_search(&it.record).is_ok());
-        let set = data::training_set(client, inputs, &[], usize::MAX).await?;
-        let holdout = holdout.map(|(_, it)| {
-            it.with_default_currency(lineage.currency).with_default_version(version)
+        let training_set = data::training_set(client, inputs, &[], usize::MAX).await?;
+        let holdout = holdout.map(|(_, holdout_model)| {
+            holdout_model.with_default_currency(lineage.currency).with_default_version(version)
         });
-        let unverified = holdout.as_ref().map(|it| check_holdout(&set, &model, it)).transpose()?;
-        let same_test_period = set.test_from_ms() == lineage.test_from_ms;
+        let holdout_warning =
+            holdout.as_ref().map(|it| check_holdout(&training_set, &model, it)).transpose()?;
+        let same_test_period = training_set.test_from_ms() == lineage.test_from_ms;
         let TrainingOutput { file, calibration, evaluation, .. } =
-            set.adopt((&file, model), holdout.filter(|_| same_test_period))?;
-        let unevaluated = |reason| Warning::new("no-evaluation", reason);
-        warnings.push(match unverified {
-            Some(unverified) if evaluation.is_some() => unverified,
-            Some(_) if same_test_period => unevaluated(UNEVALUATED),
-            Some(_) => unevaluated(
+            training_set.adopt((&file, model), holdout.filter(|_| same_test_period))?;
+        let no_evaluation_warning = |reason| Warning::new("no-evaluation", reason);
+        warnings.push(match holdout_warning {
+            Some(holdout_warning) if evaluation.is_some() => holdout_warning,
+            Some(_) if same_test_period => no_evaluation_warning(UNEVALUATED),
+            Some(_) => no_evaluation_warning(
                 "The model was not evaluated: changed results have moved the test period.",
             ),
-            None => unevaluated(
+            None => no_evaluation_warning(
                 "The model was imported without --holdout-model, so its card has no figures.",
             ),
         });
@@ -174,8 +175,12 @@ fn check_predictions(model: &Model, file: &Path, table: &Path) -> anyhow::Result
 
 /// Checks the holdout model, which is trained without the test period, and fails if it is
 /// implausible. Otherwise returns a warning that its metrics are unverified.
-fn check_holdout(set: &TrainingSet, model: &Model, holdout: &Model) -> anyhow::Result<Warning> {
-    let correlation = set.check_holdout(model, holdout).map_err(|error| {
+fn check_holdout(
+    training_set: &TrainingSet,
+    model: &Model,
+    holdout: &Model,
+) -> anyhow::Result<Warning> {
+    let correlation = training_set.check_holdout(model, holdout).map_err(|error| {
         let hint = "train the holdout model with the model's settings on the rows with holdout 0, or leave out --holdout-model";
         Failure::failed("invalid-model", error.to_string(), hint)
     })?;

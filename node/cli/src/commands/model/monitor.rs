@@ -15,8 +15,8 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
         ResultsQuery { member: Some(client.status().await?.member), ..ResultsQuery::default() };
     let inputs = data::read(client, query, None, json).await?;
     let history = data::history(&inputs, Arc::default());
-    let mut rates: Vec<_> = history.hit_rates().map(|it| it.1).collect();
-    rates.retain(|it| model.is_none() || it.model.is_none() || it.model.as_deref() == model);
+    let mut rates: Vec<_> = history.hit_rates().map(|(_, rate)| rate).collect();
+    rates.retain(|rate| model.is_none() || rate.model.is_none() || rate.model.as_deref() == model);
     match registry::find(client, model).await {
         Ok(model) => health::report(health::of(client, &model).await?.as_ref()),
         // A `Failure` means that the registry has no such model. Ignore it, because control results
@@ -30,14 +30,14 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
     }
     let mut table =
         Table::new(["MONTH", "SELECTED BY", "CONTROLS", "FINDINGS", "HIT RATE", "NOT CHECKED"]);
-    for it in &rates {
+    for rate in &rates {
         table.row([
-            it.month.clone(),
-            it.model.clone().unwrap_or_else(|| "(random)".into()),
-            it.controls.to_string(),
-            it.findings.to_string(),
-            percent(it.findings, it.controls),
-            it.unlabelled.to_string(),
+            rate.month.clone(),
+            rate.model.clone().unwrap_or_else(|| "(random)".into()),
+            rate.controls.to_string(),
+            rate.findings.to_string(),
+            percent(rate.findings, rate.controls),
+            rate.unlabelled.to_string(),
         ]);
     }
     output::table(&table);

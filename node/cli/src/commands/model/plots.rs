@@ -22,7 +22,9 @@ const CURVES: [(Method, &str, &str); 4] = [
 pub(super) fn gain_curves(evaluation: &Evaluation) -> Markup {
     let x = |share: f64| (60.0 + 640.0 * share).round();
     let y = |share: f64| (330.0 - 315.0 * share).round();
-    let curves = CURVES.iter().filter_map(|it| Some((evaluation.of(it.0)?, it.1, it.2)));
+    let curves = CURVES
+        .iter()
+        .filter_map(|&(method, colour, dashes)| Some((evaluation.of(method)?, colour, dashes)));
     html! {
         svg viewBox=(format!("0 0 {WIDTH} 380")) role="img" aria-label="Gain curves: recall by share of cases inspected" {
             @for percent in (0..=100).step_by(20) {
@@ -38,10 +40,10 @@ pub(super) fn gain_curves(evaluation: &Evaluation) -> Markup {
                 @let points = performance.curve.iter().zip(1..).map(|(recall, step)| {
                     format!("L{} {}", x(f64::from(step) / steps), y(recall.0))
                 });
-                @let legend = 250.0 + 20.0 * index as f64;
+                @let legend_y = 250.0 + 20.0 * index as f64;
                 path fill="none" stroke=(colour) stroke-width="2.5" stroke-dasharray=(dashes)
-                    d=(format!("M{} {}{}M460 {legend}h34", x(0.0), y(0.0), points.collect::<String>())) {}
-                text x="502" y=(legend + 4.0) { (performance.method) }
+                    d=(format!("M{} {}{}M460 {legend_y}h34", x(0.0), y(0.0), points.collect::<String>())) {}
+                text x="502" y=(legend_y + 4.0) { (performance.method) }
             }
         }
     }
@@ -61,27 +63,29 @@ pub(super) fn origins(
     origins: &[&Segment],
     Evaluation { cases, findings, .. }: &Evaluation,
 ) -> Markup {
-    let rows = origins.iter().map(|it| {
-        let case_share = it.cases.max(1) as f64 / (*cases).max(1) as f64;
-        let counts = [(it.findings, *findings), (it.selected, cases.div_ceil(20))];
+    let rows = origins.iter().map(|segment| {
+        let case_share = segment.cases.max(1) as f64 / (*cases).max(1) as f64;
+        // The selected cases are the top 5 % by score, which is one case in 20.
+        let counts = [(segment.findings, *findings), (segment.selected, cases.div_ceil(20))];
         let ratios = counts.map(|(count, total)| count as f64 / total.max(1) as f64 / case_share);
-        (it.origin.as_deref().unwrap_or_default(), ratios.into())
+        (segment.origin.as_deref().unwrap_or_default(), ratios.into())
     });
     let series = [("Irregular", ORANGE), ("In the top 5 % of scores", BLUE)];
     bars("Results by origin", &series, &rows.collect::<Vec<_>>(), |it| format!("{it:.1} times"))
 }
 
 /// Plots numbers as horizontal bars: one bar of each series for each row.
+/// Each series is a name and a colour. Each row is a name and one value per series.
 fn bars(
     title: &str,
     series: &[(&str, &str)],
     rows: &[(&str, Vec<f64>)],
     label: fn(f64) -> String,
 ) -> Markup {
-    const BAR: f64 = 14.0;
-    let left = 16.0 + 7.5 * rows.iter().map(|it| it.0.len()).max().unwrap_or(0) as f64;
-    let largest = rows.iter().flat_map(|it| &it.1).fold(0.01, |a, b| b.max(a));
-    let top = |row: usize| 28.0 + row as f64 * (BAR * series.len() as f64 + 8.0);
+    const BAR_HEIGHT: f64 = 14.0;
+    let left = 16.0 + 7.5 * rows.iter().map(|(name, _)| name.len()).max().unwrap_or(0) as f64;
+    let largest = rows.iter().flat_map(|(_, values)| values).fold(0.01, |a, b| b.max(a));
+    let top = |row: usize| 28.0 + row as f64 * (BAR_HEIGHT * series.len() as f64 + 8.0);
     html! {
         svg viewBox=(format!("0 0 {WIDTH} {}", top(rows.len()))) role="img" aria-label=(title) {
             @for (index, (name, colour)) in series.iter().enumerate() {
@@ -89,11 +93,11 @@ fn bars(
                 text x=(left + 130.0 * index as f64 + 18.0) y="14" { (name) }
             }
             @for (row, (name, shares)) in rows.iter().enumerate() {
-                text x=(left - 8.0) y=(top(row) + BAR * series.len() as f64 / 2.0 + 4.0) text-anchor="end" { (name) }
+                text x=(left - 8.0) y=(top(row) + BAR_HEIGHT * series.len() as f64 / 2.0 + 4.0) text-anchor="end" { (name) }
                 @for (index, (share, (_, colour))) in shares.iter().zip(series).enumerate() {
-                    @let y = top(row) + BAR * index as f64;
+                    @let y = top(row) + BAR_HEIGHT * index as f64;
                     @let width = ((WIDTH - left - 60.0) * share / largest).round().max(0.0);
-                    rect x=(left) y=(y) width=(width) height=(BAR - 1.0) fill=(colour) {}
+                    rect x=(left) y=(y) width=(width) height=(BAR_HEIGHT - 1.0) fill=(colour) {}
                     text x=(left + width + 5.0) y=(y + 11.0) font-size="11" { (label(*share)) }
                 }
             }

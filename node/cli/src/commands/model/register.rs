@@ -27,9 +27,9 @@ use super::{
 };
 use crate::{exit::Failure, input, output};
 
-const CARD: &str = "card.json";
-const WEIGHTS: &str = "model.safetensors";
-const RECORDS: &str = "records.jsonl";
+const CARD_FILE: &str = "card.json";
+const WEIGHTS_FILE: &str = "model.safetensors";
+const RECORDS_FILE: &str = "records.jsonl";
 
 /// The prefix of the format name in the header line of a training set's `manifest.jsonl`.
 pub(super) const TRAINING_SET: &str = "precinto/training-set/";
@@ -82,13 +82,16 @@ struct TrainerCard {
 impl Classifier {
     async fn register(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let trainer_card: TrainerCard =
-            self.read(CARD, MAX_RECORD_BYTES, |file| Ok(serde_json::from_slice(&file)?))?;
+            self.read(CARD_FILE, MAX_RECORD_BYTES, |file| Ok(serde_json::from_slice(&file)?))?;
         let weights =
-            self.read(WEIGHTS, MAX_FILE_BYTES, |file| check_weights(&file).map(|()| file))?;
-        let records = self.read(RECORDS, MAX_FILE_BYTES, |file| read_records(&file))?;
+            self.read(WEIGHTS_FILE, MAX_FILE_BYTES, |file| check_weights(&file).map(|()| file))?;
+        let records = self.read(RECORDS_FILE, MAX_FILE_BYTES, |file| read_records(&file))?;
         let manifest = Manifest { seed: keyfile::random(), records };
         let root = manifest.root().ok_or_else(|| {
-            invalid(&self.directory.join(RECORDS), "the name of a member is not valid")
+            invalid_file_error(
+                &self.directory.join(RECORDS_FILE),
+                "the name of a member is not valid",
+            )
         })?;
         let unnamed_card = json!({
             "trained": trainer_card.trained,
@@ -104,11 +107,18 @@ impl Classifier {
 
         registry::check_can_register(client).await?;
         let card = self.check_card(client, named_card).await?;
-        let is_same = |other: &AnyCard| matches!(other, AnyCard::Classifier(it) if it.file == card.file && it.trained == card.trained && it.classifier == card.classifier);
+        let is_same = |other: &AnyCard| {
+            let AnyCard::Classifier(other) = other else { return false };
+            other.file == card.file
+                && other.trained == card.trained
+                && other.classifier == card.classifier
+        };
         let store = async || {
             if let Some(run) = &card.classifier.federation {
                 federation::check_manifest(run, &client.status().await?.member, &manifest.records)
-                    .map_err(|cause| invalid(&self.directory.join(RECORDS), &cause.to_string()))?;
+                    .map_err(|cause| {
+                        invalid_file_error(&self.directory.join(RECORDS_FILE), &cause.to_string())
+                    })?;
                 federation::check_approved(client, run).await?;
             }
             check_records(client, &manifest.records, json).await?;
@@ -124,35 +134,42 @@ impl Classifier {
     fn read<T>(
         &self,
         name: &str,
-        limit: usize,
+        max_bytes: usize,
         parse: impl FnOnce(Vec<u8>) -> anyhow::Result<T>,
     ) -> Result<T, Failure> {
         let path = self.directory.join(name);
-        let file = input::read_all(&path, limit)
+        let file = input::read_all(&path, max_bytes)
             .map_err(|error| Failure::failed("invalid-model", format!("{error:#}"), HINT))?;
-        parse(file).map_err(|error| invalid(&path, &format!("{error:#}")))
+        parse(file).map_err(|error| invalid_file_error(&path, &format!("{error:#}")))
     }
 
     /// Sends the card to the node for validation, without filing it.
     async fn check_card(&self, client: &Client, card: Value) -> anyhow::Result<ClassifierCard> {
         let document = [to_raw_value(&card)?];
         let checked = client.file_records(MODEL, &document, BatchMode::Check, None).await?;
-        let faults = &checked.results.first().context("the node returned no result")?.faults;
+        let validation_errors =
+            &checked.results.first().context("the node returned no result")?.faults;
         let (kind, schema) = match card["classifier"].get("federation") {
             Some(_) => ("federated classifiers", "model/4"),
             None => ("classifiers", "model/2"),
         };
         let is_newer_field =
             |pointer: &str| matches!(pointer, "/classifier" | "/classifier/federation");
-        if faults.iter().any(|it| is_newer_field(&it.pointer) && it.code == "unknown-field") {
+        if validation_errors
+            .iter()
+            .any(|it| is_newer_field(&it.pointer) && it.code == "unknown-field")
+        {
             let message = format!("the node files model cards under a schema that has no {kind}");
             let hint = format!(
                 "upgrade the node; if a table schema-model is in force, publish {schema} in it"
             );
             return Err(Failure::failed("invalid-model", message, hint).into());
         }
-        let path = self.directory.join(CARD);
-        ensure!(faults.is_empty(), invalid(&path, &registry::describe_validation_errors(faults)));
+        let path = self.directory.join(CARD_FILE);
+        ensure!(
+            validation_errors.is_empty(),
+            invalid_file_error(&path, &registry::describe_validation_errors(validation_errors))
+        );
         serde_json::from_value(card).with_context(|| format!("cannot read {}", path.display()))
     }
 }
@@ -173,7 +190,7 @@ fn print(model: RegisteredModel<Value>, json: bool) -> anyhow::Result<()> {
 
 const HINT: &str = "specify the directory that `precinto.training train` or `precinto.federation join` wrote, unchanged";
 
-fn invalid(path: &Path, cause: &str) -> Failure {
+fn invalid_file_error(path: &Path, cause: &str) -> Failure {
     Failure::failed("invalid-model", output::plain(&format!("{}: {cause}", path.display())), HINT)
 }
 
@@ -298,7 +315,7 @@ async fn check_records(
         let is_on_ledger =
             match client.record_version(SCANS.record_type, &id, owner, record.version).await {
                 Err(error) if error.code() == Some("unknown-record") => false,
-                found => found?.public.commitment == record.commitment.to_hex(),
+                response => response?.public.commitment == record.commitment.to_hex(),
             };
         if !is_on_ledger {
             let cause =
@@ -330,7 +347,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn weights_that_are_cut_off_or_of_another_format_are_refused() {
+    fn truncated_weights_and_other_formats_are_refused() {
         let header = br#"{"__metadata__":{},"w":{"dtype":"F32","shape":[1],"data_offsets":[0,4]}}"#;
         let file = [&(header.len() as u64).to_le_bytes()[..], &header[..], &[0; 4][..]].concat();
         assert!(check_weights(&file).is_ok());

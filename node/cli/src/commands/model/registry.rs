@@ -79,7 +79,7 @@ pub(super) struct UnregisteredModel {
 /// Validates a model family: the part of a model's name before the number, such as `risk` in
 /// `risk/1`.
 pub(super) fn family(name: &str) -> Result<String, &'static str> {
-    let is_allowed = |it: u8| it.is_ascii_lowercase() || it.is_ascii_digit() || it == b'-';
+    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     let is_valid = (1..=40).contains(&name.len()) && name.bytes().all(is_allowed);
     is_valid.then(|| name.into()).ok_or("use 1 to 40 lower-case letters, digits and hyphens")
 }
@@ -190,11 +190,11 @@ pub(super) async fn store(
 
 /// Returns the candidate names for a new model, in order, starting at `<family>/<next number>`.
 pub(super) async fn next_names(client: &Client, family: &str) -> anyhow::Result<Vec<String>> {
-    let number = |it: &RegisteredModel| {
-        it.card.reference().strip_prefix(family)?.strip_prefix('/')?.parse::<u32>().ok()
+    let number = |model: &RegisteredModel| {
+        model.card.reference().strip_prefix(family)?.strip_prefix('/')?.parse::<u32>().ok()
     };
-    let last = u64::from(all(client).await?.iter().filter_map(number).max().unwrap_or(0));
-    Ok((last + 1..=last + NAME_ATTEMPTS).map(|it| format!("{family}/{it}")).collect())
+    let last_number = u64::from(all(client).await?.iter().filter_map(number).max().unwrap_or(0));
+    Ok((last_number + 1..=last_number + NAME_ATTEMPTS).map(|it| format!("{family}/{it}")).collect())
 }
 
 /// Returns the error to report when every name from [`next_names`] is taken.
@@ -212,15 +212,15 @@ pub(super) async fn file_card<C: Serialize>(
     let filed = client.file_records(MODEL, &document, BatchMode::Strict, Some(WAIT)).await?;
     let filing = filed.results.into_iter().next().context("the node returned no result")?;
     match filing.error {
-        Some(taken) if ["record-exists", "record-withdrawn"].contains(&&*taken.code) => {
+        Some(problem) if ["record-exists", "record-withdrawn"].contains(&&*problem.code) => {
             return Ok(None);
         }
         Some(problem) => return Err(ClientError::from(Box::new(problem)).into()),
         None => {}
     }
-    let faults = describe_validation_errors(&filing.faults);
+    let validation_errors = describe_validation_errors(&filing.faults);
     let id = filing.id.with_context(|| {
-        format!("the node refused the model card: {faults}. The node must know the schema model/3, or model/5 for an external model, and a table schema-model must publish it")
+        format!("the node refused the model card: {validation_errors}. The node must know the schema model/3, or model/5 for an external model, and a table schema-model must publish it")
     })?;
     filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
     let status = ModelStatus::Candidate.to_string();
@@ -229,9 +229,10 @@ pub(super) async fn file_card<C: Serialize>(
 }
 
 /// Returns the validation errors of a card as one line.
-pub(super) fn describe_validation_errors(faults: &[Fault]) -> String {
-    let faults = faults.iter().map(|it| format!("{} {}", it.pointer, it.hint));
-    faults.collect::<Vec<_>>().join("; ")
+pub(super) fn describe_validation_errors(validation_errors: &[Fault]) -> String {
+    let validation_errors =
+        validation_errors.iter().map(|it| format!("{} {}", it.pointer, it.hint));
+    validation_errors.collect::<Vec<_>>().join("; ")
 }
 
 /// Returns the model's status according to one version of its record.
@@ -269,9 +270,9 @@ pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<RegisteredModel>>
 /// Returns the model with this name, or the active model if `name` is `None`.
 pub(crate) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<RegisteredModel> {
     let mut models = all(client).await?;
-    let is_match = |it: &RegisteredModel| match name {
-        Some(name) => it.card.reference() == name,
-        None => it.status == ModelStatus::Active.name(),
+    let is_match = |model: &RegisteredModel| match name {
+        Some(name) => model.card.reference() == name,
+        None => model.status == ModelStatus::Active.name(),
     };
     if let Some(index) = models.iter().position(is_match) {
         return Ok(models.swap_remove(index));
@@ -381,21 +382,22 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
                 )
             }
         };
-        let current = health.iter().flat_map(|it| &it.warnings).map(|it| it.code.as_str());
-        let mut warnings: Vec<&str> = current.collect();
+        let health_warnings = health.iter().flat_map(|it| &it.warnings).map(|it| it.code.as_str());
+        let mut warnings: Vec<&str> = health_warnings.collect();
         let card_warnings = card.warnings().iter().map(|it| it.code.as_str());
         warnings.extend(card_warnings.filter(|it| !warnings.contains(it)).collect::<Vec<_>>());
-        let since_training = health.as_ref().and_then(|it| it.since_training.as_ref()).map(|it| {
-            match it
-                .auc
-                .as_ref()
-                .and_then(|auc| auc.parse::<f64>().ok())
-                .filter(|_| it.verdict != "too-few-cases")
-            {
-                Some(auc) => format!("AUC {auc:.2}"),
-                None => it.verdict.replace('-', " "),
-            }
-        });
+        let since_training =
+            health.as_ref().and_then(|it| it.since_training.as_ref()).map(|assessment| {
+                match assessment
+                    .auc
+                    .as_ref()
+                    .and_then(|auc| auc.parse::<f64>().ok())
+                    .filter(|_| assessment.verdict != "too-few-cases")
+                {
+                    Some(auc) => format!("AUC {auc:.2}"),
+                    None => assessment.verdict.replace('-', " "),
+                }
+            });
         table.row([
             card.reference().to_owned(),
             kind.to_owned(),

@@ -44,8 +44,8 @@ fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Markup {
                         p.warning { strong { "Warning: " } (warning.message) }
                     }
                 }
-                @if let Some(it) = lifecycle.and_then(|it| it.health.as_ref()?.since_training.as_ref()) {
-                    p { strong { "Since training: " } (it.summary) }
+                @if let Some(assessment) = lifecycle.and_then(|it| it.health.as_ref()?.since_training.as_ref()) {
+                    p { strong { "Since training: " } (assessment.summary) }
                 }
                 @if let Some(evaluation) = &card.evaluation { (evaluation_section(evaluation)) }
                 @if !card.threats.is_empty() {
@@ -86,7 +86,7 @@ fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Markup {
 
 fn evaluation_section(evaluation: &Evaluation) -> Markup {
     let segments = evaluation.segments.iter();
-    let (origins, others): (Vec<_>, Vec<_>) = segments.partition(|it| it.origin.is_some());
+    let (origins, other_segments): (Vec<_>, Vec<_>) = segments.partition(|it| it.origin.is_some());
     html! {
         h2 { "Performance" }
         @if let Some(random_summary) = card::random_control_summary(evaluation) { p.lead { (random_summary) } }
@@ -103,7 +103,7 @@ fn evaluation_section(evaluation: &Evaluation) -> Markup {
             summary { "Other inspection budgets" }
             @for budget in [1, 2, 10] { (table(&card::methods(evaluation, budget))) }
         }
-        @if !others.is_empty() { (table(&segment_table("PART OF THE TEST CASES", &others))) }
+        @if !other_segments.is_empty() { (table(&segment_table("PART OF THE TEST CASES", &other_segments))) }
         @if !origins.is_empty() {
             h2 { "Results by origin" }
             p { "Both bars are multiples of the average of all test cases. An origin whose second bar is much longer than its first deserves a closer look." }
@@ -115,18 +115,18 @@ fn evaluation_section(evaluation: &Evaluation) -> Markup {
 
 fn segment_table(heading: &str, segments: &[&Segment]) -> Table {
     let mut table = Table::new([heading, "CASES", "IRREGULAR", "IN THE TOP 5 %", "AUC"]);
-    for it in segments {
-        let name = match it.kind.as_str() {
+    for segment in segments {
+        let name = match segment.kind.as_str() {
             "unbiased" => "Random and campaign controls",
             "unseen" => "Cases that the lookup has not seen",
-            kind => it.origin.as_deref().unwrap_or(kind),
+            kind => segment.origin.as_deref().unwrap_or(kind),
         };
         table.row([
             name.into(),
-            it.cases.to_string(),
-            card::percent(it.findings, it.cases),
-            card::percent(it.selected, it.cases),
-            it.auc.map_or_else(|| "-".into(), |auc| format!("{:.2}", auc.0)),
+            segment.cases.to_string(),
+            card::percent(segment.findings, segment.cases),
+            card::percent(segment.selected, segment.cases),
+            segment.auc.map_or_else(|| "-".into(), |auc| format!("{:.2}", auc.0)),
         ]);
     }
     table
@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_has_three_plots_and_treats_the_card_as_text() {
+    fn the_page_has_three_plots_and_escapes_html_in_the_card() {
         let mut card: Card =
             serde_json::from_str(Schema::newest(RecordType::Model).example).unwrap();
         card.engine = "<script>alert(1)</script>".into();

@@ -27,7 +27,7 @@ pub(super) async fn evaluate(
     period: Period,
     json: bool,
 ) -> anyhow::Result<Review> {
-    let mut scores = read(file)?;
+    let mut scores = read_scores(file)?;
     let mut models = vec![registry::find(client, Some(model)).await?];
     let hint = "name the external model of the scores first, and the other model in --against";
     let is_valid_choice = matches!(models[0].card, AnyCard::External(_)) && against != Some(model);
@@ -54,9 +54,15 @@ pub(super) async fn evaluate(
         return Err(Failure::failed("unknown-record", message, hint).into());
     }
     let mut candidates = Vec::new();
-    for it in &models {
-        let (file, description) =
-            describe(client, it, it.card.reference() == model, &inputs, json).await?;
+    for registered_model in &models {
+        let (file, description) = fetch_for_review(
+            client,
+            registered_model,
+            registered_model.card.reference() == model,
+            &inputs,
+            json,
+        )
+        .await?;
         candidates.push(description.load(&file)?);
     }
     inputs.retain(|it| !it.findings_only);
@@ -72,10 +78,10 @@ pub(super) async fn evaluate(
 
 /// Returns a model's file and description for a review. If the scores come from a file, the verdict
 /// covers all controls, including those before the model's registration.
-async fn describe(
+async fn fetch_for_review(
     client: &Client,
     model: &RegisteredModel,
-    is_from_file: bool,
+    has_scores_from_file: bool,
     inputs: &[Input],
     json: bool,
 ) -> anyhow::Result<(Vec<u8>, ModelDescription)> {
@@ -94,17 +100,22 @@ async fn describe(
                     })
                     .is_ok()
             };
-            let days = inputs
+            let days_after_controls = inputs
                 .iter()
                 .filter(is_training_record)
                 .map(|it| it.result.unpack().consignment().day().0 + 1);
-            let judged_from_ms = match is_from_file {
+            let judged_from_ms = match has_scores_from_file {
                 true => 0,
                 false => {
                     client.record_version(registry::MODEL, &model.id, None, 1).await?.recorded_ms
                 }
             };
-            let external = External { name, unseen_from: days.max().unwrap_or(0), judged_from_ms };
+            // `unseen_from` is the day after the last control in the model's training data.
+            let external = External {
+                name,
+                unseen_from: days_after_controls.max().unwrap_or(0),
+                judged_from_ms,
+            };
             Ok((Vec::new(), ModelDescription::External(external)))
         }
         AnyCard::Classifier(_) => {
@@ -116,14 +127,14 @@ async fn describe(
 }
 
 /// Reads a table with the columns `reference` and `score`.
-fn read(file: &Path) -> anyhow::Result<BTreeMap<String, f64>> {
+fn read_scores(file: &Path) -> anyhow::Result<BTreeMap<String, f64>> {
     let mut scores = BTreeMap::new();
-    let start = |head: Head| {
+    let find_columns = |head: Head| {
         let column_index = |name: &str| {
-            let found = Vec::from_iter(
+            let indexes = Vec::from_iter(
                 (0..head.headings.len()).filter(|index| fold(&head.headings[*index]) == name),
             );
-            let [only] = found[..] else {
+            let [only] = indexes[..] else {
                 let message = format!("the table must have one column {name:?}");
                 return Err(Error::new(
                     "bad-columns",
@@ -135,7 +146,7 @@ fn read(file: &Path) -> anyhow::Result<BTreeMap<String, f64>> {
         };
         Ok([column_index(COLUMNS[0])?, column_index(COLUMNS[1])?])
     };
-    let add = |columns: &mut [usize; 2], row: Row| {
+    let add_row = |columns: &mut [usize; 2], row: Row| {
         let row_error =
             |message: String, hint: &str| Error::new("bad-rows", message, hint).at(row.line);
         if let Some(problem) = &row.problem {
@@ -158,8 +169,14 @@ fn read(file: &Path) -> anyhow::Result<BTreeMap<String, f64>> {
         }
     };
     let is_known = |heading: &str| COLUMNS.contains(&&*fold(heading));
-    precinto_tabular::read(reading::open(file)?, &Options::default(), is_known, start, add)
-        .map_err(|it| reading::failure(file, it))?;
+    precinto_tabular::read(
+        reading::open(file)?,
+        &Options::default(),
+        is_known,
+        find_columns,
+        add_row,
+    )
+    .map_err(|it| reading::failure(file, it))?;
     ensure!(
         !scores.is_empty(),
         Failure::failed(

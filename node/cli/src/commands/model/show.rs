@@ -83,15 +83,16 @@ impl Show {
             let hint = "leave out --report; --json prints the whole card";
             return Err(Failure::failed("invalid-model", message, hint).into());
         }
-        let lifecycle = Lifecycle::of(client, &model, json).await?;
+        let lifecycle = Lifecycle::fetch(client, &model, json).await?;
         if let Some(path) = &self.model_file {
             write_file(path, &model.fetch(client, model.card.file(), json).await?)?;
         }
         if let Some(path) = &self.proof {
-            let run = model.card.federation().map_or("", |_| ",/classifier/federation");
+            let federation_field =
+                model.card.federation().map_or("", |_| ",/classifier/federation");
             let member = &model.member;
             let id = &model.id;
-            let fields = &format!("/reference,/file/sha256{run}");
+            let fields = &format!("/reference,/file/sha256{federation_field}");
             let subject = ProofOf::Record { record_type: MODEL, member, id, version: None, fields };
             write_file(path, &proof::fetch(client, subject).await?.encode())?;
         }
@@ -120,8 +121,10 @@ impl Show {
             if let Some((run, status)) = model.card.federation().zip(lifecycle.agreement.as_ref()) {
                 federation::print_status(run, status);
             }
-            if let Some(it) = lifecycle.health.as_ref().and_then(|it| it.since_training.as_ref()) {
-                output::line(format_args!("Since training: {}", it.summary));
+            if let Some(assessment) =
+                lifecycle.health.as_ref().and_then(|it| it.since_training.as_ref())
+            {
+                output::line(format_args!("Since training: {}", assessment.summary));
             }
             lifecycle.health.iter().for_each(|it| health::warn(&it.warnings));
         }
@@ -139,18 +142,22 @@ fn is_role_required(error: &anyhow::Error) -> bool {
 }
 
 impl Lifecycle {
-    async fn of(client: &Client, model: &RegisteredModel, json: bool) -> anyhow::Result<Lifecycle> {
+    async fn fetch(
+        client: &Client,
+        model: &RegisteredModel,
+        json: bool,
+    ) -> anyhow::Result<Lifecycle> {
         let mut history = Vec::new();
         let mut from = None;
         loop {
             let page = client.model_history(&model.id, from).await?;
-            history.extend(page.versions.into_iter().map(|it| StatusChange {
-                status: registry::status(&it.version),
-                recorded_ms: it.version.recorded_ms,
-                approved_by: it.version.public.approved_by,
-                reason: it.reason,
-                reason_unreadable: it.reason_unreadable,
-                transaction: it.version.transaction,
+            history.extend(page.versions.into_iter().map(|entry| StatusChange {
+                status: registry::status(&entry.version),
+                recorded_ms: entry.version.recorded_ms,
+                approved_by: entry.version.public.approved_by,
+                reason: entry.reason,
+                reason_unreadable: entry.reason_unreadable,
+                transaction: entry.version.transaction,
             }));
             from = page.next;
             if from.is_none() {
@@ -193,11 +200,11 @@ impl Lifecycle {
 
     pub(super) fn table(&self) -> Table {
         let mut table = Table::new(["STATUS", "SINCE (UTC)", "APPROVER (PSEUDONYM)", "REASON"]);
-        for it in &self.history {
-            let approver = it.approved_by.clone().unwrap_or_default();
-            let placeholder = if it.reason_unreadable { "(cannot be decrypted)" } else { "" };
-            let reason = output::plain(it.reason.as_deref().unwrap_or(placeholder));
-            table.row([it.status.clone(), output::time(it.recorded_ms), approver, reason]);
+        for change in &self.history {
+            let approver = change.approved_by.clone().unwrap_or_default();
+            let placeholder = if change.reason_unreadable { "(cannot be decrypted)" } else { "" };
+            let reason = output::plain(change.reason.as_deref().unwrap_or(placeholder));
+            table.row([change.status.clone(), output::time(change.recorded_ms), approver, reason]);
         }
         table
     }

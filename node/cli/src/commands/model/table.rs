@@ -33,13 +33,13 @@ use crate::{
     },
 };
 
-const TABLE: &str = "features.csv";
-const WEIGHTS: &str = "weights.csv";
-const LINEAGE: &str = "table.json";
-const MANIFEST: &str = "manifest.cbor";
+const TABLE_FILE: &str = "features.csv";
+const WEIGHTS_FILE: &str = "weights.csv";
+const LINEAGE_FILE: &str = "table.json";
+const MANIFEST_FILE: &str = "manifest.cbor";
 
 /// The columns before the features.
-const KEYS: [&str; 6] = ["member", "record", "line", "day", "holdout", "label"];
+const KEY_COLUMNS: [&str; 6] = ["member", "record", "line", "day", "holdout", "label"];
 
 /// Maximum size of the lineage or the manifest, which allows about 30 million records.
 const MAX_BYTES: usize = 2 * 1024 * 1024 * 1024;
@@ -93,14 +93,14 @@ pub(super) async fn write(
     let coverage = TRAINING_RESULTS.wait(client, allow_incomplete).await?;
     let query = ResultsQuery { export: true, ..ResultsQuery::default() };
     let inputs = data::read(client, query, Some(&coverage), json).await?;
-    let set = data::training_set(client, inputs, &[], usize::MAX).await?;
-    let used = coverage.sources.iter().map(|it| (it.member.as_str(), &it.agreement));
-    data::check_agreements(client, used).await?;
+    let training_set = data::training_set(client, inputs, &[], usize::MAX).await?;
+    let used_agreements = coverage.sources.iter().map(|it| (it.member.as_str(), &it.agreement));
+    data::check_agreements(client, used_agreements).await?;
 
     let created = DirBuilder::new().recursive(true).mode(0o700).create(directory);
     created.with_context(|| format!("cannot create {name}"))?;
-    let table = directory.join(TABLE);
-    let rows = set.rows();
+    let table = directory.join(TABLE_FILE);
+    let rows = training_set.rows();
     if xlsx {
         // Write the spreadsheet first, so that the directory stays empty if the table is too large
         // for a sheet.
@@ -109,25 +109,25 @@ pub(super) async fn write(
     write_rows(&rows, &table).with_context(|| format!("cannot write {}", table.display()))?;
     let weights = rows.iter().map(|it| format!("{}\n", it.weight as f32));
     let weights = ["weight\n".to_owned()].into_iter().chain(weights).collect::<String>();
-    write_file(&directory.join(WEIGHTS), weights.as_bytes())?;
+    write_file(&directory.join(WEIGHTS_FILE), weights.as_bytes())?;
     let rows = rows.len() as u64;
-    let manifest = Manifest { seed: keyfile::random(), records: set.records() };
-    write_file(&directory.join(MANIFEST), &cbor::encode(&manifest))?;
+    let manifest = Manifest { seed: keyfile::random(), records: training_set.records() };
+    write_file(&directory.join(MANIFEST_FILE), &cbor::encode(&manifest))?;
     let lineage = Lineage {
         feature_version: FEATURE_VERSION,
         features: FEATURES.map(|it| it.name.to_owned()).into(),
         rows,
         sha256: digest(&mut File::open(&table)?)?.0.to_hex(),
         weights_sha256: Some(sha256(&[weights.as_bytes()]).to_hex()),
-        currency: set.currency(),
-        warnings: set.warnings(),
+        currency: training_set.currency(),
+        warnings: training_set.warnings(),
         manifest_root: manifest.root().context("the node returned a record twice")?.to_hex(),
-        test_from_ms: set.test_from_ms(),
-        data: set.data(),
+        test_from_ms: training_set.test_from_ms(),
+        data: training_set.data(),
         incomplete: describe_missing(&coverage),
     };
     // Write this file last, so that an incomplete directory is never accepted as a table.
-    write_file(&directory.join(LINEAGE), &serde_json::to_vec_pretty(&lineage)?)?;
+    write_file(&directory.join(LINEAGE_FILE), &serde_json::to_vec_pretty(&lineage)?)?;
     if json {
         output::json(&lineage);
     } else {
@@ -143,8 +143,9 @@ pub(super) async fn write(
 
 fn write_rows(rows: &[Row<'_>], path: &Path) -> anyhow::Result<()> {
     let (destination, out) = Destination::open(Some(path), is_xlsx(path))?;
-    let headings = KEYS.into_iter().chain(FEATURES.map(|it| it.name));
-    let columns = headings.map(|it| (it, !matches!(it, "member" | "record" | "day")));
+    let headings = KEY_COLUMNS.into_iter().chain(FEATURES.map(|it| it.name));
+    let is_numeric = |heading: &str| !matches!(heading, "member" | "record" | "day");
+    let columns = headings.map(|heading| (heading, is_numeric(heading)));
     let mut table = TableWriter::new(out, is_xlsx(path), columns)?;
     for row in rows {
         let keys = [
@@ -167,14 +168,14 @@ pub(super) fn features(
 ) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Features>>> {
     let parse = |line: std::io::Result<String>| {
         let mut features = [f32::NAN; FEATURES.len()];
-        for (value, cell) in features.iter_mut().zip(line?.split(',').skip(KEYS.len())) {
+        for (value, cell) in features.iter_mut().zip(line?.split(',').skip(KEY_COLUMNS.len())) {
             if !cell.is_empty() {
                 *value = cell.parse()?;
             }
         }
         Ok(features)
     };
-    Ok(BufReader::new(File::open(directory.join(TABLE))?).lines().skip(1).map(parse))
+    Ok(BufReader::new(File::open(directory.join(TABLE_FILE))?).lines().skip(1).map(parse))
 }
 
 /// Reads a table's lineage and manifest. Checks that the manifest and `features.csv` match the
@@ -188,19 +189,27 @@ pub(super) fn read(directory: &Path) -> anyhow::Result<(Lineage, Manifest)> {
             "write the table again with `precinto model table`",
         )
     };
-    let lineage = serde_json::from_slice(&input::read_all(&directory.join(LINEAGE), MAX_BYTES)?);
-    let lineage: Lineage = lineage.map_err(|error| invalid(LINEAGE, &error))?;
+    let lineage =
+        serde_json::from_slice(&input::read_all(&directory.join(LINEAGE_FILE), MAX_BYTES)?);
+    let lineage: Lineage = lineage.map_err(|error| invalid(LINEAGE_FILE, &error))?;
     let unknown_version = "the table uses an unknown feature version";
     ensure!(
         Feature::of_version(lineage.feature_version).is_some(),
-        invalid(LINEAGE, &unknown_version)
+        invalid(LINEAGE_FILE, &unknown_version)
     );
-    let digest_mismatch = format!("the file does not match its digest in {LINEAGE}");
-    let manifest = cbor::decode(&input::read_all(&directory.join(MANIFEST), MAX_BYTES)?);
-    let manifest: Manifest = manifest.map_err(|error| invalid(MANIFEST, &error))?;
+    let digest_mismatch = format!("the file does not match its digest in {LINEAGE_FILE}");
+    let manifest = cbor::decode(&input::read_all(&directory.join(MANIFEST_FILE), MAX_BYTES)?);
+    let manifest: Manifest = manifest.map_err(|error| invalid(MANIFEST_FILE, &error))?;
     let root = manifest.root().map(|it| it.to_hex());
-    ensure!(root.as_ref() == Some(&lineage.manifest_root), invalid(MANIFEST, &digest_mismatch));
-    let mut table = File::open(directory.join(TABLE)).map_err(|error| invalid(TABLE, &error))?;
-    ensure!(digest(&mut table)?.0.to_hex() == lineage.sha256, invalid(TABLE, &digest_mismatch));
+    ensure!(
+        root.as_ref() == Some(&lineage.manifest_root),
+        invalid(MANIFEST_FILE, &digest_mismatch)
+    );
+    let mut table =
+        File::open(directory.join(TABLE_FILE)).map_err(|error| invalid(TABLE_FILE, &error))?;
+    ensure!(
+        digest(&mut table)?.0.to_hex() == lineage.sha256,
+        invalid(TABLE_FILE, &digest_mismatch)
+    );
     Ok((lineage, manifest))
 }

@@ -132,12 +132,12 @@ impl Trace {
         let reference = Some(self.record.clone());
         let filter = RecordFilter { member, reference, ..RecordFilter::default() };
         let query = (&filter, &RecordScope::default());
-        let found =
+        let matches =
             client.find_records_with(kind.record_type, query, None, None, None).await?.records;
         let message = format!("this node has no {} {:?} of {owner}", kind.noun, self.record);
         let hint = "for a partner's record, add --member; for an erased record, specify its id";
-        ensure!(!found.is_empty(), Failure::failed("unknown-record", message, hint));
-        Ok(found[0].id.parse()?)
+        ensure!(!matches.is_empty(), Failure::failed("unknown-record", message, hint));
+        Ok(matches[0].id.parse()?)
     }
 }
 

@@ -46,7 +46,7 @@ pub struct Train {
     #[arg(long, default_value_t = Parameters::default().depth, value_parser = up_to(MAX_DEPTH))]
     depth: usize,
     /// Learning rate, from 0.0001 to 1
-    #[arg(long, default_value_t = Parameters::default().learning_rate, value_parser = learning_rate)]
+    #[arg(long, default_value_t = Parameters::default().learning_rate, value_parser = parse_learning_rate)]
     learning_rate: f32,
     /// Use only the results that were known on this day (UTC), YYYY-MM-DD, to backtest the model on
     /// later declarations
@@ -71,7 +71,7 @@ fn up_to(max: usize) -> RangedU64ValueParser<usize> {
     RangedU64ValueParser::new().range(1..=max as u64)
 }
 
-fn learning_rate(text: &str) -> Result<f32, &'static str> {
+fn parse_learning_rate(text: &str) -> Result<f32, &'static str> {
     let rate = text.parse().ok().filter(|it| (0.0001..=1.0).contains(it));
     rate.ok_or("use a number from 0.0001 to 1")
 }
@@ -109,10 +109,11 @@ impl Train {
         let mut inputs = data::read(client, ResultsQuery::default(), Some(&coverage), json).await?;
         // Use the later of the two dates: in a time zone ahead of UTC, a control's local date can
         // be after the UTC date on which its result became known.
-        let known_day = |it: ControlResult| Date::of_ms(it.known_ms()).max(it.consignment().day());
+        let known_day =
+            |result: ControlResult| Date::of_ms(result.known_ms()).max(result.consignment().day());
         inputs.retain(|it| self.until.is_none_or(|day| known_day(it.result.unpack()) <= day));
         // Collect the agreements to check after training. Include those that were in force before
-        // the results were read: if one ended during the read, some results are missing.
+        // the results were read: if an agreement ended during the read, results are missing.
         let agreements_before =
             coverage.sources.iter().map(|it| (it.member.clone(), it.agreement.clone()));
         let agreements_read =
@@ -122,15 +123,16 @@ impl Train {
 
         let mut progress = Progress::new("Training", None, !json);
         progress.add(0);
-        let declarations: Vec<_> = truth.iter().flatten().map(|it| &it.0).collect();
-        let set = data::training_set(client, inputs, &declarations, MAX_ROWS).await?;
-        progress.expect(1 + set.steps());
+        let declarations: Vec<_> =
+            truth.iter().flatten().map(|(declaration, _)| declaration).collect();
+        let training_set = data::training_set(client, inputs, &declarations, MAX_ROWS).await?;
+        progress.expect(1 + training_set.steps());
         progress.add(1);
         let parameters =
             Parameters { trees: self.trees, depth: self.depth, learning_rate: self.learning_rate };
-        let trained = set.train(parameters, truth.as_deref(), &mut || progress.add(1));
+        let trained = training_set.train(parameters, truth.as_deref(), &mut || progress.add(1));
         let TrainingOutput { file, calibration, evaluation, threats, warnings } =
-            trained.map_err(refusal)?;
+            trained.map_err(explain_training_error)?;
         drop(progress);
         data::check_agreements(
             client,
@@ -142,21 +144,26 @@ impl Train {
         Ok(UnregisteredModel {
             feature_version: precinto_analytics::FEATURE_VERSION,
             file,
-            manifest: Manifest { seed: keyfile::random(), records: set.records() },
+            manifest: Manifest { seed: keyfile::random(), records: training_set.records() },
             engine: ENGINE.into(),
             learning_rate: Some(self.learning_rate),
             table: None,
-            data: set.data(),
-            currency: set.currency(),
+            data: training_set.data(),
+            currency: training_set.currency(),
             calibration,
             evaluation,
             threats,
-            warnings: set.warnings().into_iter().chain(incomplete).chain(warnings).collect(),
+            warnings: training_set
+                .warnings()
+                .into_iter()
+                .chain(incomplete)
+                .chain(warnings)
+                .collect(),
         })
     }
 }
 
-fn refusal(error: TrainingError) -> anyhow::Error {
+fn explain_training_error(error: TrainingError) -> anyhow::Error {
     let hint = "file results of several days that differ in goods, origins or operators; a result \
                 can be predicted only from those of earlier days";
     match error {
@@ -176,18 +183,21 @@ fn read_truth(sample: &Path, member: &str) -> anyhow::Result<Vec<(Consignment, O
     let [truth, declarations] = ["truth.jsonl", "declarations.jsonl"].map(|it| sample.join(it));
     let location =
         |file: &Path, place: precinto_import::Place| format!("{}, line {place}", file.display());
-    let mut irregular = BTreeMap::new();
-    for it in documents::read(&truth)? {
-        let entry: Irregular =
-            serde_json::from_str(&it.text).with_context(|| location(&truth, it.place))?;
-        irregular.insert(entry.reference, entry.irregularity);
+    let mut irregularity_by_reference = BTreeMap::new();
+    for document in documents::read(&truth)? {
+        let entry: Irregular = serde_json::from_str(&document.text)
+            .with_context(|| location(&truth, document.place))?;
+        irregularity_by_reference.insert(entry.reference, entry.irregularity);
     }
-    let case = |it: documents::Document| {
-        let declaration = read_declaration(it.text.as_bytes()).map_err(|faults| {
-            anyhow::anyhow!("{}: {}", location(&declarations, it.place), faults[0])
+    let parse_case = |document: documents::Document| {
+        let declaration = read_declaration(document.text.as_bytes()).map_err(|faults| {
+            anyhow::anyhow!("{}: {}", location(&declarations, document.place), faults[0])
         })?;
-        let label = declaration["reference"].as_str().and_then(|it| irregular.get(it)).cloned();
+        let label = declaration["reference"]
+            .as_str()
+            .and_then(|it| irregularity_by_reference.get(it))
+            .cloned();
         Ok((Consignment::of_declaration(&declaration, member), label))
     };
-    documents::read(&declarations)?.into_iter().map(case).collect()
+    documents::read(&declarations)?.into_iter().map(parse_case).collect()
 }

@@ -32,7 +32,7 @@ use crate::{
 const READY_TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Interval between readiness checks of a starting node.
-const READY_POLL: Duration = Duration::from_millis(50);
+const READY_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Maximum wait for a node to transfer leadership and stop.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -62,13 +62,13 @@ pub async fn run(args: &RunArgs, dir: &Path) -> anyhow::Result<()> {
     if is_new {
         share_compiled_contracts(dir, &nodes)?;
     }
-    let mut running = Vec::new();
+    let mut processes = Vec::new();
     for node in &nodes {
-        running.push((node.id, start(dir, node)?));
+        processes.push((node.id, start(dir, node)?));
     }
     let network = Network { genesis: &genesis, nodes: &nodes, dir };
-    let result = serve(network, args.samples && is_new, &mut running).await;
-    stop(&mut running).await;
+    let result = serve(network, args.samples && is_new, &mut processes).await;
+    stop(&mut processes).await;
     result
 }
 
@@ -111,24 +111,24 @@ struct Network<'a> {
 
 async fn serve(
     network: Network<'_>,
-    samples: bool,
+    load_samples: bool,
     nodes: &mut [(u64, Child)],
 ) -> anyhow::Result<()> {
     let dir = network.dir;
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
-    let prepared = async {
+    let startup = async {
         for node in network.nodes {
             wait_until_ready(dir, node.id).await?;
         }
-        if samples {
+        if load_samples {
             sample::load(network.genesis, network.nodes, dir).await?;
         }
         print_overview(network).await
     };
     tokio::select! {
-        result = prepared => result?,
-        result = first_exit(nodes) => return result,
+        result = startup => result?,
+        result = fail_on_first_exit(nodes) => return result,
         _ = interrupt.recv() => return Ok(()),
         _ = terminate.recv() => return Ok(()),
     }
@@ -153,13 +153,13 @@ async fn wait_until_ready(dir: &Path, node: u64) -> anyhow::Result<()> {
             let log = node_dir(dir, node).join("node.log");
             bail!("node {node} is not ready after {READY_TIMEOUT:?}: see {}", log.display());
         }
-        sleep(READY_POLL).await;
+        sleep(READY_POLL_INTERVAL).await;
     }
     Ok(())
 }
 
 /// Waits for a node to exit during startup, and returns that as an error.
-async fn first_exit(nodes: &mut [(u64, Child)]) -> anyhow::Result<()> {
+async fn fail_on_first_exit(nodes: &mut [(u64, Child)]) -> anyhow::Result<()> {
     let (node, status) = next_exit(nodes).await;
     bail!("node {node} stopped while starting ({status}): see its node.log")
 }
@@ -175,7 +175,7 @@ async fn next_exit(nodes: &mut [(u64, Child)]) -> (u64, std::process::ExitStatus
         return std::future::pending().await;
     }
     let ((node, status), _, _) = futures::future::select_all(exits).await;
-    (node, status.expect("waiting for a child of ours cannot fail"))
+    (node, status.expect("waiting for a child process of this process cannot fail"))
 }
 
 async fn stop(nodes: &mut [(u64, Child)]) {
@@ -236,14 +236,16 @@ fn print_explorer(nodes: &[Node], dir: &Path) -> anyhow::Result<()> {
         let member = node.member.clone();
         let url = Target::of_node(dir, node.id)?.url().to_owned();
         let login = |role: &str| {
-            let found = logins.iter().find(|it| it.member == member && it.roles == [role]);
-            found.map(|it| (it.name.clone(), it.password.clone())).unwrap_or_default()
+            let account = logins.iter().find(|it| it.member == member && it.roles == [role]);
+            account.map(|it| (it.name.clone(), it.password.clone())).unwrap_or_default()
         };
-        let officer = login("officer");
-        let supervisor = login("supervisor");
+        let (officer, officer_password) = login("officer");
+        let (supervisor, supervisor_password) = login("supervisor");
         match logins.is_empty() {
             true => table.row([member, url]),
-            false => table.row([member, url, officer.0, officer.1, supervisor.0, supervisor.1]),
+            false => {
+                table.row([member, url, officer, officer_password, supervisor, supervisor_password])
+            }
         }
     }
     output::line(format_args!("\nExplorer"));

@@ -54,7 +54,7 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path, json: bool) -> anyho
     let mut draft = Draft::read(file)?;
     let join_status = draft.join(file, options, dir)?;
     let name = &draft.outline().name;
-    let terms = terms(draft.outline());
+    let terms = describe_terms(draft.outline());
     let file = file.display();
     print_terms(&terms, json);
     match join_status {
@@ -103,7 +103,7 @@ pub fn sign(file: &Path, [root, admin]: [&Path; 2], json: bool) -> anyhow::Resul
     // passphrase or PIN.
     let next_step = if Draft::is_in(file)? {
         let mut draft = Draft::read(file)?;
-        print_terms(&(terms(draft.outline()) + &describe_unsigned_entry(&draft)?), json);
+        print_terms(&(describe_terms(draft.outline()) + &describe_unsigned_entry(&draft)?), json);
         draft.sign(file, [&MemberKey::open(root)?, &MemberKey::open(admin)?])?;
         "Take it back to your node's host, and run `precinto network join` again"
     } else {
@@ -164,7 +164,7 @@ fn describe_request(request: &Request) -> String {
 }
 
 /// Describes everything that a member's signature on a draft covers.
-fn terms(outline: &Genesis) -> String {
+fn describe_terms(outline: &Genesis) -> String {
     let mut text = format!(
         "Your root key signs these terms of network {} (protocol version {}):\n",
         outline.name, outline.version
@@ -178,8 +178,9 @@ fn terms(outline: &Genesis) -> String {
     }
     for contract in &outline.contracts {
         text += &format!("  contract {}: module {}\n", contract.name, contract.code_hash);
-        for it in &contract.policies {
-            text += &format!("    {}: {}\n", it.method.escape_debug(), it.policy.escape_debug());
+        for entry in &contract.policies {
+            text +=
+                &format!("    {}: {}\n", entry.method.escape_debug(), entry.policy.escape_debug());
         }
     }
     for parameter in &outline.parameters {
@@ -188,7 +189,7 @@ fn terms(outline: &Genesis) -> String {
     format!("{text}Digest of these terms: {}\n", sha256(&[text.as_bytes()]))
 }
 
-fn print_ready(ready: &Ready, partner: &str, dir: &Path, json: bool) {
+fn print_ready(ready: &Ready, compare_with: &str, dir: &Path, json: bool) {
     let Ready { network, channel, fingerprint, nodes } = ready;
     let run = |node: &u64| format!("  precinto node run {}\n", node_dir(dir, *node).display());
     let commands: String = nodes.iter().map(run).collect();
@@ -203,7 +204,7 @@ fn print_ready(ready: &Ready, partner: &str, dir: &Path, json: bool) {
         }),
         format_args!(
             "Joined network {network}.\n\n  Genesis hash:           {channel}\n  Lookup key fingerprint: {fingerprint}\n\n\
-             Compare both values with {partner}, for example by telephone, before you start a node.\n\n{commands}"
+             Compare both values with {compare_with}, for example by telephone, before you start a node.\n\n{commands}"
         ),
     );
 }
@@ -215,7 +216,7 @@ pub fn request(options: &RequestOptions, dir: &Path, to: &Path, json: bool) -> a
     let action = request.action();
     // Select the key that signs the whole request. Members need to confirm only this key's id
     // before they vote.
-    let (purpose, key) = match &action {
+    let (key_kind, key) = match &action {
         Action::AddMember(applicant) => ("root", &applicant.member.root_key),
         other => ("identity", &other.new_nodes()[0].request.successor.identity_key),
     };
@@ -235,7 +236,7 @@ pub fn request(options: &RequestOptions, dir: &Path, to: &Path, json: bool) -> a
         &json!({ "member": member, "node": node, "request": to.to_string(), "key_id": key_id, "unsigned": request.is_unsigned() }),
         format_args!(
             "Created the request for node {node} of {member} in {to}, for the network with genesis hash\n{channel}.\n\
-             Before they vote, the members should confirm the id of your {purpose} key with you:\n{key_id}.\n\
+             Before they vote, the members should confirm the id of your {key_kind} key with you:\n{key_id}.\n\
              {signing_step}Send the file to a member, which runs:\n\n  \
              precinto proposal new --add {to} --reason TEXT\n  \
              precinto network welcome {to} --output WELCOME   (once the proposal is enacted)\n\n\
@@ -257,9 +258,9 @@ pub async fn welcome(file: &Path, to: &Path, args: &TargetArgs, json: bool) -> a
     let nodes = node::nodes(&client).await?;
     let contracts = client.configuration().await?.0.contracts;
     let registry = Registry { nodes, contracts, epoch: client.status().await?.epoch };
-    let sponsor = channel_dir(&args.dir, args.node()?, &args.channel);
+    let sponsor_dir = channel_dir(&args.dir, args.node()?, &args.channel);
     let Ready { channel, fingerprint, nodes, .. } =
-        welcome::create(&request, &sponsor, registry, to)?;
+        welcome::create(&request, &sponsor_dir, registry, to)?;
     let node = nodes[0];
     let to = to.display();
     output::result(

@@ -132,7 +132,7 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
     let target = match (&args.to, &args.into) {
         (Some(file), _) => Target::File(file),
         (None, into) => Target::Directory(
-            into.as_ref().expect("clap requires one of the two"),
+            into.as_ref().expect("clap requires --output or --into"),
             args.keep.map(usize::from),
         ),
     };
@@ -157,17 +157,18 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
     let failure = missing_records_failure(&description);
     let node = description.node;
     let to = file.display().to_string();
-    let checked = if args.check && failure.is_none() { ", and read every record back" } else { "" };
-    let mut fields = fields(&description, &to);
+    let check_note =
+        if args.check && failure.is_none() { ", and read every record back" } else { "" };
+    let mut fields = json_fields(&description, &to);
     fields["encrypted"] = json!(is_encrypted);
     fields["checked"] = json!(args.check);
     fields["warnings"] = json!(warnings);
     output::result(
         json,
         &fields,
-        format_args!("Backed up node {node} to {to}{checked}.\n{}", summary(&description)),
+        format_args!("Backed up node {node} to {to}{check_note}.\n{}", summary(&description)),
     );
-    warn(&warnings, json);
+    print_warnings(&warnings, json);
     failure.map_or(Ok(()), |it| Err(it.into()))
 }
 
@@ -190,7 +191,7 @@ pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
     let time = description.created_ms.map(|it| format!(", created {}", output::time(it)));
     let time = time.unwrap_or_default();
     let mut summary = summary(&description);
-    let mut fields = fields(&description, &file);
+    let mut fields = json_fields(&description, &file);
     for (index, (channel, vault)) in description.channels.iter().zip(&vaults).enumerate() {
         fields["channels"][index]["records"] = json!(vault);
         let verdict = match vault {
@@ -231,7 +232,7 @@ pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
 pub fn archive(args: &ArchiveArgs, json: bool) -> anyhow::Result<()> {
     let FileArgs { file, identity } = &args.backup;
     let description = backup::extract_archive(file, identity.as_deref(), &args.to)?;
-    let mut fields = fields(&description, &file.display().to_string());
+    let mut fields = json_fields(&description, &file.display().to_string());
     let to = args.to.display();
     fields["archive"] = json!(to.to_string());
     output::result(
@@ -240,14 +241,14 @@ pub fn archive(args: &ArchiveArgs, json: bool) -> anyhow::Result<()> {
         format_args!(
             "Created the archive {to}:\n{}Verify it with a genesis that you trust: precinto audit --from {to} --genesis FILE \
              --output DIR",
-            ledgers(&description)
+            describe_ledgers(&description)
         ),
     );
     Ok(())
 }
 
 /// Returns one line for each ledger of a backup.
-fn ledgers(description: &Description) -> String {
+fn describe_ledgers(description: &Description) -> String {
     let lines = description.channels.iter().filter_map(|channel| {
         let SavedLedger { bytes, height, history_from } = channel.ledger.as_ref()?;
         let history = match history_from {
@@ -262,7 +263,7 @@ fn ledgers(description: &Description) -> String {
     lines.collect()
 }
 
-fn fields(description: &Description, file: &str) -> Value {
+fn json_fields(description: &Description, file: &str) -> Value {
     json!({
         "node": description.node,
         "file": file,
@@ -288,7 +289,7 @@ fn summary(description: &Description) -> String {
             if channel.vault_key { "with" } else { "without" }
         );
     }
-    let ledgers = ledgers(description);
+    let ledgers = describe_ledgers(description);
     let omitted = if ledgers.is_empty() { "the ledger (see --ledger), " } else { "" };
     let key_note = description.key_source.as_ref().map(|source| {
         format!("\nThe keys in the backup are encrypted: a restore needs the key that the source {} supplied at its time", output::plain(source))
@@ -305,12 +306,12 @@ pub fn restore(args: &RestoreArgs, json: bool) -> anyhow::Result<()> {
     let mut created =
         successor::restore(file, identity.as_deref(), &args.disable, &args.new, &args.to)?;
     let time = created.backup_ms.map_or_else(|| "the time of the backup".into(), output::time);
-    if let Some(enabled) = &created.enabled {
+    if let Some(enabled_accounts) = &created.enabled {
         created.warnings.push(format!(
             "accounts, passwords and tokens are as of {time}, so any that were disabled or revoked later work again. \
              Enabled accounts: {}. To disable some before the node starts, remove {} and repeat the command with \
              --disable NAME",
-            enabled.join(", "),
+            enabled_accounts.join(", "),
             args.to.display()
         ));
     }
@@ -337,17 +338,20 @@ pub fn prepare(args: &PrepareArgs, json: bool) -> anyhow::Result<()> {
 fn print(created: &Successor, new: &NewNode, json: bool) {
     let node = new.node;
     let replaces = created.replaces;
-    let dir = created.channels[0].1.display();
-    let mut replace = String::new();
-    let mut promote = String::new();
+    let (_, node_dir) = &created.channels[0];
+    let dir = node_dir.display();
+    let mut replace_commands = String::new();
+    let mut promote_commands = String::new();
     let mut channels = Vec::new();
     for (name, channel_dir) in &created.channels {
         let request = channel_dir.join(REQUEST_FILE).display().to_string();
-        let option =
+        let channel_option =
             if name == MAIN_CHANNEL { String::new() } else { format!(" --channel {name}") };
-        replace +=
-            &format!("  precinto{option} node replace --request {request} --admin-key FILE\n");
-        promote += &format!("  precinto{option} node promote {node} --admin-key FILE\n");
+        replace_commands += &format!(
+            "  precinto{channel_option} node replace --request {request} --admin-key FILE\n"
+        );
+        promote_commands +=
+            &format!("  precinto{channel_option} node promote {node} --admin-key FILE\n");
         channels.push(json!({ "name": name, "request": request }));
     }
     let fields = json!({
@@ -364,15 +368,15 @@ fn print(created: &Successor, new: &NewNode, json: bool) {
         &fields,
         format_args!(
             "Created node {node} (the replacement for node {replaces}) in {dir}. Next, the member's admin runs, through \
-             any running node (--at, or --url and --token-file):\n\n{replace}\nThen start the node and, where the old \
-             node was a voter, run:\n\n{promote}\nIf most voters are lost, pass the request to `precinto root recover` instead."
+             any running node (--at, or --url and --token-file):\n\n{replace_commands}\nThen start the node and, where the old \
+             node was a voter, run:\n\n{promote_commands}\nIf most voters are lost, pass the request to `precinto root recover` instead."
         ),
     );
-    warn(&created.warnings, json);
+    print_warnings(&created.warnings, json);
 }
 
 /// Prints warnings in text mode. The JSON result has them as a field.
-fn warn(warnings: &[String], json: bool) {
+fn print_warnings(warnings: &[String], json: bool) {
     for warning in warnings.iter().filter(|_| !json) {
         output::notice(format_args!("warning: {}", output::plain(warning)));
     }

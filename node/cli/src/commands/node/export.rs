@@ -60,8 +60,9 @@ pub fn run(args: ExportArgs, json: bool) -> anyhow::Result<()> {
     if report.complete {
         return Ok(());
     }
-    causes
-        .extend(report.failed.iter().map(|(name, it)| format!("channel {name} is missing: {it}")));
+    causes.extend(
+        report.failed.iter().map(|(name, error)| format!("channel {name} is missing: {error}")),
+    );
     let message = output::plain(&format!("the export is incomplete: {}", causes.join("; ")));
     let hint =
         "everything else was exported; another node or backup of the member may have the rest";
@@ -70,17 +71,17 @@ pub fn run(args: ExportArgs, json: bool) -> anyhow::Result<()> {
 
 fn summary(channel: &ChannelReport) -> String {
     let ChannelReport { name, member, files, tables, .. } = channel;
-    let counts = |counts: &BTreeMap<&str, u64>| {
+    let describe_counts = |counts: &BTreeMap<&str, u64>| {
         let parts: Vec<_> = counts.iter().map(|(name, count)| format!("{count} {name}")).collect();
         if parts.is_empty() { "none".into() } else { parts.join(", ") }
     };
-    let state = channel.ledger.map_or("UNVERIFIED, without a ledger".into(), |it| {
-        format!("as of block {} ({} UTC)", it.height, output::time(it.time_ms))
+    let state = channel.ledger.map_or("UNVERIFIED, without a ledger".into(), |ledger| {
+        format!("as of block {} ({} UTC)", ledger.height, output::time(ledger.time_ms))
     });
     format!(
         "Channel {name}, member {}, {state}:\n  records: {}\n  files: {files}; versions of tables: {tables}\n  index: {}\n",
         output::plain(member),
-        counts(&channel.records),
-        counts(&channel.statuses)
+        describe_counts(&channel.records),
+        describe_counts(&channel.statuses)
     )
 }
