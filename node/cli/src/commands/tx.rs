@@ -90,7 +90,7 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
                 .await
         }
         TxCommand::Submit { file, no_wait } => {
-            let transaction = read(&file)?;
+            let transaction = read_transaction(&file)?;
             let response =
                 client.submit(&transaction, (!no_wait).then_some(WAIT)).received().await?;
             print(&response, json);
@@ -119,7 +119,7 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
 /// leave space for endorsements.
 const MAX_FILE_BYTES: usize = 4 * MAX_STATEMENT_BYTES;
 
-fn read(file: &Path) -> anyhow::Result<Transaction> {
+fn read_transaction(file: &Path) -> anyhow::Result<Transaction> {
     let name = file.display();
     let bytes = input::read(file, MAX_FILE_BYTES)?;
     let hint = "the file must contain a signed transaction in binary (docs/assurance/FORMATS.md), not in hexadecimal";
@@ -214,7 +214,10 @@ fn print(response: &Received<TransactionAnswer>, json: bool) {
     row("author", response.author.clone());
     if let Some(call) = &response.call {
         row("call", Some(format!("{}.{}", call.contract, call.method)));
-        let officer = call.on_behalf.as_ref().map(|o| format!("{} {}", o.role, o.pseudonym));
+        let officer = call
+            .on_behalf
+            .as_ref()
+            .map(|officer| format!("{} {}", officer.role, officer.pseudonym));
         row("on behalf of", officer);
     }
     row("log leaf", response.leaf.map(|leaf| leaf.to_string()));

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// Maximum size of an exported account. A real file is several times smaller.
-const MAX_COPY_BYTES: usize = 64 * 1024;
+const MAX_EXPORTED_ACCOUNT_BYTES: usize = 64 * 1024;
 
 /// The subcommands of `precinto user`.
 #[derive(Debug, Subcommand)]
@@ -146,7 +146,7 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
     let user = match command {
         UserCommand::List => {
             let response = client.users().received().await?;
-            return show(&response.part("users", |it| it.users.clone()), json);
+            return print_users(&response.part("users", |it| it.users.clone()), json);
         }
         UserCommand::Add { name, roles, no_password, from: password_input } => {
             let password = match no_password {
@@ -178,8 +178,8 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
         }
         UserCommand::Export { name, output: file } => {
             let path = ["v1", "users", &name, "export"];
-            let copy: Value = client.call(Request::Post(&()), &path, &()).await?;
-            keyfile::write_new(&file, &copy.to_string())?;
+            let exported_account: Value = client.call(Request::Post(&()), &path, &()).await?;
+            keyfile::write_new(&file, &exported_account.to_string())?;
             let text = format_args!(
                 "Wrote {0}. At the other node, run: precinto user import {0}",
                 file.display()
@@ -188,9 +188,13 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             return Ok(());
         }
         UserCommand::Import { file } => {
-            let copy: Value = serde_json::from_slice(&input::read_all(&file, MAX_COPY_BYTES)?)
-                .with_context(|| format!("{} is not a copy of an account", file.display()))?;
-            client.call(Request::Post(&copy), &["v1", "user-copies"], &()).received().await?
+            let exported_account: Value =
+                serde_json::from_slice(&input::read_all(&file, MAX_EXPORTED_ACCOUNT_BYTES)?)
+                    .with_context(|| format!("{} is not a copy of an account", file.display()))?;
+            client
+                .call(Request::Post(&exported_account), &["v1", "user-copies"], &())
+                .received()
+                .await?
         }
         UserCommand::Token(TokenCommand::Add { user, name, roles, restore, monitoring, days }) => {
             let created = match restore {
@@ -226,18 +230,19 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
     }
     let mut users = Received::list();
     users.push(user);
-    show(&users, json)
+    print_users(&users, json)
 }
 
 /// Returns the ids of the member's other nodes.
 async fn other_nodes(client: &Client) -> anyhow::Result<Vec<String>> {
     let status = client.status().await?;
     let nodes = client.nodes().await?.nodes;
-    let others = nodes.iter().filter(|it| it.member == status.member && it.id != status.node);
-    Ok(others.map(|it| it.id.to_string()).collect())
+    let sibling_nodes =
+        nodes.iter().filter(|it| it.member == status.member && it.id != status.node);
+    Ok(sibling_nodes.map(|it| it.id.to_string()).collect())
 }
 
-fn show(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
+fn print_users(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
     if json {
         output::json(users);
         return Ok(());

@@ -71,7 +71,7 @@ pub struct NewArgs {
     expires: Option<u64>,
     /// Earliest time at which the proposal takes effect: a date (its start, UTC), an RFC 3339 time,
     /// or Unix time in milliseconds
-    #[arg(long, value_name = "TIME", value_parser = start_time)]
+    #[arg(long, value_name = "TIME", value_parser = parse_start_time)]
     not_before: Option<u64>,
     /// Earliest height at which the proposal takes effect
     #[arg(long, value_name = "HEIGHT")]
@@ -102,7 +102,8 @@ fn parse_policy(text: &str) -> Result<Action, String> {
     Ok(Action::SetPolicy { contract: contract.into(), policy })
 }
 
-fn start_time(text: &str) -> Result<u64, String> {
+/// Parses a time into Unix time in milliseconds. A date means the start of that day (UTC).
+fn parse_start_time(text: &str) -> Result<u64, String> {
     Date::parse(text).map_or_else(|| read_time(text), |day| Ok(day.end_ms() - DAY_MS))
 }
 
@@ -158,6 +159,7 @@ pub(super) async fn run(
         not_before_height: args.not_before_height.unwrap_or(0),
     };
     let preview = client.preview_proposal(&terms).received().await?;
+    // Cautions are only displayed. Unlike warnings, they do not require `--force`.
     let cautions = client.preview_cautions(&terms).await?;
     if args.preview {
         if json {
@@ -208,6 +210,6 @@ mod tests {
 
     #[test]
     fn a_date_as_the_earliest_time_is_the_start_of_that_day() {
-        assert_eq!(start_time("2027-03-01"), read_time("2027-03-01T00:00:00Z"));
+        assert_eq!(parse_start_time("2027-03-01"), read_time("2027-03-01T00:00:00Z"));
     }
 }

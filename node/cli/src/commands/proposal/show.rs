@@ -9,11 +9,11 @@ use crate::output::{self, Table, line, plain, time};
 /// The list of proposals truncates each reason to this many characters.
 const MAX_REASON_CHARS: usize = 60;
 
-fn row<const N: usize>(table: &mut Table, cells: [&str; N]) {
+fn add_plain_row<const N: usize>(table: &mut Table, cells: [&str; N]) {
     table.row(cells.map(plain));
 }
 
-fn section(title: &str, table: &Table) {
+fn print_section(title: &str, table: &Table) {
     if !table.is_empty() {
         line(format_args!("\n{title}"));
         output::table(table);
@@ -47,15 +47,15 @@ pub(super) fn list(proposals: &[Proposal]) {
 
 pub(super) fn preview(preview: &ProposalPreview, cautions: &[ProposalWarning]) {
     line(format_args!("Preview: nothing was submitted"));
-    changes(&preview.changes);
+    print_changes(&preview.changes);
     let needed = preview.needed;
     let electorate = plain(&preview.electorate.join(", "));
     line(format_args!("\nYes votes needed: {needed} of {electorate}"));
     if !preview.required.is_empty() {
         line(format_args!("Must vote yes: {}", plain(&preview.required.join(", "))));
     }
-    warnings(&preview.warnings);
-    warnings(cautions);
+    print_warnings(&preview.warnings);
+    print_warnings(cautions);
 }
 
 pub(super) fn proposal(proposal: &Proposal, cautions: &[ProposalWarning], channel: &str) {
@@ -86,76 +86,76 @@ pub(super) fn proposal(proposal: &Proposal, cautions: &[ProposalWarning], channe
     if let Some(failure) = &proposal.failure {
         line(format_args!("Cause: {}", plain(failure)));
     }
-    changes(&proposal.changes);
-    new_keys_and_addresses(proposal);
-    ballots(proposal);
+    print_changes(&proposal.changes);
+    print_new_keys_and_addresses(proposal);
+    print_ballots(proposal);
     if let Some(reports) = &proposal.installs {
-        installs(reports);
+        print_install_reports(reports);
     }
-    warnings(&proposal.warnings);
-    warnings(cautions);
-    next_step(proposal, channel);
+    print_warnings(&proposal.warnings);
+    print_warnings(cautions);
+    print_next_step(proposal, channel);
 }
 
-fn changes(changes: &[ProposalChange]) {
+fn print_changes(changes: &[ProposalChange]) {
     let mut table = Table::new(["Subject", "Name", "Before", "After"]);
     for change in changes {
         let [before, after] =
             [&change.before, &change.after].map(|it| it.as_deref().unwrap_or("-"));
-        row(&mut table, [change.subject.as_str(), change.name.as_str(), before, after]);
+        add_plain_row(&mut table, [change.subject.as_str(), change.name.as_str(), before, after]);
     }
-    section("Changes", &table);
+    print_section("Changes", &table);
 }
 
-fn new_keys_and_addresses(proposal: &Proposal) {
+fn print_new_keys_and_addresses(proposal: &Proposal) {
     let mut keys = Table::new(["Member", "Node", "Purpose", "Key id"]);
     for key in &proposal.new_keys {
         let node = key.node.map_or_else(|| "-".to_owned(), |node| node.to_string());
         keys.row([plain(&key.member), node, plain(&key.purpose), plain(&key.key_id)]);
     }
-    section("New keys (confirm them with their holder before you vote)", &keys);
+    print_section("New keys (confirm them with their holder before you vote)", &keys);
     let mut addresses = Table::new(["Node", "Addresses"]);
     for entry in &proposal.new_addresses {
         addresses.row([entry.node.to_string(), plain(&entry.addresses.join(", "))]);
     }
-    section("New addresses", &addresses);
+    print_section("New addresses", &addresses);
 }
 
-fn ballots(proposal: &Proposal) {
+fn print_ballots(proposal: &Proposal) {
     let mut table = Table::new(["Member", "Vote", "Time (UTC)", ""]);
     for member in &proposal.electorate {
-        let (vote, when) = match proposal.ballots.iter().find(|it| it.member == *member) {
-            Some(it) => (if it.approve { "yes" } else { "no" }, time(it.time_ms)),
+        let (vote, when) = match proposal.ballots.iter().find(|ballot| ballot.member == *member) {
+            Some(ballot) => (if ballot.approve { "yes" } else { "no" }, time(ballot.time_ms)),
             None => ("not voted", String::new()),
         };
         let required = if proposal.required.contains(member) { "must vote yes" } else { "" };
-        row(&mut table, [member.as_str(), vote, when.as_str(), required]);
+        add_plain_row(&mut table, [member.as_str(), vote, when.as_str(), required]);
     }
     let Proposal { yes, no, needed, .. } = proposal;
-    section(&format!("Votes: {yes} yes, {no} no; {needed} yes needed"), &table);
+    print_section(&format!("Votes: {yes} yes, {no} no; {needed} yes needed"), &table);
 }
 
-fn installs(installs: &Installs) {
+fn print_install_reports(installs: &Installs) {
     let mut table = Table::new(["Node", "Member", "Status", "Problem"]);
     for report in &installs.nodes {
         let status = if report.status == "pending" { "no report" } else { report.status.as_str() };
         let node = report.node.to_string();
         let problem = report.problem.as_deref().unwrap_or_default();
-        row(&mut table, [node.as_str(), report.member.as_str(), status, problem]);
+        add_plain_row(&mut table, [node.as_str(), report.member.as_str(), status, problem]);
     }
     let Installs { installed, needed, .. } = installs;
-    section(&format!("Members that have installed: {installed}; {needed} needed"), &table);
+    print_section(&format!("Members that have installed: {installed}; {needed} needed"), &table);
 }
 
-fn warnings(warnings: &[ProposalWarning]) {
+fn print_warnings(warnings: &[ProposalWarning]) {
     for warning in warnings {
         line(format_args!("\nWarning: {} [{}]", plain(&warning.message), plain(&warning.code)));
     }
 }
 
-fn next_step(proposal: &Proposal, channel: &str) {
+fn print_next_step(proposal: &Proposal, channel: &str) {
     let id = proposal.id;
-    let has_failed =
+    let has_failed_install =
         proposal.installs.iter().flat_map(|it| &it.nodes).any(|it| it.status == "failed");
     let step = match (proposal.status.as_str(), proposal.waiting.as_deref()) {
         ("open", _) if proposal.modules.is_empty() => {
@@ -165,7 +165,7 @@ fn next_step(proposal: &Proposal, channel: &str) {
             "To compare the modules with your own build: precinto contract check {id} --contracts DIR\n\
              To vote, as an admin: precinto proposal vote {id} yes|no"
         ),
-        ("accepted", Some("installs")) if has_failed => format!(
+        ("accepted", Some("installs")) if has_failed_install => format!(
             "An installation failed. If the module is wrong, cancel the proposal: precinto proposal new --cancel {id}"
         ),
         ("accepted", Some("installs")) => "Waiting for more nodes to install the proposal".into(),

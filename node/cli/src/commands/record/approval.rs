@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// Maximum number of proposals per request. The node signs and submits each proposal separately.
-const BATCH: usize = 100;
+const MAX_BATCH_PROPOSALS: usize = 100;
 
 /// Arguments of `record approve` and `record decline`.
 #[derive(Debug, Args)]
@@ -39,11 +39,11 @@ pub(super) async fn pending(
 ) -> anyhow::Result<()> {
     let pending_records = fetch_pending(client, record_type).await?;
     if let Some(proposal) = proposal {
-        let chosen = choose(&pending_records, &[proposal])?.remove(0);
+        let chosen = find_by_prefixes(&pending_records, &[proposal])?.remove(0);
         if chosen.withdrawal.is_some() {
             output::notice(format_args!(
                 "The proposal does not file this document. Its action: {}",
-                action(chosen)
+                describe_action(chosen)
             ));
         }
         let document = chosen.record.as_ref().map_or("", |it| it.get());
@@ -60,9 +60,9 @@ impl Decision {
     /// Approves the selected proposals.
     pub(super) async fn approve(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let pending_records = fetch_pending(client, self.record_type).await?;
-        let chosen = choose(&pending_records, &self.proposals)?;
+        let chosen = find_by_prefixes(&pending_records, &self.proposals)?;
         let mut results = Received::list();
-        for batch in chosen.chunks(BATCH) {
+        for batch in chosen.chunks(MAX_BATCH_PROPOSALS) {
             let proposals: Vec<(&str, &str)> = batch.iter().map(|it| id_and_proposal(it)).collect();
             let kind = self.record_type.name();
             let response = client.approve_records(kind, &proposals, Some(WAIT)).received().await?;
@@ -87,7 +87,7 @@ impl Decision {
                 let reasons: String = reasons.map(|it| format!(": {it}")).collect();
                 let is_removal = record.withdrawal.is_some() && result.outcome == "filed";
                 let outcome = if is_removal {
-                    format!("approved ({})", action(record))
+                    format!("approved ({})", describe_action(record))
                 } else {
                     result.outcome.clone()
                 };
@@ -100,7 +100,7 @@ impl Decision {
     /// Declines the selected proposals.
     pub(super) async fn decline(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let pending_records = fetch_pending(client, self.record_type).await?;
-        let chosen = choose(&pending_records, &self.proposals)?;
+        let chosen = find_by_prefixes(&pending_records, &self.proposals)?;
         for declined in &chosen {
             client.decline_record(self.record_type.name(), id_and_proposal(declined)).await?;
             if !json {
@@ -130,7 +130,7 @@ async fn fetch_pending(
     }
 }
 
-fn action(proposal: &PendingRecord) -> String {
+fn describe_action(proposal: &PendingRecord) -> String {
     match proposal.withdrawal.as_deref() {
         None => "file".into(),
         Some("replaced-versions") => "erase the replaced versions".into(),
@@ -143,7 +143,7 @@ fn id_and_proposal(record: &PendingRecord) -> (&str, &str) {
 }
 
 /// Returns the proposal that matches each prefix. Fails unless each prefix has exactly one match.
-fn choose<'w>(
+fn find_by_prefixes<'w>(
     pending_records: &'w [PendingRecord],
     prefixes: &[String],
 ) -> anyhow::Result<Vec<&'w PendingRecord>> {
@@ -177,7 +177,7 @@ fn table(pending_records: &[PendingRecord]) -> Table {
         table.row([
             output::short(&record.proposal).to_owned(),
             reference(record.record.as_deref()),
-            action(record),
+            describe_action(record),
             format!("{} {}", record.role, output::short(&record.proposed_by)),
             output::time(record.proposed_ms),
         ]);
@@ -200,13 +200,13 @@ mod tests {
             proposed_ms: 0,
             record: None,
         });
-        let chosen = |prefix: &str| {
-            let chosen = choose(&pending_records, &[prefix.into()]);
+        let find_record_id = |prefix: &str| {
+            let chosen = find_by_prefixes(&pending_records, &[prefix.into()]);
             chosen.map(|it| it[0].id.as_str()).map_err(|error| error.to_string())
         };
-        assert_eq!(chosen("c"), Ok("id of c"));
-        assert_eq!(chosen("ab2"), Ok("id of ab2"));
-        assert!(chosen("ab").unwrap_err().contains("several"));
-        assert!(chosen("d").unwrap_err().contains("no pending proposal"));
+        assert_eq!(find_record_id("c"), Ok("id of c"));
+        assert_eq!(find_record_id("ab2"), Ok("id of ab2"));
+        assert!(find_record_id("ab").unwrap_err().contains("several"));
+        assert!(find_record_id("d").unwrap_err().contains("no pending proposal"));
     }
 }

@@ -19,13 +19,15 @@ pub struct Delays {
     filter: Filter,
 }
 
-/// Delay statistics for one step, such as entering the record: the median, 90th percentile and
-/// maximum, in milliseconds.
+/// Delay statistics for one step, such as entering the record.
 #[derive(Serialize)]
-struct Step {
+struct StepStatistics {
     step: &'static str,
+    /// The median.
     half_ms: u64,
+    /// The 90th percentile.
     nine_of_ten_ms: u64,
+    /// The maximum.
     all_ms: u64,
 }
 
@@ -35,12 +37,12 @@ impl Delays {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let query = self.filter.read();
         let mut delays = Vec::new();
-        let mut count = 0;
+        let mut record_count = 0;
         let mut cursor = None::<String>;
         let mut progress = Progress::new("Reading", None, !json);
         loop {
             let page = query.clone().page(client, cursor, PAGE_SIZE).await?;
-            count += page.records.len();
+            record_count += page.records.len();
             progress.add(page.records.len());
             let page_delays =
                 page.records.into_iter().map(|it| first_version_delay(client, query.kind, it));
@@ -53,21 +55,21 @@ impl Delays {
             }
         }
         drop(progress);
-        let steps = if delays.is_empty() { Vec::new() } else { steps(&delays) };
+        let steps = if delays.is_empty() { Vec::new() } else { step_statistics(&delays) };
         if json {
             let with_delay = delays.len();
             output::json(
-                &serde_json::json!({ "records": count, "told": with_delay, "steps": steps }),
+                &serde_json::json!({ "records": record_count, "told": with_delay, "steps": steps }),
             );
         } else {
             output::table(&table(&steps));
-            let without_delay = count - delays.len();
-            let without_delay = if without_delay > 0 {
+            let without_delay = record_count - delays.len();
+            let suffix = if without_delay > 0 {
                 format!("; {without_delay} without delay data")
             } else {
                 String::new()
             };
-            output::line(format_args!("{count} records{without_delay}"));
+            output::line(format_args!("{record_count} records{suffix}"));
         }
         Ok(())
     }
@@ -86,12 +88,12 @@ async fn first_version_delay(
 }
 
 /// Computes the percentiles of each step. `delays` must not be empty.
-fn steps(delays: &[Delay]) -> Vec<Step> {
+fn step_statistics(delays: &[Delay]) -> Vec<StepStatistics> {
     let step = |step, delay: fn(&Delay) -> u64| {
         let mut times: Vec<u64> = delays.iter().map(delay).collect();
         times.sort_unstable();
         let decile = |tenths: usize| times[(times.len() * tenths).div_ceil(10) - 1];
-        Step { step, half_ms: decile(5), nine_of_ten_ms: decile(9), all_ms: decile(10) }
+        StepStatistics { step, half_ms: decile(5), nine_of_ten_ms: decile(9), all_ms: decile(10) }
     };
     vec![
         step("until it was entered", |it| it.entry_ms),
@@ -100,9 +102,9 @@ fn steps(delays: &[Delay]) -> Vec<Step> {
     ]
 }
 
-fn table(steps: &[Step]) -> Table {
+fn table(steps: &[StepStatistics]) -> Table {
     let mut table = Table::new(["", "MEDIAN", "90TH PERCENTILE", "MAXIMUM"]);
-    for Step { step, half_ms, nine_of_ten_ms, all_ms } in steps {
+    for StepStatistics { step, half_ms, nine_of_ten_ms, all_ms } in steps {
         let [median, p90, maximum] = [half_ms, nine_of_ten_ms, all_ms].map(|it| output::span(*it));
         table.row([(*step).to_owned(), median, p90, maximum]);
     }
@@ -117,10 +119,15 @@ mod tests {
     fn percentiles_cover_all_records() {
         let delays: Vec<Delay> =
             (1..=20).rev().map(|it| Delay { entry_ms: it, recording_ms: 100 - it }).collect();
-        let [entry, _, together] = &steps(&delays)[..] else { panic!("three steps") };
+        let [entry, _, together] = &step_statistics(&delays)[..] else {
+            panic!("expected three steps")
+        };
         assert_eq!((entry.half_ms, entry.nine_of_ten_ms, entry.all_ms), (10, 18, 20));
         assert_eq!((together.half_ms, together.all_ms), (100, 100));
-        let one = &steps(&delays[..1])[0];
-        assert_eq!((one.half_ms, one.nine_of_ten_ms, one.all_ms), (20, 20, 20));
+        let single_record = &step_statistics(&delays[..1])[0];
+        assert_eq!(
+            (single_record.half_ms, single_record.nine_of_ten_ms, single_record.all_ms),
+            (20, 20, 20)
+        );
     }
 }

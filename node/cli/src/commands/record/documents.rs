@@ -78,7 +78,8 @@ pub(super) fn print_sharing_note(record: &KeptRecord) {
     }
 }
 
-/// Returns the document of a record.
+/// Returns the document of a record. `is_lost` says whether the owner has lost the document, and
+/// affects only the error.
 ///
 /// # Errors
 /// If the target node does not have the document.

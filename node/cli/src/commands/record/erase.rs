@@ -47,7 +47,7 @@ pub struct EraseCopiesArgs {
 /// Prints the result of a change: `success_message` if the change is final, or instructions if it
 /// still needs four-eyes approval.
 pub(super) fn report(
-    kind: &str,
+    record_type: &str,
     filing: &Received<Filing>,
     json: bool,
     success_message: &str,
@@ -59,7 +59,7 @@ pub(super) fn report(
     match (&filing.transaction, &filing.proposal) {
         _ if json => {}
         (None, Some(proposal)) => output::line(format_args!(
-            "This is a proposal. Another supervisor of your member approves it with:\n  precinto record approve {kind} {}",
+            "This is a proposal. Another supervisor of your member approves it with:\n  precinto record approve {record_type} {}",
             output::short(proposal)
         )),
         _ => output::line(format_args!("{success_message}")),
@@ -69,15 +69,17 @@ pub(super) fn report(
 
 impl EraseReplacedArgs {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let kind = self.record_type.name();
+        let record_type = self.record_type.name();
         let id = self.id;
-        let filing =
-            client.erase_replaced_versions(kind, &id, self.follows, Some(WAIT)).received().await?;
+        let filing = client
+            .erase_replaced_versions(record_type, &id, self.follows, Some(WAIT))
+            .received()
+            .await?;
         let success_message = format!(
             "The erasure of the replaced versions and drafts is ordered. To see which partners have declared it, run:\n  \
-             precinto record holders {kind} {id}"
+             precinto record holders {record_type} {id}"
         );
-        report(kind, &filing, json, &success_message)
+        report(record_type, &filing, json, &success_message)
     }
 }
 

@@ -59,6 +59,7 @@ impl Export {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let record_type = self.record_type.name();
         let id = self.id.as_str();
+        // The opening holds the document and the secret from which its commitment was computed.
         let opening = client.record_opening(record_type, id, self.version).await?;
         let member = opening.member.as_str();
         let version = opening.version;
@@ -66,6 +67,7 @@ impl Export {
             ProofOf::Record { record_type, member, id, version: Some(version), fields: "" };
         let bundle = proof::fetch(client, subject).await?.encode();
         let record = Record::read(self.record_type, opening.schema.parse()?, opening.record.get())?;
+        // Disclose every field.
         let disclosure = record.show(&Secret::new(*keyfile::parse(&opening.secret)?), |_| true);
         let exported = ExportedRecord {
             format: FORMAT.into(),

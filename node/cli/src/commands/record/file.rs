@@ -43,7 +43,7 @@ pub(super) const BATCH_BYTES: usize = 3 * 1024 * 1024;
 pub(super) const IN_FLIGHT: usize = 4;
 
 /// Maximum number of invalid documents in the text output. The first few usually show the cause.
-const MAX_SHOWN: usize = 20;
+const MAX_PRINTED_REFUSALS: usize = 20;
 
 /// Arguments of `record file`.
 #[derive(Debug, Args)]
@@ -104,13 +104,13 @@ pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow:
     let mut documents = documents::read(file)?;
     let count = documents.len();
     let mut refused = unwrap_exported(&mut documents, None);
-    refused.extend(faults(record_type, &documents));
+    refused.extend(validate_locally(record_type, &documents));
     refuse_conflicts(record_type, &documents, &mut refused);
     if json {
-        let good = count - refused.len();
-        output::json(&serde_json::json!({ "good": good, "refused": refused }));
+        let valid_count = count - refused.len();
+        output::json(&serde_json::json!({ "good": valid_count, "refused": refused }));
     } else {
-        print(&refused);
+        print_refusals(&refused);
         output::line(format_args!("{} valid, {} invalid", count - refused.len(), refused.len()));
     }
     if refused.is_empty() { Ok(()) } else { Err(ProblemsFound.into()) }
@@ -144,7 +144,11 @@ fn unwrap_exported(
     refused
 }
 
-fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<RefusedDocument> {
+/// Validates documents without a node, and returns the invalid documents with their errors.
+fn validate_locally(
+    record_type: RecordType,
+    documents: &[documents::Document],
+) -> Vec<RefusedDocument> {
     let checker = Checker::new(Tables::default());
     let schema = Schema::newest(record_type);
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
@@ -159,8 +163,11 @@ fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Ref
             _ => document.text.clone(),
         };
         let faults = checker.check(schema, text.as_bytes(), now_ms).err()?;
-        let fault =
-            |it: Problem| Fault { pointer: it.pointer, code: it.code.code().into(), hint: it.hint };
+        let fault = |problem: Problem| Fault {
+            pointer: problem.pointer,
+            code: problem.code.code().into(),
+            hint: problem.hint,
+        };
         let faults = faults.into_iter().map(fault).collect();
         Some(RefusedDocument { place: document.place, faults, error: None })
     };
@@ -176,9 +183,11 @@ fn refuse_conflicts(
 ) {
     let refused_places: BTreeSet<Place> = refused.iter().map(|it| it.place).collect();
     let valid = documents.iter().filter(|it| !refused_places.contains(&it.place));
-    for (place, other) in rivals(record_type, valid.map(|it| (it.place, it.text.as_str()))) {
+    for (place, conflicting_place) in
+        rivals(record_type, valid.map(|it| (it.place, it.text.as_str())))
+    {
         let hint = format!(
-            "has the same reference as the different document on line {other}; keep only one"
+            "has the same reference as the different document on line {conflicting_place}; keep only one"
         );
         let code = precinto_records::Fault::Contradiction.code().into();
         let faults = vec![Fault { pointer: String::new(), code, hint }];
@@ -213,7 +222,7 @@ impl File {
         }
         // Oversized or malformed documents cannot be sent, so they are validated locally.
         let unsendable: Vec<_> = documents.extract_if(.., |it| !is_sendable(&it.text)).collect();
-        refused.extend(faults(self.record_type, &unsendable));
+        refused.extend(validate_locally(self.record_type, &unsendable));
         let mut expected_versions = BTreeMap::new();
         let mut printed_warnings = BTreeSet::new();
         self.send(
@@ -223,6 +232,9 @@ impl File {
             &BTreeMap::new(),
             !json,
             |place, result| {
+                // The verdict `earlier` means that the document equals an earlier version. To
+                // restore that version, the request must name the newest version as the one that it
+                // replaces.
                 let restored =
                     result.comparison.as_ref().filter(|it| self.restore && it.verdict == "earlier");
                 expected_versions
@@ -234,7 +246,7 @@ impl File {
                         output::notice(format_args!("line {place}: warning: {pointer}: {hint}"));
                     }
                 }
-                refused.extend(RefusedDocument::of(place, result.filing));
+                refused.extend(RefusedDocument::from_filing(place, result.filing));
             },
         )
         .await?;
@@ -245,7 +257,7 @@ impl File {
         });
         refuse_conflicts(self.record_type, &documents, &mut refused);
         if !refused.is_empty() && !self.skip_bad {
-            print(&refused);
+            print_refusals(&refused);
             let example =
                 format!("`precinto record example {}` prints a valid record", self.record_type);
             let (problem, hint) = match count {
@@ -275,7 +287,7 @@ impl File {
         )
         .await?;
         report.seconds = start_time.elapsed().as_secs_f64();
-        report.conclude(json)
+        report.print_and_check(json)
     }
 
     /// Sends documents in batches, and calls `on_result` with each document's position and result.
@@ -292,7 +304,8 @@ impl File {
         let mut progress = Progress::new(label, Some(documents.len()), show_progress);
         let send = async |batch: &[documents::Document]| {
             let records = batch.iter().map(|it| RawValue::from_string(it.text.clone()));
-            let records: Vec<_> = records.collect::<Result<_, _>>().expect("only JSON is sent");
+            let records: Vec<_> =
+                records.collect::<Result<_, _>>().expect("malformed JSON was filtered out earlier");
             let expected_versions =
                 batch.iter().map(|it| expected_versions.get(&it.place).copied()).collect();
             send_batch(
@@ -344,7 +357,10 @@ pub(super) fn is_pending(filing: &Filing) -> bool {
 
 impl RefusedDocument {
     /// Returns the refusal in a filing result, or `None` if the document was accepted.
-    fn of(place: Place, Filing { outcome, faults, error, .. }: Filing) -> Option<RefusedDocument> {
+    fn from_filing(
+        place: Place,
+        Filing { outcome, faults, error, .. }: Filing,
+    ) -> Option<RefusedDocument> {
         (outcome == "refused").then_some(RefusedDocument { place, faults, error })
     }
 }
@@ -357,16 +373,17 @@ impl Report {
             "unchanged" => self.unchanged += 1,
             "proposed" => self.proposed += 1,
             // The document passed the earlier check, but was refused when it was filed.
-            _ => return self.refused.extend(RefusedDocument::of(place, filing)),
+            _ => return self.refused.extend(RefusedDocument::from_filing(place, filing)),
         }
         self.record = is_only_document.then_some(filing);
     }
 
-    fn conclude(&self, json: bool) -> anyhow::Result<()> {
+    /// Prints the report. Fails if a document was refused, or if a record is not final yet.
+    fn print_and_check(&self, json: bool) -> anyhow::Result<()> {
         if json {
             output::json(self);
         } else {
-            print(&self.refused);
+            print_refusals(&self.refused);
             match &self.record {
                 Some(Filing { id: Some(id), version: Some(version), outcome, .. }) => {
                     output::line(format_args!("{outcome}: record {id}, version {version}"));
@@ -405,15 +422,15 @@ pub(crate) fn batches(mut documents: &[documents::Document]) -> Vec<&[documents:
             bytes += document.text.len() + 1;
             bytes <= BATCH_BYTES
         });
-        let (batch, others) = documents.split_at(fitting_documents.count().max(1));
+        let (batch, remaining_documents) = documents.split_at(fitting_documents.count().max(1));
         batches.push(batch);
-        documents = others;
+        documents = remaining_documents;
     }
     batches
 }
 
-fn print(refused: &[RefusedDocument]) {
-    for RefusedDocument { place, faults, error } in refused.iter().take(MAX_SHOWN) {
+fn print_refusals(refused: &[RefusedDocument]) {
+    for RefusedDocument { place, faults, error } in refused.iter().take(MAX_PRINTED_REFUSALS) {
         for fault in faults {
             let Fault { pointer, code, hint } = fault;
             let text = format!("{pointer} {hint}");
@@ -423,8 +440,8 @@ fn print(refused: &[RefusedDocument]) {
             output::notice(format_args!("line {place}: {error}"));
         }
     }
-    if refused.len() > MAX_SHOWN {
-        output::notice(format_args!("... and {} more", refused.len() - MAX_SHOWN));
+    if refused.len() > MAX_PRINTED_REFUSALS {
+        output::notice(format_args!("... and {} more", refused.len() - MAX_PRINTED_REFUSALS));
     }
 }
 
@@ -434,20 +451,20 @@ mod tests {
 
     #[test]
     fn different_documents_with_one_reference_are_all_refused() {
-        let written =
+        let references_and_results =
             [("A", "B1"), ("B", "A1"), ("A", "A1"), ("B", "A1"), ("A", "B1"), ("C", "A1")];
         let document = |((reference, result), line): (_, u64)| documents::Document {
             place: line.into(),
             text: format!(r#"{{"reference":"{reference}","result":"{result}"}}"#),
         };
-        let documents: Vec<_> = written.into_iter().zip(1..).map(document).collect();
+        let documents: Vec<_> = references_and_results.into_iter().zip(1..).map(document).collect();
         let mut refused = Vec::new();
         refuse_conflicts(RecordType::ControlResult, &documents, &mut refused);
         assert_eq!(refused.iter().map(|it| it.place.line).collect::<Vec<_>>(), [1, 3, 5]);
     }
 
     #[test]
-    fn requests_are_no_larger_than_a_node_reads() {
+    fn batches_stay_within_the_size_and_count_limits() {
         let document = |bytes| documents::Document { place: 1.into(), text: "x".repeat(bytes) };
         let documents: Vec<_> =
             [BATCH_BYTES + 1, 1, 1, BATCH_BYTES - 4, 1].map(document).into_iter().collect();

@@ -56,19 +56,19 @@ pub(crate) async fn upload(
     quiet: bool,
 ) -> anyhow::Result<Hash> {
     let (digest, bytes) = digest(file)?;
-    let chunks = bytes.div_ceil(CHUNK_BYTES as u64);
-    let mut state = match client.file(&digest).await {
+    let chunk_count = bytes.div_ceil(CHUNK_BYTES as u64);
+    let mut upload_state = match client.file(&digest).await {
         Err(error) if error.code() == Some("unknown-file") => {
             FileAnswer { bytes, chunks: 0, complete: false }
         }
-        state => state?,
+        upload_state => upload_state?,
     };
-    let mut progress = Progress::new("Uploading", Some(chunks as usize), !quiet);
-    progress.add(state.chunks as usize);
-    file.seek(SeekFrom::Start(u64::from(state.chunks) * CHUNK_BYTES as u64))?;
-    while !state.complete {
+    let mut progress = Progress::new("Uploading", Some(chunk_count as usize), !quiet);
+    progress.add(upload_state.chunks as usize);
+    file.seek(SeekFrom::Start(u64::from(upload_state.chunks) * CHUNK_BYTES as u64))?;
+    while !upload_state.complete {
         let chunk = next_chunk(file)?;
-        state = client.add_chunk(&digest, bytes, state.chunks, chunk).await?;
+        upload_state = client.add_chunk(&digest, bytes, upload_state.chunks, chunk).await?;
         progress.add(1);
     }
     Ok(digest)
@@ -147,7 +147,7 @@ pub(super) async fn fetch(
         let target = output_dir.join(&file.sha256).with_extension(file.extension());
         if !target.exists() {
             let record_key = (record_type.name(), id, record.member.as_str());
-            write(client, record_key, file, &target, json).await?;
+            download_to_path(client, record_key, file, &target, json).await?;
         }
         let path = target.display().to_string();
         if !json {
@@ -163,7 +163,7 @@ pub(super) async fn fetch(
 
 /// Downloads a file under a temporary name, so that `target` exists only once it is complete and
 /// verified.
-async fn write(
+async fn download_to_path(
     client: &Client,
     record: (&str, &str, &str),
     listed_file: &ListedFile,
@@ -186,10 +186,10 @@ pub(crate) async fn download(
     json: bool,
 ) -> anyhow::Result<()> {
     let digest: Hash = sha256.parse()?;
-    let chunks = bytes.div_ceil(CHUNK_BYTES as u64) as u32;
-    let mut progress = Progress::new("Downloading", Some(chunks as usize), !json);
+    let chunk_count = bytes.div_ceil(CHUNK_BYTES as u64) as u32;
+    let mut progress = Progress::new("Downloading", Some(chunk_count as usize), !json);
     let mut hasher = Sha256::new();
-    for index in 0..chunks {
+    for index in 0..chunk_count {
         let content: Result<_, ClientError> =
             client.chunk(record_type, id, member, (&digest, index)).await;
         let content = content?;

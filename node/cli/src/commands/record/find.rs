@@ -137,8 +137,8 @@ pub struct Find {
     incomplete: bool,
 }
 
-/// The parameters of a record search. The CLI builds them itself, because no fields can be added to
-/// the Rust client's `RecordFilter`.
+/// The parameters of a record search. The CLI does not use the Rust client's `RecordFilter`,
+/// because that struct lacks some filters, and adding fields to it would break compatibility.
 #[derive(Clone)]
 pub(super) struct Query {
     pub(super) kind: &'static str,
@@ -207,8 +207,8 @@ impl Find {
         let mut records = Received::<Vec<KeptRecord>>::list();
         let mut is_complete = false;
         let mut count = 0;
-        let mut excluded = 0;
-        let mut resume = None;
+        let mut excluded_count = 0;
+        let mut resume_point = None;
         if self.export {
             let member = query.parameters.get("member").map(String::as_str);
             let required_records =
@@ -225,7 +225,7 @@ impl Find {
         query.set("purpose", self.purpose);
         query.set("changed_since", self.changed_since);
         query.set("withdrawn", self.withdrawn.then_some(true));
-        let request = |cursor: Option<String>, remaining: usize| {
+        let request_page = |cursor: Option<String>, remaining: usize| {
             let client = client.clone();
             let query = query.clone();
             let page_size = PAGE_SIZE.min(u32::try_from(remaining).unwrap_or(PAGE_SIZE));
@@ -234,7 +234,7 @@ impl Find {
             }))
         };
         let mut has_warned = false;
-        let mut pending_request = Some(request(None, limit));
+        let mut pending_request = Some(request_page(None, limit));
         while let Some(response) = pending_request.take() {
             let page = response.await??;
             let extra_fields: additions::RecordPage = page.decode()?;
@@ -244,21 +244,21 @@ impl Find {
                      that name only that identifier, search for it too. [unknown-identifiers]"
                 ));
             }
-            excluded += page.excluded;
-            resume = resume.or(page.resume.clone());
+            excluded_count += page.excluded;
+            resume_point = resume_point.or(page.resume.clone());
             count += page.records.len();
             is_complete = page.next.is_none();
             if !is_complete && count < limit {
                 // Request the next page now, so that the node reads it while this page is being
                 // written.
-                pending_request = Some(request(page.next.clone(), limit - count));
+                pending_request = Some(request_page(page.next.clone(), limit - count));
             }
             if !self.export {
                 records.gather(page, "records", |it| &mut it.records);
             } else if let Some(export_table) = &mut export_table {
                 page.records.iter().try_for_each(|it| export_table.add(it))?;
             } else if !page.records.is_empty() {
-                let rows = page.records.iter().map(|it| row(client, it, self.receipts));
+                let rows = page.records.iter().map(|it| export_line(client, it, self.receipts));
                 let rows: Vec<String> =
                     stream::iter(rows).buffered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
                 output::line(format_args!("{}", rows.join("\n")));
@@ -267,15 +267,15 @@ impl Find {
         if let Some(export_table) = export_table {
             count = export_table.finish(json)?;
         }
-        if let Some(purpose) = self.purpose.filter(|_| excluded > 0) {
+        if let Some(purpose) = self.purpose.filter(|_| excluded_count > 0) {
             output::notice(format_args!(
-                "Left out {excluded} records that are not shared for {purpose}"
+                "Left out {excluded_count} records that are not shared for {purpose}"
             ));
         }
         if self.export {
             output::notice(format_args!("{count} records"));
-            if let Some(it) = resume.filter(|_| is_incremental) {
-                output::notice(format_args!("For later changes: --changed-since {it}"));
+            if let Some(point) = resume_point.filter(|_| is_incremental) {
+                output::notice(format_args!("For later changes: --changed-since {point}"));
             }
         } else if json {
             output::json(&serde_json::json!({ "records": records, "complete": is_complete }));
@@ -299,9 +299,13 @@ impl Find {
 pub(super) const MAX_CONCURRENT_REQUESTS: usize = 8;
 
 /// A record as one line of JSON.
-async fn row(client: &Client, record: &KeptRecord, with_receipt: bool) -> anyhow::Result<String> {
+async fn export_line(
+    client: &Client,
+    record: &KeptRecord,
+    with_receipt: bool,
+) -> anyhow::Result<String> {
     #[derive(Serialize)]
-    struct Row<'a> {
+    struct RecordLine<'a> {
         #[serde(flatten)]
         record: &'a KeptRecord,
         #[serde(skip_serializing_if = "Option::is_none")]
@@ -315,7 +319,11 @@ async fn row(client: &Client, record: &KeptRecord, with_receipt: bool) -> anyhow
         true => Some(hex::encode(client.receipt(record.transaction.parse()?).await?)),
         false => None,
     };
-    Ok(serde_json::to_string(&Row { record, receipt, node_cut_off_since: cut_off::since() })?)
+    Ok(serde_json::to_string(&RecordLine {
+        record,
+        receipt,
+        node_cut_off_since: cut_off::since(),
+    })?)
 }
 
 fn table(
@@ -328,8 +336,10 @@ fn table(
     headings.extend(["RECORDED AT (UTC)", "REPORTING DELAY"]);
     let mut table = Table::new(headings);
     for (record, extra_fields) in records.iter().zip(extra_fields) {
-        let is_uncovered = record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty());
+        let has_no_agreement = record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty());
         let withdrawn = record.withdrawn.as_ref().map(|it| format!("WITHDRAWN ({it}), was: "));
+        // `replaces_held` is an older version that this node holds, and that the owner has since
+        // corrected.
         let corrected =
             extra_fields.replaces_held.map(|it| format!("CORRECTED since version {it}, now: "));
         let mut cells = vec![
@@ -341,8 +351,8 @@ fn table(
                 .map_or_else(|| reference(record.record.as_deref()), output::plain),
             record.version.to_string(),
             withdrawn.or(corrected).unwrap_or_default()
-                + &facts(&record.public.facts)
-                + if is_uncovered { " (no agreement in force)" } else { "" },
+                + &format_facts(&record.public.facts)
+                + if has_no_agreement { " (no agreement in force)" } else { "" },
         ];
         if are_control_results {
             let document =
@@ -364,12 +374,12 @@ fn table(
 pub(super) fn reference(document: Option<&RawValue>) -> String {
     let document = document.and_then(|it| serde_json::from_str::<Value>(it.get()).ok());
     let Some(document) = document else { return "(not at this node)".into() };
-    let name = |name: &&str| document.get(name)?.as_str();
-    ["reference", "number", "name"].iter().find_map(name).unwrap_or("(not shown)").into()
+    let string_field = |name: &&str| document.get(name)?.as_str();
+    ["reference", "number", "name"].iter().find_map(string_field).unwrap_or("(not shown)").into()
 }
 
 /// Formats the public facts that are strings or lists of strings, and omits the others.
-fn facts(facts: &Value) -> String {
+fn format_facts(facts: &Value) -> String {
     let format_value = |value: &Value| match value {
         Value::String(text) => Some(text.clone()),
         Value::Array(list) if !list.is_empty() => {
@@ -396,7 +406,7 @@ pub(super) fn print(record: &KeptRecord, extra_fields: &additions::Record) {
     }
     output::line(format_args!("transaction {}", record.transaction));
     output::line(format_args!("commitment  {}", record.public.commitment));
-    output::line(format_args!("public data {}", facts(&record.public.facts)));
+    output::line(format_args!("public data {}", format_facts(&record.public.facts)));
     if let Some(approver) = &record.public.approved_by {
         output::line(format_args!("approved by {approver}"));
     }

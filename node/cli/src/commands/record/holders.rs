@@ -16,9 +16,9 @@ fn erasure_status(holder: &HolderAnswer) -> Option<String> {
 
 /// Prints the nodes that hold a record, and their reads of it.
 pub(super) fn print(holders: &[HolderAnswer]) {
-    let mut table =
+    let mut holder_table =
         Table::new(["MEMBER", "NODE", "AGREEMENT", "DELIVERED (UTC)", "VERIFIED", "ERASED (UTC)"]);
-    let mut readers = Table::new([
+    let mut reader_table = Table::new([
         "MEMBER",
         "READ BY",
         "CONTENT",
@@ -28,7 +28,7 @@ pub(super) fn print(holders: &[HolderAnswer]) {
         "NOTARIZED IN",
     ]);
     for holder in holders {
-        table.row([
+        holder_table.row([
             holder.member.clone(),
             holder.node.to_string(),
             holder.agreement.clone(),
@@ -44,7 +44,7 @@ pub(super) fn print(holders: &[HolderAnswer]) {
             let [read_by, content, purposes, read_count] = cells(&reader.reads);
             let until = output::time(reader.until_ms);
             let transaction = reader.transaction.clone();
-            readers.row([
+            reader_table.row([
                 holder.member.clone(),
                 read_by,
                 content,
@@ -55,10 +55,10 @@ pub(super) fn print(holders: &[HolderAnswer]) {
             ]);
         }
     }
-    output::table(&table);
-    if !readers.is_empty() {
+    output::table(&holder_table);
+    if !reader_table.is_empty() {
         output::line(format_args!(""));
-        output::table(&readers);
+        output::table(&reader_table);
     }
 }
 
@@ -84,6 +84,7 @@ pub(super) fn print_access_report(access_report: &ToldAnswer) {
     output::table(&table);
 }
 
+/// Returns the cells for the columns READ BY, CONTENT, PURPOSES and READS.
 pub(super) fn cells(reads: &ReadsAnswer) -> [String; 4] {
     let purposes = match &reads.purposes[..] {
         [] => "none agreed".into(),

@@ -83,7 +83,7 @@ impl Mentions {
         let mut added_identifiers = BTreeSet::<Vec<String>>::new();
         let mut mappings = Vec::<Received<MentioningMapping>>::new();
         let mut columns = Vec::<String>::new();
-        let mut ledger = Vec::<Received<LedgerMention>>::new();
+        let mut ledger_mentions = Vec::<Received<LedgerMention>>::new();
         let mut damaged_count = 0;
         let mut cursor = None;
         let mut progress = Progress::new("Searching", None, !json);
@@ -103,7 +103,7 @@ impl Mentions {
             progress.add(page.mentions.len());
             added_identifiers.extend(page.added);
             mappings.extend(response.parts("mappings", |_| page.mappings));
-            ledger.extend(response.parts("ledger", |_| page.ledger));
+            ledger_mentions.extend(response.parts("ledger", |_| page.ledger));
             if columns.is_empty() {
                 columns = page.columns;
             }
@@ -131,15 +131,16 @@ impl Mentions {
                 mention.version,
             )
         });
-        let parts = mentions.iter().map(|it| &it.answer).chain(ledger.iter().map(|it| &it.answer));
-        let rows = rows(parts);
+        let parts =
+            mentions.iter().map(|it| &it.answer).chain(ledger_mentions.iter().map(|it| &it.answer));
+        let rows = unique_rows(parts);
         if let Some(file) = self.output.as_ref().filter(|_| damaged_count == 0) {
-            write(file, &columns, &rows)?;
+            write_answer_file(file, &columns, &rows)?;
             output::notice(format_args!(
                 "Wrote {}. Remove other people's data before you send it",
                 file.display()
             ));
-            notify_left_out(&mentions, &ledger);
+            notify_left_out(&mentions, &ledger_mentions);
         }
         output::notice(format_args!(
             "The search omits the fields of partners' records that an agreement withholds"
@@ -154,12 +155,12 @@ impl Mentions {
                 )
             });
             output::json(&json!({
-                "mentions": json_mentions, "ledger": ledger, "added": added_identifiers,
+                "mentions": json_mentions, "ledger": ledger_mentions, "added": added_identifiers,
                 "mappings": mappings, "damaged": damaged_count,
             }));
         } else {
             print(&mentions, &rows);
-            print_ledger(ledger.into_iter().map(|it| it.value).collect());
+            print_ledger(ledger_mentions.into_iter().map(|it| it.value).collect());
             for mapping in &mappings {
                 // Convert the names to JSON strings, so that they are printed quoted and escaped.
                 let name = json!(mapping.name);
@@ -185,7 +186,7 @@ impl Mentions {
     }
 }
 
-fn state(mention: &MentionAnswer) -> String {
+fn describe_state(mention: &MentionAnswer) -> String {
     match (&*mention.state, &mention.withdrawn) {
         ("withdrawn", Some(reason)) => format!("withdrawn ({reason})"),
         (state, Some(reason)) => format!("{state}; record withdrawn ({reason})"),
@@ -193,19 +194,20 @@ fn state(mention: &MentionAnswer) -> String {
     }
 }
 
-/// Returns the rows of the answer, without duplicates.
-fn rows<'a>(parts: impl Iterator<Item = &'a AnswerPart>) -> Vec<Vec<String>> {
+/// Returns the rows of the answer to the access request, without duplicates.
+fn unique_rows<'a>(parts: impl Iterator<Item = &'a AnswerPart>) -> Vec<Vec<String>> {
     let mut seen = BTreeSet::new();
     parts.flat_map(|part| &part.rows).filter(|row| seen.insert(*row)).cloned().collect()
 }
 
-fn notify_left_out(documents: &[MentionAnswer], ledger: &[Received<LedgerMention>]) {
+/// Prints which data the answer file omits, and the option that includes it.
+fn notify_left_out(documents: &[MentionAnswer], ledger_mentions: &[Received<LedgerMention>]) {
     let documents = documents.iter().map(|it| (&it.member, &it.answer, false));
-    let ledger = ledger.iter().map(|it| (&it.member, &it.answer, true));
+    let ledger_mentions = ledger_mentions.iter().map(|it| (&it.member, &it.answer, true));
     let mut counts = BTreeMap::new();
-    for (owner, answer, is_on_ledger) in documents.chain(ledger) {
+    for (owner, answer, is_on_ledger) in documents.chain(ledger_mentions) {
         let noun = if is_on_ledger { "matches on the ledger" } else { "documents" };
-        let rule = Some(answer.onward.join(", ")).filter(|it| !it.is_empty());
+        let onward_transfer_rule = Some(answer.onward.join(", ")).filter(|it| !it.is_empty());
         let omission = match answer.left_out.as_deref() {
             Some("record") if is_on_ledger => {
                 format!("the ledger entries of {owner}. --include-owner {owner} adds them")
@@ -215,7 +217,7 @@ fn notify_left_out(documents: &[MentionAnswer], ledger: &[Received<LedgerMention
             }
             Some("record") => format!(
                 "the records of {owner} (onward transfer: {}). Consult {owner} before you add --include-owner {owner}",
-                rule.as_deref().unwrap_or("not allowed")
+                onward_transfer_rule.as_deref().unwrap_or("not allowed")
             ),
             Some(_) => "the reasons for selection. --include-selection adds them".into(),
             None => continue,
@@ -240,11 +242,12 @@ fn print(mentions: &[MentionAnswer], rows: &[Vec<String>]) {
             mention.id.clone(),
             reference.unwrap_or_default().into(),
             mention.version.map(|it| it.to_string()).unwrap_or_default(),
-            state(mention),
+            describe_state(mention),
             mention.places.join(" "),
         ]);
     }
     let mut holders = Table::new(["RECORD", "", "HOLDERS AND READS"]);
+    // Rows with an empty state describe the holders and reads of a record.
     for row in rows {
         if let [_, _, record, _, state, _, item, value] = &row[..]
             && state.is_empty()
@@ -306,7 +309,7 @@ fn print_added_identifiers(firms: &BTreeSet<Vec<String>>) {
     }
 }
 
-fn write(file: &Path, columns: &[String], rows: &[Vec<String>]) -> anyhow::Result<()> {
+fn write_answer_file(file: &Path, columns: &[String], rows: &[Vec<String>]) -> anyhow::Result<()> {
     let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
     let columns = columns.iter().map(|it| (it.as_str(), it == "version"));
     let mut table = TableWriter::new(out, is_xlsx(file), columns)?;

@@ -7,13 +7,13 @@ use crate::output;
 /// Describes the irregularities that a control found, such as
 /// `251 KGM cocaine (serious, reefer-unit)`.
 pub(in crate::commands) fn found(outline: &ResultOutline) -> String {
-    let mut descriptions = Vec::from_iter(outline.found.iter().map(irregularity));
+    let mut descriptions = Vec::from_iter(outline.found.iter().map(describe_irregularity));
     let omitted_count = outline.irregularities.saturating_sub(descriptions.len());
     descriptions.extend((omitted_count > 0).then(|| format!("{omitted_count} more")));
     output::plain(&descriptions.join("; "))
 }
 
-fn irregularity(irregularity: &FoundIrregularity) -> String {
+fn describe_irregularity(irregularity: &FoundIrregularity) -> String {
     let goods = irregularity
         .drug
         .as_deref()

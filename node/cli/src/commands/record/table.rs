@@ -29,8 +29,8 @@ pub(super) struct RecordTable {
     export: Export,
     /// An anonymous temporary file that buffers the rows until all columns are known.
     spool: BufWriter<File>,
-    records: usize,
-    omitted: usize,
+    record_count: usize,
+    omitted_count: usize,
 }
 
 impl RecordTable {
@@ -44,18 +44,18 @@ impl RecordTable {
         let (destination, out) = Destination::open(Some(&file), !is_csv)?;
         let spool = BufWriter::new(tempfile::tempfile().context(SPOOL_ERROR)?);
         let export = Export::new(record_type);
-        Ok(RecordTable { file, destination, out, export, spool, records: 0, omitted: 0 })
+        Ok(RecordTable { file, destination, out, export, spool, record_count: 0, omitted_count: 0 })
     }
 
     pub(super) fn add(&mut self, record: &KeptRecord) -> anyhow::Result<()> {
         let Some(document) = record.record.as_ref().filter(|_| record.withdrawn.is_none()) else {
-            self.omitted += 1;
+            self.omitted_count += 1;
             return Ok(());
         };
         for row in self.export.rows(serde_json::from_str(document.get())?) {
             writeln!(self.spool, "{}", serde_json::to_string(&row)?).context(SPOOL_ERROR)?;
         }
-        self.records += 1;
+        self.record_count += 1;
         Ok(())
     }
 
@@ -71,18 +71,18 @@ impl RecordTable {
         table.finish()?;
         self.destination.publish()?;
         let file = self.file.display().to_string();
-        let records = self.records;
-        let omitted = self.omitted;
-        if omitted > 0 {
+        let record_count = self.record_count;
+        let omitted_count = self.omitted_count;
+        if omitted_count > 0 {
             output::notice(format_args!(
-                "Left out {omitted} records that are withdrawn or have no document at this node"
+                "Left out {omitted_count} records that are withdrawn or have no document at this node"
             ));
         }
         if json {
             output::json(
-                &serde_json::json!({ "file": file, "records": records, "omitted": omitted }),
+                &serde_json::json!({ "file": file, "records": record_count, "omitted": omitted_count }),
             );
         }
-        Ok(records)
+        Ok(record_count)
     }
 }

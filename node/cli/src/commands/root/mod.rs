@@ -175,9 +175,9 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             let client = Target::from_args(target)?.client()?;
             let (configuration, checkpoint) = client.configuration().await?;
             let (installation, module) = installation::read(install, &configuration.contracts)?;
-            let draft =
+            let draft_statement =
                 if let RootCommand::Enable { .. } = command { root::enable } else { root::repair };
-            let statement = draft(configuration, checkpoint, installation.clone())?;
+            let statement = draft_statement(configuration, checkpoint, installation.clone())?;
             client.upload_module(module.clone()).await?;
             installation::check_methods(&installation, &module)?;
             write_statement(&statement, to, json)
@@ -196,7 +196,8 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
         RootCommand::Seal { to } => {
             root::check_absent(&to)?;
             let client = Target::from_args(target)?.client()?;
-            let signers = client.configuration().await?.0.signers;
+            let (configuration, _) = client.configuration().await?;
+            let signers = configuration.signers;
             let file = SealFile { seal: client.draft_seal().await?, signers };
             write_draft(&Decision::of_seal(&file)?, &cbor::encode(&file), &to, json)
         }
@@ -207,8 +208,8 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
                 learners: learner.into_iter().collect(),
             };
             let dir = channel_dir(node_dir, target);
-            let scratch = to.with_file_name(".");
-            let (statement, audit) = root::recover(&dir, survivors, &successor, &scratch)?;
+            let scratch_dir = to.with_file_name(".");
+            let (statement, audit) = root::recover(&dir, survivors, &successor, &scratch_dir)?;
             for dir in successor.iter().filter_map(|request| request.parent()) {
                 warn_of_newer_backup(dir, &statement);
             }
@@ -254,6 +255,7 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             }
             let report = root::apply(&file, &dir, archive.as_deref())?;
             print::applied(&report, json);
+            // The cut is the position at which a recovery truncates the ledger's log.
             if report.outcome != Outcome::BeyondCut {
                 return Ok(());
             }
@@ -309,7 +311,7 @@ fn write_call(args: &CallArgs, change: RootChange, json: bool) -> anyhow::Result
     let files = root::call_files(&args.genesis, &args.member, &args.to)?;
     let key = MemberKey::open(&args.root_key)?;
     let calls = root::call(&files, &args.member, change, &key, &args.next)?;
-    let files: Vec<String> = files.iter().map(|it| it.1.display().to_string()).collect();
+    let files: Vec<String> = files.iter().map(|(_, path)| path.display().to_string()).collect();
     print::call(&calls[0].request, &files, json);
     if !json {
         let key = args.next.new_key.iter().map(|it| member_key::display_name(it));

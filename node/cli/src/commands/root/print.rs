@@ -31,6 +31,7 @@ pub(super) fn decision(decision: &Decision, json: bool) {
     line(&format!("{title} channel {channel}"));
     if is_recovery {
         line(&format!("Epoch: {epoch} ends, {} starts", epoch.saturating_add(1)));
+        // The cut is the position at which the recovery truncates the ledger's log.
         line(&format!("Cut: {size} leaves, root {root}"));
     } else {
         line(&format!("Checkpoint: epoch {epoch}, {size} leaves, root {root}"));
@@ -64,7 +65,7 @@ pub(super) fn decision(decision: &Decision, json: bool) {
             "No node survives: all transactions after the cut are lost, and their number is unknown",
         );
     } else if is_recovery {
-        transactions("Transactions cut off at the drafting node", &decision.cut_off);
+        print_transactions("Transactions cut off at the drafting node", &decision.cut_off);
     }
     let voters = decision.kept.iter().chain(&decision.added).filter(|it| it.role == "voter");
     if is_recovery && let Some(risk) = precinto_api::fault_tolerance_warning(voters.count()) {
@@ -76,16 +77,16 @@ pub(super) fn decision(decision: &Decision, json: bool) {
     if let Some(expires_ms) = decision.expires_ms {
         line(&format!("The statement expires at {} UTC", output::time(expires_ms)));
     }
-    let list = |members: &[String]| {
+    let join_members = |members: &[String]| {
         if members.is_empty() { "none".to_owned() } else { members.join(", ") }
     };
     line(&format!("Statement digest: {digest}"));
     line(&format!(
         "Signed: {} ({} of {needed} required)",
-        list(&decision.signed),
+        join_members(&decision.signed),
         decision.signed.len()
     ));
-    line(&format!("Not signed: {}", list(&decision.unsigned)));
+    line(&format!("Not signed: {}", join_members(&decision.unsigned)));
     match &decision.problem {
         Some(problem) => line(&format!("Incomplete: {problem}")),
         None => line("The signatures are complete"),
@@ -128,7 +129,7 @@ pub(super) fn applied(recovery: &RecoveryReport, json: bool) {
         return output::json(recovery);
     }
     if let Some(report) = &recovery.report {
-        transactions("Transactions of this node that the recovery loses", &recovery.lost);
+        print_transactions("Transactions of this node that the recovery loses", &recovery.lost);
         line(&format!("The report is in {report}"));
     }
     let RecoveryReport { node, epoch, .. } = recovery;
@@ -141,7 +142,7 @@ pub(super) fn applied(recovery: &RecoveryReport, json: bool) {
     }
 }
 
-fn transactions(title: &str, ids: &[String]) {
+fn print_transactions(title: &str, ids: &[String]) {
     line(&format!("{title}: {}", ids.len()));
     for id in ids {
         line(&format!("  {id}"));

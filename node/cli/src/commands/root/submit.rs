@@ -23,14 +23,16 @@ use crate::{
     target::{Target, TargetArgs},
 };
 
-const UNFINISHED: &str = "channels-unfinished";
+const CHANNELS_UNFINISHED: &str = "channels-unfinished";
 
 /// The result of `root submit`. A channel's entry is `None` if the change was already in effect
 /// there.
 #[derive(Serialize)]
 struct SubmitResult {
+    /// The response for the target channel.
     #[serde(flatten)]
     first: Option<RootAnswer>,
+    /// The responses for the additional channels, by name.
     channels: BTreeMap<String, Option<RootAnswer>>,
     channel_differences: Vec<ChannelDifference>,
 }
@@ -98,18 +100,18 @@ pub(super) async fn submit(file: &Path, target: &TargetArgs, json: bool) -> anyh
 /// channels. After a failure in an additional channel, continues with the others.
 async fn submit_calls(
     file: &Path,
-    first: &RootCall,
+    target_channel_call: &RootCall,
     target: &Target,
     json: bool,
 ) -> anyhow::Result<()> {
     let client = target.client()?;
-    let request = &first.request;
+    let request = &target_channel_call.request;
     let is_main = target.channel() == MAIN_CHANNEL;
     let additional_calls =
         if is_main { root::find_sibling_calls(file, request)? } else { Vec::new() };
     let mut outcome = SubmitResult::new(match additional_calls.is_empty() {
-        true => Some(client.submit_root_call(first).await?),
-        false => submit_unless_in_effect(&client, first).await?,
+        true => Some(client.submit_root_call(target_channel_call).await?),
+        false => submit_unless_in_effect(&client, target_channel_call).await?,
     });
     let served_channels = reach::channels(target).await?;
     let mut failures = Vec::new();
@@ -121,7 +123,7 @@ async fn submit_calls(
                 "the target node does not serve it. At a node that does, run `precinto --channel {name} root submit {}.{name}`",
                 file.display()
             );
-            Err(Failure::failed(UNFINISHED, message, "").into())
+            Err(Failure::failed(CHANNELS_UNFINISHED, message, "").into())
         };
         match result {
             Ok(response) => drop(outcome.channels.insert(name, response)),
@@ -135,7 +137,9 @@ async fn submit_calls(
     reach::warn_of_other_nodes(&client, &request.member).await?;
     reach::all_succeeded(failures, "Keep the old key. It is safe to repeat this command")?;
     let key_id = Some(KeyId::of(&request.key).to_string());
-    let is_unconfirmed = |it: &&ChannelDifference| it.key_id == key_id || it.code == "not-compared";
+    let is_unconfirmed = |difference: &&ChannelDifference| {
+        difference.key_id == key_id || difference.code == "not-compared"
+    };
     let unconfirmed_channels: Vec<&str> = outcome
         .channel_differences
         .iter()
@@ -151,7 +155,7 @@ async fn submit_calls(
     );
     let hint =
         "keep the old key, and run the commands that `precinto status` lists at the member's node";
-    Err(Failure::failed(UNFINISHED, message, hint).into())
+    Err(Failure::failed(CHANNELS_UNFINISHED, message, hint).into())
 }
 
 async fn submit_unless_in_effect(

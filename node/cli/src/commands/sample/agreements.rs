@@ -91,7 +91,7 @@ struct Arrangement {
     /// The recognized authorization types.
     types: &'static [&'static str],
     /// First day in force, relative to today.
-    from: i32,
+    start_day_offset: i32,
     state: State,
 }
 
@@ -100,28 +100,28 @@ const ARRANGEMENTS: [Arrangement; 3] = [
         id: "uy-br",
         parties: &["uy-dna", "br-rfb"],
         types: &["AEOC", "AEOS"],
-        from: -540,
+        start_day_offset: -540,
         state: State::InForce,
     },
     Arrangement {
         id: "pacific",
         parties: &["pe-sunat", "cl-sna", "uy-dna"],
         types: &["AEOS"],
-        from: -300,
+        start_day_offset: -300,
         state: State::InForce,
     },
     Arrangement {
         id: "br-pe",
         parties: &["pe-sunat", "br-rfb"],
         types: &["AEOC", "AEOS"],
-        from: 0,
+        start_day_offset: 0,
         state: State::Proposed,
     },
 ];
 
-/// Returns the members with these ids, or `None` if one is not in the network. If `ids` is empty,
-/// returns all members, or `None` if there are fewer than two.
-fn parties<'a>(members: &'a [Member], ids: &[&str]) -> Option<Vec<&'a Member>> {
+/// Returns the members with these ids, or `None` if any id is not in the network. If `ids` is
+/// empty, returns all members, or `None` if there are fewer than two.
+fn find_parties<'a>(members: &'a [Member], ids: &[&str]) -> Option<Vec<&'a Member>> {
     if ids.is_empty() {
         return (members.len() > 1).then(|| members.iter().collect());
     }
@@ -134,8 +134,8 @@ fn to_strings<T: ToString>(items: &[T]) -> Vec<String> {
 
 /// Proposes the sharing agreements, and brings each to its intended state.
 pub(super) async fn share_records(members: &[Member]) -> anyhow::Result<()> {
-    let conclude = async |&Agreement { id, parties: ids, shares, purposes, state }| {
-        let Some(parties) = parties(members, ids) else { return Ok(()) };
+    let set_up_agreement = async |&Agreement { id, parties: ids, shares, purposes, state }| {
+        let Some(parties) = find_parties(members, ids) else { return Ok(()) };
         let share = |(record_type, withheld): &(RecordType, &[&str])| Share {
             record_type: record_type.to_string(),
             withheld: to_strings(withheld),
@@ -167,20 +167,20 @@ pub(super) async fn share_records(members: &[Member]) -> anyhow::Result<()> {
         }
         anyhow::Ok(())
     };
-    try_join_all(AGREEMENTS.iter().map(conclude)).await.map(drop)
+    try_join_all(AGREEMENTS.iter().map(set_up_agreement)).await.map(drop)
 }
 
 /// Proposes the mutual recognition arrangements, and accepts those that should be in force.
 pub(super) async fn recognize(members: &[Member]) -> anyhow::Result<()> {
-    for Arrangement { id, parties: ids, types, from, state } in ARRANGEMENTS {
-        let Some(parties) = parties(members, ids) else { continue };
+    for Arrangement { id, parties: ids, types, start_day_offset, state } in ARRANGEMENTS {
+        let Some(parties) = find_parties(members, ids) else { continue };
         let arrangement = NewMra {
             id: id.into(),
             parties: to_strings(ids),
             types: to_strings(types),
             roles: to_strings(SupplyChainRole::ALL),
             needs_consent: true,
-            valid_from: parties[0].day(from),
+            valid_from: parties[0].day(start_day_offset),
             ..NewMra::default()
         };
         let proposer = &parties[0].staff.supervisor;

@@ -31,8 +31,10 @@ pub(super) async fn issue(
     let folder = network.join("samples/documents");
     fs::create_dir_all(&folder)?;
     let documents = member.sample.documents();
-    let path = |it: &TradeDocument| folder.join(format!("{}-{}.txt", member.id, it.number));
-    let requests = documents.iter().map(async |it| issue_one(member, it, &path(it)).await);
+    let path =
+        |document: &TradeDocument| folder.join(format!("{}-{}.txt", member.id, document.number));
+    let requests =
+        documents.iter().map(async |document| issue_one(member, document, &path(document)).await);
     let digests = try_join_all(requests).await?;
     tx::committed(&officer.revoke_document(digests[0], "error", Some(WAIT)).await?)?;
     if with_details {

@@ -57,7 +57,7 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
     let is_members_first_node = |node: &&Node| {
         nodes.iter().find(|it| it.member == node.member).is_some_and(|it| it.id == node.id)
     };
-    let members = nodes.iter().filter(is_members_first_node).map(|node| prepare(dir, node));
+    let members = nodes.iter().filter(is_members_first_node).map(|node| prepare_member(dir, node));
     let members = &try_join_all(members).await?;
     logins::write(dir, members.iter().flat_map(|it| &it.staff.logins))?;
     let clients = nodes.iter().map(|node| Target::of_node(dir, node.id)?.client());
@@ -88,7 +88,7 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
             false => Ok(None),
         }
     };
-    let duplicates = try_join_all(members.iter().map(async |member| {
+    let duplicate_result_ids = try_join_all(members.iter().map(async |member| {
         let error_context = || format!("failed to load the sample data of {}", member.id);
         load_member(member).await.with_context(error_context)
     }))
@@ -98,13 +98,14 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
     for member in members {
         poll("the delivery of the sample records", async || {
             let partners = member.staff.officer.exchange().await?.partners;
+            // Delivery is complete when no record remains to be sent or received.
             Ok(partners.iter().all(|it| it.total.owed + it.total.lacking == 0).then_some(()))
         })
         .await?;
     }
     // Withdraw the duplicate control results only after delivery, so that each one's page in the
     // explorer lists the partners that received it.
-    let duplicates = members.iter().zip(&duplicates);
+    let duplicates = members.iter().zip(&duplicate_result_ids);
     try_join_all(
         duplicates.filter_map(|(member, id)| Some(records::withdraw(member, id.as_ref()?))),
     )
@@ -123,7 +124,7 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
 }
 
 /// Writes the sample files of a node's member, and creates its accounts.
-async fn prepare(dir: &Path, node: &Node) -> anyhow::Result<Member> {
+async fn prepare_member(dir: &Path, node: &Node) -> anyhow::Result<Member> {
     let id = node.member.clone();
     let today = today();
     let options = Options {

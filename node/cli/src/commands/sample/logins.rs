@@ -20,7 +20,7 @@ const ROLES: [&str; 7] =
 
 /// Returns the account names of a member, in the order of [`ROLES`].
 #[rustfmt::skip]
-fn names(member: &str) -> [&'static str; 7] {
+fn account_names(member: &str) -> [&'static str; 7] {
     match member.get(..2) {
         Some("uy") => ["ana.perez", "martin.sosa", "lucia.cabrera", "diego.olivera", "paula.techera", "jorge.viera", "ines.acosta"],
         Some("br") => ["joao.silva", "marcia.costa", "rafael.lima", "camila.rocha", "tiago.alves", "helena.dias", "bruno.melo"],
@@ -65,15 +65,18 @@ impl Staff {
             member: node.member.clone(),
             url: url.into(),
             name: name.into(),
-            password: password(),
+            password: generate_password(),
             roles: vec![role.into()],
         };
-        let logins = Vec::from_iter(names(&node.member).into_iter().zip(ROLES).map(login));
+        let logins = Vec::from_iter(account_names(&node.member).into_iter().zip(ROLES).map(login));
         for Login { name, password, roles, .. } in &logins {
             admin.add_user(name, roles, Some(password)).await?;
         }
         let session = async |role: &str| {
-            let login = logins.iter().find(|it| it.roles == [role]).expect("one of ROLES");
+            let login = logins
+                .iter()
+                .find(|it| it.roles == [role])
+                .expect("an account was created for every role");
             let session = Client::anonymous(url)?.log_in(&login.name, &login.password).await?;
             Client::new(url, &session.token)
         };
@@ -97,7 +100,7 @@ impl Staff {
 }
 
 /// Generates a pronounceable password of 54 random bits, such as `bakemo-tisila-renopi`.
-fn password() -> String {
+fn generate_password() -> String {
     let syllable = |byte: &u8| {
         let consonant = usize::from(byte % 16);
         let vowel = usize::from(byte / 64);

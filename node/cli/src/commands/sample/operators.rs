@@ -37,26 +37,26 @@ const IMPORTED_COUNT: usize = 50;
 /// The terms of an additional authorization.
 struct Grant {
     /// First day of validity, relative to today.
-    from: i32,
+    start_day_offset: i32,
     /// Last day of validity, relative to today.
-    until: Option<i32>,
+    end_day_offset: Option<i32>,
     /// Whether the identifier is published.
     publish: bool,
 }
 
 /// Additional authorizations, numbered from 51.
-const ADDITIONAL: [Grant; 11] = [
-    Grant { from: -730, until: Some(-200), publish: true },
-    Grant { from: -775, until: Some(-45), publish: true },
-    Grant { from: -724, until: Some(6), publish: true },
-    Grant { from: -711, until: Some(19), publish: true },
-    Grant { from: -703, until: Some(27), publish: false },
-    Grant { from: -690, until: None, publish: true },
-    Grant { from: -610, until: None, publish: true },
-    Grant { from: -280, until: None, publish: true },
-    Grant { from: 14, until: Some(1_109), publish: true },
-    Grant { from: -720, until: Some(10), publish: true },
-    Grant { from: -540, until: None, publish: true },
+const ADDITIONAL_GRANTS: [Grant; 11] = [
+    Grant { start_day_offset: -730, end_day_offset: Some(-200), publish: true },
+    Grant { start_day_offset: -775, end_day_offset: Some(-45), publish: true },
+    Grant { start_day_offset: -724, end_day_offset: Some(6), publish: true },
+    Grant { start_day_offset: -711, end_day_offset: Some(19), publish: true },
+    Grant { start_day_offset: -703, end_day_offset: Some(27), publish: false },
+    Grant { start_day_offset: -690, end_day_offset: None, publish: true },
+    Grant { start_day_offset: -610, end_day_offset: None, publish: true },
+    Grant { start_day_offset: -280, end_day_offset: None, publish: true },
+    Grant { start_day_offset: 14, end_day_offset: Some(1_109), publish: true },
+    Grant { start_day_offset: -720, end_day_offset: Some(10), publish: true },
+    Grant { start_day_offset: -540, end_day_offset: None, publish: true },
 ];
 
 /// Pairs an authorization's number with its changes. Each change has an effective day, relative to
@@ -90,7 +90,7 @@ const PENDING_NUMBER: usize = 61;
 const PENDING_MEMBERS: [&str; 2] = ["uy-dna", "br-rfb"];
 
 /// Numbers of the authorizations whose holder's D-U-N-S number is declared as an alias.
-const ALIASED: [usize; 2] = [53, 60];
+const ALIASED_NUMBERS: [usize; 2] = [53, 60];
 
 /// Loads a member's authorizations. If `with_details` is set, also loads their `aeo` records.
 pub(super) async fn load(member: &Member, with_details: bool) -> anyhow::Result<()> {
@@ -102,11 +102,14 @@ pub(super) async fn load(member: &Member, with_details: bool) -> anyhow::Result<
         "imported {imported} of {IMPORTED_COUNT} rows of {}",
         import_file.display()
     );
-    let companies = member.sample.companies(ADDITIONAL.len());
+    let companies = member.sample.companies(ADDITIONAL_GRANTS.len());
     let company = |number: usize| &companies[number - 1];
-    let grants = companies[IMPORTED_COUNT..].iter().zip(ADDITIONAL);
-    submit(member, grants.map(|(company, terms)| certify(member, company, terms)).collect())
-        .await?;
+    let grants = companies[IMPORTED_COUNT..].iter().zip(ADDITIONAL_GRANTS);
+    submit(
+        member,
+        grants.map(|(company, terms)| certification_row(member, company, terms)).collect(),
+    )
+    .await?;
     if with_details {
         let details = companies.iter().map(|it| it.record.as_str());
         records::file(&member.staff.officer, RecordType::Aeo, details).await?;
@@ -116,16 +119,16 @@ pub(super) async fn load(member: &Member, with_details: bool) -> anyhow::Result<
     let rounds = HISTORIES.iter().map(|(_, steps)| steps.len()).max().unwrap_or(0);
     for round in 0..rounds {
         let rows = HISTORIES.iter().filter_map(|(number, steps)| {
-            let (day, step) = *steps.get(round)?;
-            Some(row(member, company(*number), day, step))
+            let (day_offset, step) = *steps.get(round)?;
+            Some(step_row(member, company(*number), day_offset, step))
         });
         submit(member, rows.collect()).await?;
     }
-    for number in ALIASED {
+    for number in ALIASED_NUMBERS {
         declare_alias(member, company(number)).await?;
     }
     let officer = &member.staff.officer;
-    let request = change(member, company(PENDING_NUMBER), 0, "infringement");
+    let request = change_request(member, company(PENDING_NUMBER), 0, "infringement");
     let request = ChangeRequest { effective: None, ..request };
     if PENDING_MEMBERS.contains(&member.id.as_str()) {
         tx::committed(&officer.aeo_revoke(&request, Some(WAIT)).await?)?;
@@ -158,28 +161,32 @@ async fn submit(member: &Member, rows: Vec<BatchRow>) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn certify(member: &Member, company: &Company, Grant { from, until, publish }: Grant) -> BatchRow {
+fn certification_row(
+    member: &Member,
+    company: &Company,
+    Grant { start_day_offset, end_day_offset, publish }: Grant,
+) -> BatchRow {
     BatchRow::Certify(CertifyRequest {
         scheme: company.scheme.into(),
         identifier: company.identifier.clone(),
         number: company.number.clone(),
         types: vec!["AEOC".into(), "AEOS".into()],
         roles: vec!["importer".into(), "exporter".into()],
-        valid_from: member.day(from),
-        valid_until: until.map(|it| member.day(it)),
+        valid_from: member.day(start_day_offset),
+        valid_until: end_day_offset.map(|it| member.day(it)),
         consent: true,
         publish,
         record: None,
     })
 }
 
-fn row(member: &Member, company: &Company, day: i32, step: Step) -> BatchRow {
-    let change = |class| change(member, company, day, class);
+fn step_row(member: &Member, company: &Company, day_offset: i32, step: Step) -> BatchRow {
+    let change = |reason_class| change_request(member, company, day_offset, reason_class);
     match step {
-        Suspend(class) => BatchRow::Suspend(change(class)),
+        Suspend(reason_class) => BatchRow::Suspend(change(reason_class)),
         Reinstate => BatchRow::Reinstate(change("criteria")),
         Withdraw => BatchRow::Withdraw(change("holder-request")),
-        Revoke(class) => BatchRow::Revoke(change(class)),
+        Revoke(reason_class) => BatchRow::Revoke(change(reason_class)),
         Annul => BatchRow::Annul(ChangeRequest { effective: None, ..change("false-information") }),
         Amend => BatchRow::Amend(AmendRequest {
             scheme: company.scheme.into(),
@@ -191,19 +198,24 @@ fn row(member: &Member, company: &Company, day: i32, step: Step) -> BatchRow {
             consent: true,
             publish: true,
             record: None,
-            effective: Some(member.day(day)),
+            effective: Some(member.day(day_offset)),
         }),
     }
 }
 
-fn change(member: &Member, company: &Company, day: i32, class: &str) -> ChangeRequest {
-    let effective = member.day(day);
+fn change_request(
+    member: &Member,
+    company: &Company,
+    day_offset: i32,
+    reason_class: &str,
+) -> ChangeRequest {
+    let effective = member.day(day_offset);
     ChangeRequest {
         scheme: company.scheme.into(),
         identifier: company.identifier.clone(),
         number: company.number.clone(),
-        class: class.into(),
-        reference: format!("RES-{}/{}", 400 + day, &effective[..4]),
+        class: reason_class.into(),
+        reference: format!("RES-{}/{}", 400 + day_offset, &effective[..4]),
         effective: Some(effective),
     }
 }
@@ -214,7 +226,10 @@ async fn declare_alias(member: &Member, company: &Company) -> anyhow::Result<()>
         identifier: identifier.into(),
     };
     let request = AliasRequest {
-        alias: written_identifier("duns", company.duns.as_ref().expect("an additional company")),
+        alias: written_identifier(
+            "duns",
+            company.duns.as_ref().expect("additional companies have a D-U-N-S number"),
+        ),
         operator: written_identifier(company.scheme, &company.identifier),
         mode: "common".into(),
         publish: true,

@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// Number of records per request. It is small, so that a busy machine responds in time.
-const BATCH: usize = 100;
+const RECORDS_PER_REQUEST: usize = 100;
 
 /// Submits JSON documents as records, and returns the records' ids. After a timeout or a leader
 /// election, sends the batch again, which is safe because submission is idempotent.
@@ -29,11 +29,15 @@ pub(super) async fn file(
     let documents = documents.map(|it| RawValue::from_string(it.into()));
     let description = format!("filing {record_type} records");
     let mut ids = Vec::new();
-    for batch in documents.collect::<Result<Vec<_>, _>>()?.chunks(BATCH) {
+    for batch in documents.collect::<Result<Vec<_>, _>>()?.chunks(RECORDS_PER_REQUEST) {
         let batch_ids = poll(&description, async || {
             let mode = BatchMode::SkipBad;
             let response = client.file_records(record_type.name(), batch, mode, Some(WAIT)).await?;
-            response.results.into_iter().map(final_id).collect::<anyhow::Result<Option<Vec<_>>>>()
+            response
+                .results
+                .into_iter()
+                .map(committed_record_id)
+                .collect::<anyhow::Result<Option<Vec<_>>>>()
         });
         ids.extend(batch_ids.await?);
     }
@@ -41,7 +45,7 @@ pub(super) async fn file(
 }
 
 /// Returns the id of a record that is on the ledger, or `None` if the record must be filed again.
-fn final_id(filing: Filing) -> anyhow::Result<Option<String>> {
+fn committed_record_id(filing: Filing) -> anyhow::Result<Option<String>> {
     let is_committed = |it: &TransactionAnswer| it.status == Status::Committed;
     match filing.outcome.as_str() {
         "unchanged" => Ok(filing.id),
@@ -51,7 +55,7 @@ fn final_id(filing: Filing) -> anyhow::Result<Option<String>> {
     }
 }
 
-fn read(member: &Member, name: &str) -> anyhow::Result<String> {
+fn read_sample_file(member: &Member, name: &str) -> anyhow::Result<String> {
     let path = member.folder.join(name);
     fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))
 }
@@ -59,7 +63,8 @@ fn read(member: &Member, name: &str) -> anyhow::Result<String> {
 /// Submits a member's X-ray records and uploads their images.
 pub(super) async fn file_images(member: &Member) -> anyhow::Result<()> {
     let annotator = &member.staff.annotator;
-    file(annotator, ReferenceData, read(member, "reference-data.jsonl")?.lines()).await?;
+    file(annotator, ReferenceData, read_sample_file(member, "reference-data.jsonl")?.lines())
+        .await?;
     for image in fs::read_dir(member.folder.join("images"))? {
         attach(&image?.path(), annotator, true).await?;
     }
@@ -71,10 +76,11 @@ pub(super) async fn file_images(member: &Member) -> anyhow::Result<()> {
 /// not affect the training data.
 pub(super) async fn file_controls(member: &Member) -> anyhow::Result<String> {
     let inspector = &member.staff.inspector;
-    let results = read(member, "control-results.jsonl")?;
+    let results = read_sample_file(member, "control-results.jsonl")?;
     file(inspector, ControlResult, results.lines()).await?;
-    file(inspector, ControlResult, read(member, "corrections.jsonl")?.lines()).await?;
-    file(inspector, ControlResult, read(member, "confirmations.jsonl")?.lines()).await?;
+    file(inspector, ControlResult, read_sample_file(member, "corrections.jsonl")?.lines()).await?;
+    file(inspector, ControlResult, read_sample_file(member, "confirmations.jsonl")?.lines())
+        .await?;
     let mut duplicate: Value = serde_json::from_str(results.lines().last().unwrap_or_default())?;
     duplicate["reference"] = "SAMPLE-1/CR-DUPLICATE".into();
     let ids = file(inspector, ControlResult, [duplicate.to_string().as_str()].into_iter()).await?;

@@ -27,22 +27,22 @@ weapon.pistol,Pistol
 struct DutyVersion {
     label: &'static str,
     /// First day in force, relative to today.
-    from: i32,
-    file: &'static str,
+    start_day_offset: i32,
+    csv: &'static str,
 }
 
 /// Two versions of the table of duties. The second adds, removes and changes rows.
 const DUTIES: [DutyVersion; 2] = [
     DutyVersion {
         label: "1",
-        from: -400,
-        file: "code,text,percent\n080390,Bananas,10\n090111,Coffee,10\n220421,Wine,20\n640411,Sports footwear,35\n\
+        start_day_offset: -400,
+        csv: "code,text,percent\n080390,Bananas,10\n090111,Coffee,10\n220421,Wine,20\n640411,Sports footwear,35\n\
          851713,Smartphones,16\n852872,Television sets,20\n",
     },
     DutyVersion {
         label: "2",
-        from: -60,
-        file: "code,text,percent\n080390,Bananas,10\n090111,Coffee,8\n220421,Wine,20\n640411,Sports footwear,30\n\
+        start_day_offset: -60,
+        csv: "code,text,percent\n080390,Bananas,10\n090111,Coffee,8\n220421,Wine,20\n640411,Sports footwear,30\n\
          851713,Smartphones,16\n854143,Solar modules,0\n",
     },
 ];
@@ -54,30 +54,49 @@ pub(super) async fn publish(members: &[Member]) -> anyhow::Result<()> {
         // Upload the label table to each member's node. The X-ray records that use the labels are
         // submitted right afterwards, and a busy node may not have fetched the table by then.
         upload(&mut Cursor::new(LABELS), officer, true).await?;
-        for DutyVersion { label, from, file } in DUTIES {
-            upload(&mut Cursor::new(file), officer, true).await?;
-            let duties = version("import-duties", TableKind::Duties, label, member.day(from), file);
+        for DutyVersion { label, start_day_offset, csv } in DUTIES {
+            upload(&mut Cursor::new(csv), officer, true).await?;
+            let duties = publish_request(
+                "import-duties",
+                TableKind::Duties,
+                label,
+                member.day(start_day_offset),
+                csv,
+            );
             tx::committed(&officer.publish_table(&duties, Some(WAIT)).await?)?;
         }
         anyhow::Ok(())
     }))
     .await?;
-    let [first, others @ ..] = members else { return Ok(()) };
+    let [first_member, other_members @ ..] = members else { return Ok(()) };
     // A common table needs the endorsement of a second member.
-    let common = !others.is_empty();
-    let publisher = if common { &first.staff.supervisor } else { &first.staff.officer };
-    let labels = version("cargo-labels", TableKind::Labels, "2026-1", first.day(-400), LABELS);
+    let common = !other_members.is_empty();
+    let publisher =
+        if common { &first_member.staff.supervisor } else { &first_member.staff.officer };
+    let labels = publish_request(
+        "cargo-labels",
+        TableKind::Labels,
+        "2026-1",
+        first_member.day(-400),
+        LABELS,
+    );
     tx::committed(&publisher.publish_table(&PublishRequest { common, ..labels }, Some(WAIT)).await?)
 }
 
-fn version(name: &str, kind: TableKind, label: &str, from: String, file: &str) -> PublishRequest {
+fn publish_request(
+    name: &str,
+    kind: TableKind,
+    label: &str,
+    effective: String,
+    csv: &str,
+) -> PublishRequest {
     PublishRequest {
         name: name.into(),
         kind: kind.to_string(),
         label: label.into(),
-        effective: from,
-        digest: sha256(&[file.as_bytes()]),
-        rows: file.lines().skip(1).count() as u32,
+        effective,
+        digest: sha256(&[csv.as_bytes()]),
+        rows: csv.lines().skip(1).count() as u32,
         source: "Synthetic sample data".into(),
         common: false,
     }

@@ -71,13 +71,13 @@ impl ScoreArgs {
         documents: &[Document],
         json: bool,
     ) -> anyhow::Result<ScoreResults> {
-        let (model, RegistryInfo { card, health }) = self.load(client, json).await?;
-        let name = card.as_ref().map(|it| it.reference.clone());
+        let (model, RegistryInfo { card, health }) = self.load_model(client, json).await?;
+        let model_name = card.as_ref().map(|it| it.reference.clone());
         let training_end = card.as_ref().and_then(|it| Date::parse(&it.data.until));
         let member = client.status().await?.member;
         let (declarations, mut outcomes) = validate(documents, &member);
         let consignments: Vec<_> = declarations.iter().map(|it| &it.consignment).collect();
-        let (inputs, references) = data::usable(client, &consignments, json).await?;
+        let (inputs, tables_and_aliases) = data::usable(client, &consignments, json).await?;
         let mut progress = Progress::new("Scoring", Some(declarations.len()), !json);
         let mut score = |history: &History, indices: &[usize]| {
             let scorer = history.scorer(&model, &member);
@@ -87,13 +87,13 @@ impl ScoreArgs {
                 .collect::<Vec<_>>()
         };
         let scores = match self.backtest {
-            true => History::new(references.clone()).replay(
+            true => History::new(tables_and_aliases.clone()).replay(
                 inputs.iter().map(Input::entry),
                 &consignments,
                 score,
             ),
             false => score(
-                &data::history(&inputs, references.clone()),
+                &data::history(&inputs, tables_and_aliases.clone()),
                 &Vec::from_iter(0..consignments.len()),
             ),
         };
@@ -107,8 +107,12 @@ impl ScoreArgs {
             let period = Period { from: days.clone().min(), until: days.max() };
             let results: Vec<_> = inputs.iter().map(|it| it.result.clone()).collect();
             let model = Candidate::BuiltIn(Box::new(model), card.map(Box::new));
-            let review =
-                review(&member, (&results, &references), &[model], (period, data::today()?));
+            let review = review(
+                &member,
+                (&results, &tables_and_aliases),
+                &[model],
+                (period, data::today()?),
+            );
             notices = evaluate::summary(&review);
             warnings.extend(review.warnings);
         }
@@ -117,13 +121,17 @@ impl ScoreArgs {
         {
             let mut score: DetailedScore = serde_json::from_value(serde_json::to_value(score)?)?;
             score.reference = Some(reference.clone());
+            // `later_results` marks a score that used hindsight. In a backtest, that includes a
+            // model whose training period reaches the declaration's day.
             score.later_results |=
                 self.backtest && training_end.is_some_and(|it| it >= consignment.day());
-            outcomes.push(Outcome::new(document, name.clone(), score));
+            outcomes.push(Outcome::new(document, model_name.clone(), score));
         }
-        let convert = |it: Warning| serde_json::from_value(serde_json::to_value(it)?);
-        let mut warnings =
-            warnings.into_iter().map(convert).collect::<Result<Vec<ModelWarning>, _>>()?;
+        let to_client_warning = |it: Warning| serde_json::from_value(serde_json::to_value(it)?);
+        let mut warnings = warnings
+            .into_iter()
+            .map(to_client_warning)
+            .collect::<Result<Vec<ModelWarning>, _>>()?;
         warnings.extend(health.iter().flat_map(|it| it.warnings.clone()));
         Ok(ScoreResults {
             outcomes,
@@ -134,14 +142,18 @@ impl ScoreArgs {
         })
     }
 
-    async fn load(&self, client: &Client, json: bool) -> anyhow::Result<(Model, RegistryInfo)> {
+    async fn load_model(
+        &self,
+        client: &Client,
+        json: bool,
+    ) -> anyhow::Result<(Model, RegistryInfo)> {
         if let Some(file) = &self.model_file {
             if self.backtest {
                 output::notice(format_args!(
                     "A model file has no card. Make sure that the model was trained only on controls before these declarations."
                 ));
             }
-            let model = read_model(file)?.1;
+            let (_, model) = read_model(file)?;
             if model.is_version_assumed() && model.feature_version() > 1 {
                 output::notice(format_args!(
                     "The model file has no attribute precinto_feature_version, so the scores use feature version {}.",
@@ -186,8 +198,8 @@ pub(super) async fn print_features(
     let (declarations, invalid) = validate(documents, &member);
     invalid.iter().for_each(Outcome::print);
     let consignments: Vec<_> = declarations.iter().map(|it| &it.consignment).collect();
-    let (inputs, references) = data::usable(client, &consignments, false).await?;
-    let history = data::history(&inputs, references);
+    let (inputs, tables_and_aliases) = data::usable(client, &consignments, false).await?;
+    let history = data::history(&inputs, tables_and_aliases);
     let scorer = history.features(version, None, &member);
     let features = Feature::of_version(version).unwrap_or_default();
     let xlsx = file.is_some_and(is_xlsx);

@@ -31,7 +31,7 @@ use crate::{
 };
 
 /// Requests in flight: while the node scores one batch, the next is sent.
-const IN_FLIGHT: usize = 3;
+const MAX_CONCURRENT_REQUESTS: usize = 3;
 
 /// Options of `precinto score`.
 #[derive(Debug, Args)]
@@ -97,7 +97,7 @@ impl ScoreResults {
     /// with the same code.
     fn extend(&mut self, ScoreResults { outcomes, warnings, standing, .. }: ScoreResults) {
         self.outcomes.extend(outcomes);
-        self.warnings.retain(|known| warnings.iter().all(|it| it.code != known.code));
+        self.warnings.retain(|existing| warnings.iter().all(|it| it.code != existing.code));
         self.warnings.extend(warnings);
         self.standing = standing.or(self.standing.take());
     }
@@ -111,31 +111,32 @@ impl ScoreArgs {
             .into_iter()
             .map(|invalid| Outcome::refused(invalid.reference, invalid.place, invalid.faults));
         if self.features {
-            let invalid = bad_rows.len();
+            let bad_row_count = bad_rows.len();
             bad_rows.for_each(|it| it.print());
             let version = match self.feature_version {
                 Some(version) => version,
                 None => local::active_version(client).await?,
             };
-            let printed =
-                local::print_features(client, &documents, version, self.output.as_deref());
-            return conclude(invalid + printed.await?);
+            let invalid_count =
+                local::print_features(client, &documents, version, self.output.as_deref()).await?;
+            return fail_if_any_refused(bad_row_count + invalid_count);
         }
         let mut results = match self.top {
             _ if self.backtest || self.model_file.is_some() => {
                 self.locally(client, &documents, json).await?
             }
-            None => self.at_node(client, &documents, self.reasons, json).await?,
-            Some(top) => self.top_at_node(client, documents, top, json).await?,
+            None => self.score_at_node(client, &documents, self.reasons, json).await?,
+            Some(top) => self.score_top_at_node(client, documents, top, json).await?,
         };
-        // A scoring request does not wait for the model's evaluation. A health request does, so
-        // send one to get the verdict.
+        // The node may still be evaluating how the model has performed since its training. Only a
+        // health request waits for that evaluation, so request the model's health to get the
+        // verdict.
         if results.standing.as_ref().is_some_and(|it| it.verdict == "pending") {
             let model = registry::find(client, self.model.as_deref()).await?;
-            if let Some(it) = health::of(client, &model).await? {
+            if let Some(model_health) = health::of(client, &model).await? {
                 results.extend(ScoreResults {
-                    warnings: it.warnings,
-                    standing: it.since_training,
+                    warnings: model_health.warnings,
+                    standing: model_health.since_training,
                     ..ScoreResults::default()
                 });
             }
@@ -157,7 +158,7 @@ impl ScoreArgs {
         health::warn(&warnings);
         health::warn_if_inconclusive(standing.as_ref());
         self.report_hindsight(hindsight_count);
-        conclude(outcomes.iter().filter(|it| it.is_refused()).count())
+        fail_if_any_refused(outcomes.iter().filter(|it| it.is_refused()).count())
     }
 
     fn report_hindsight(&self, count: usize) {
@@ -178,7 +179,7 @@ impl ScoreArgs {
 
     /// Scores all declarations without computing reasons, then scores the `top` highest again with
     /// reasons.
-    async fn top_at_node(
+    async fn score_top_at_node(
         &mut self,
         client: &Client,
         mut documents: Vec<Document>,
@@ -186,7 +187,7 @@ impl ScoreArgs {
         json: bool,
     ) -> anyhow::Result<ScoreResults> {
         let ScoreResults { mut outcomes, warnings, .. } =
-            self.at_node(client, &documents, 0, json).await?;
+            self.score_at_node(client, &documents, 0, json).await?;
         let hindsight_count = count_with_hindsight(&outcomes);
         outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
         let more_hindsight = hindsight_count - count_with_hindsight(&outcomes);
@@ -197,11 +198,11 @@ impl ScoreArgs {
         Ok(ScoreResults {
             warnings,
             more_hindsight,
-            ..self.at_node(client, &documents, self.reasons, json).await?
+            ..self.score_at_node(client, &documents, self.reasons, json).await?
         })
     }
 
-    async fn at_node(
+    async fn score_at_node(
         &mut self,
         client: &Client,
         documents: &[Document],
@@ -211,7 +212,7 @@ impl ScoreArgs {
         // The progress bar starts with the first response. Until then, the node may be loading an
         // index, which has its own bar.
         let mut progress = None;
-        let start = || Progress::new("Scoring", Some(documents.len()), !json);
+        let start_progress = || Progress::new("Scoring", Some(documents.len()), !json);
         let mut batches = batches(documents).into_iter();
         let mut all_results = ScoreResults::default();
         let mut options = ScoreOptions {
@@ -220,13 +221,13 @@ impl ScoreArgs {
             random_share: self.random_share,
         };
         let mut add = |results: ScoreResults| {
-            progress.get_or_insert_with(start).add(results.outcomes.len());
+            progress.get_or_insert_with(start_progress).add(results.outcomes.len());
             all_results.extend(results);
         };
         // All later requests use the model of the first response, even if a supervisor activates
         // another model meanwhile.
         for batch in batches.by_ref() {
-            let results = send(client, batch, &options).await?;
+            let results = score_batch(client, batch, &options).await?;
             let model_in_response = || results.outcomes.iter().find_map(|it| it.model.clone());
             options.model = options.model.or_else(model_in_response);
             add(results);
@@ -235,8 +236,8 @@ impl ScoreArgs {
             }
         }
         self.model.clone_from(&options.model);
-        let mut responses =
-            stream::iter(batches.map(|it| send(client, it, &options))).buffered(IN_FLIGHT);
+        let mut responses = stream::iter(batches.map(|it| score_batch(client, it, &options)))
+            .buffered(MAX_CONCURRENT_REQUESTS);
         while let Some(results) = responses.next().await.transpose()? {
             add(results);
         }
@@ -245,7 +246,7 @@ impl ScoreArgs {
     }
 }
 
-async fn send(
+async fn score_batch(
     client: &Client,
     batch: &[Document],
     options: &ScoreOptions,
@@ -253,8 +254,9 @@ async fn send(
     // Validate malformed and oversized documents locally, because they cannot be sent in a request.
     let (sendable, unsendable): (Vec<_>, Vec<_>) =
         batch.iter().partition(|it| is_sendable(&it.text));
-    let refuse =
-        |it: &Document| Some(Outcome::invalid(it, read_declaration(it.text.as_bytes()).err()?));
+    let refuse = |document: &Document| {
+        Some(Outcome::invalid(document, read_declaration(document.text.as_bytes()).err()?))
+    };
     let mut results = ScoreResults {
         outcomes: unsendable.into_iter().filter_map(refuse).collect(),
         ..ScoreResults::default()
@@ -270,17 +272,19 @@ async fn send(
             // batch.
             Err(error) if error.code() == Some("too-many-items") && batch.len() > 1 => {
                 let (first, second) = batch.split_at(batch.len() / 2);
-                let mut results = Box::pin(send(client, first, options)).await?;
+                let mut results = Box::pin(score_batch(client, first, options)).await?;
                 let model = results.outcomes.iter().find_map(|it| it.model.clone());
                 let options = ScoreOptions { model: model.or(options.model.clone()), ..*options };
-                results.extend(Box::pin(send(client, second, &options)).await?);
+                results.extend(Box::pin(score_batch(client, second, &options)).await?);
                 return Ok(results);
             }
             response => response?,
         };
         let scores = sendable.iter().zip(response.scores);
         results.outcomes.extend(
-            scores.map(|(it, score)| Outcome::new(it, Some(response.model.clone()), score)),
+            scores.map(|(document, score)| {
+                Outcome::new(document, Some(response.model.clone()), score)
+            }),
         );
         results.warnings = response.warnings;
         results.standing = response.since_training;
@@ -292,7 +296,7 @@ fn count_with_hindsight(outcomes: &[Outcome]) -> usize {
     outcomes.iter().filter(|it| it.score.later_results).count()
 }
 
-fn conclude(refused_count: usize) -> anyhow::Result<()> {
+fn fail_if_any_refused(refused_count: usize) -> anyhow::Result<()> {
     if refused_count == 0 {
         return Ok(());
     }

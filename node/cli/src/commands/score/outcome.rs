@@ -61,8 +61,11 @@ impl Outcome {
     }
 
     pub(super) fn invalid(document: &Document, problems: Vec<Problem>) -> Outcome {
-        let fault =
-            |it: Problem| Fault { pointer: it.pointer, code: it.code.code().into(), hint: it.hint };
+        let fault = |problem: Problem| Fault {
+            pointer: problem.pointer,
+            code: problem.code.code().into(),
+            hint: problem.hint,
+        };
         let mut score = DetailedScore::default();
         score.faults = problems.into_iter().map(fault).collect();
         Outcome::new(document, None, score)
@@ -81,8 +84,8 @@ impl Outcome {
     }
 
     /// Returns the score or amount by which the declaration is ranked.
-    fn rank(&self, by: Option<&str>) -> Option<f64> {
-        match by {
+    fn ranking_value(&self, rank_by: Option<&str>) -> Option<f64> {
+        match rank_by {
             None => self.score.score,
             Some(AT_STAKE) => self.score.at_stake.as_ref()?.amount.parse().ok(),
             Some(threat) => Some(self.threat(threat)?.score),
@@ -124,8 +127,8 @@ impl Outcome {
             print_reasons("    ", reasons);
             print_list("  Codes that controls found under the declared one", found_codes);
         }
-        if let Some(it) = &score.at_stake {
-            output::line(format_args!("  At stake: {} {}", it.amount, it.currency));
+        if let Some(money) = &score.at_stake {
+            output::line(format_args!("  At stake: {} {}", money.amount, money.currency));
         }
     }
 }
@@ -135,23 +138,23 @@ impl Outcome {
 pub(super) fn keep_top(
     outcomes: &mut Vec<Outcome>,
     top: usize,
-    by: Option<&str>,
+    rank_by: Option<&str>,
 ) -> anyhow::Result<()> {
     let scored_count = outcomes.iter().filter(|it| !it.is_refused()).count();
-    if let Some(by) = by.filter(|_| scored_count > 0) {
-        let message = format!("cannot rank by {by}: no declaration has this score");
+    if let Some(rank_by) = rank_by.filter(|_| scored_count > 0) {
+        let message = format!("cannot rank by {rank_by}: no declaration has this score");
         let hint = "`precinto model show` lists the model's threats; at-stake needs revenue and declared values";
         ensure!(
-            outcomes.iter().any(|it| it.rank(Some(by)).is_some()),
+            outcomes.iter().any(|it| it.ranking_value(Some(rank_by)).is_some()),
             Failure::failed("cannot-rank", message, hint)
         );
     }
-    if by == Some(AT_STAKE) {
-        let mut units: BTreeMap<String, Vec<Place>> = BTreeMap::new();
+    if rank_by == Some(AT_STAKE) {
+        let mut places_by_unit: BTreeMap<String, Vec<Place>> = BTreeMap::new();
         for (outcome, money) in
             outcomes.iter().filter_map(|it| Some((it, it.score.at_stake.as_ref()?)))
         {
-            units
+            places_by_unit
                 .entry(format!("{} in {}", money.basis, money.currency))
                 .or_default()
                 .push(outcome.place());
@@ -159,20 +162,25 @@ pub(super) fn keep_top(
         let describe = |(unit, places): (&String, &Vec<Place>)| {
             format!("{unit} ({} declarations, the first on line {})", places.len(), places[0])
         };
-        let kinds = units.iter().map(describe).collect::<Vec<_>>().join("; ");
+        let kinds = places_by_unit.iter().map(describe).collect::<Vec<_>>().join("; ");
         let message = format!("cannot rank amounts of different kinds: {kinds}");
         let hint = "publish an exchange rate for each currency, or write all scores with --output, and sort them there";
-        ensure!(units.len() <= 1, Failure::failed("cannot-rank", message, hint));
-        let unranked = scored_count - units.values().map(Vec::len).sum::<usize>();
-        if unranked > 0 {
+        ensure!(places_by_unit.len() <= 1, Failure::failed("cannot-rank", message, hint));
+        let unranked_count = scored_count - places_by_unit.values().map(Vec::len).sum::<usize>();
+        if unranked_count > 0 {
             output::notice(format_args!(
-                "Declarations that rank last because they state no value: {unranked}"
+                "Declarations that rank last because they state no value: {unranked_count}"
             ));
         }
     }
-    let rank =
-        |it: &Outcome| if it.is_refused() { f64::INFINITY } else { it.rank(by).unwrap_or(-1.0) };
-    outcomes.sort_by(|a, b| rank(b).total_cmp(&rank(a)));
+    let ranking_value = |outcome: &Outcome| {
+        if outcome.is_refused() {
+            f64::INFINITY
+        } else {
+            outcome.ranking_value(rank_by).unwrap_or(-1.0)
+        }
+    };
+    outcomes.sort_by(|a, b| ranking_value(b).total_cmp(&ranking_value(a)));
     outcomes.truncate(top.saturating_add(outcomes.len() - scored_count));
     Ok(())
 }
@@ -184,9 +192,9 @@ pub(super) fn write_table(
     warnings: &[ModelWarning],
     file: &Path,
 ) -> anyhow::Result<()> {
-    let first = outcomes.iter().find(|it| !it.is_refused());
+    let first_scored = outcomes.iter().find(|it| !it.is_refused());
     let threats: Vec<&str> =
-        first.iter().flat_map(|it| &it.score.threats).map(|it| &*it.threat).collect();
+        first_scored.iter().flat_map(|it| &it.score.threats).map(|it| &*it.threat).collect();
     let reason_columns: Vec<String> = threats.iter().map(|it| format!("{it}_reasons")).collect();
     let numeric_columns =
         ["input_line", "score", "line"].into_iter().chain(threats.clone()).chain(["at_stake"]);

@@ -41,8 +41,8 @@ impl Correlate {
         let older = self.from.min(self.to);
         let newer = self.from.max(self.to);
         let table = self.table.unwrap_or_else(|| ("common".into(), format!("hs-{older}-{newer}")));
-        let found = published::in_force(client, (&table.0, &table.1), None, None).await;
-        let (version, file) = found.map_err(|error| explain_error(error, &table))?;
+        let download = published::in_force(client, (&table.0, &table.1), None, None).await;
+        let (version, file) = download.map_err(|error| explain_error(error, &table))?;
         let correlation = Correlation::read(&file, &version.source, self.from, self.to)
             .map_err(|error| published::unreadable(&version, error))?;
         let text;
@@ -60,8 +60,10 @@ impl Correlate {
             }
             [] => Vec::new(),
         };
-        let found: Result<Vec<_>, _> = codes.into_iter().map(|code| correlation.of(code)).collect();
-        let found = found.map_err(|it| Failure::failed(it.code, it.message, it.hint))?;
+        let correlated_codes: Result<Vec<_>, _> =
+            codes.into_iter().map(|code| correlation.of(code)).collect();
+        let correlated_codes =
+            correlated_codes.map_err(|it| Failure::failed(it.code, it.message, it.hint))?;
         if !correlation.unread.is_empty() {
             let lines = tables::name_lines(correlation.unread.iter().copied());
             output::notice(format_args!(
@@ -71,12 +73,12 @@ impl Correlate {
         if json {
             let row =
                 |(code, target_codes)| serde_json::json!({ "code": code, "became": target_codes });
-            let codes: Vec<_> = found.into_iter().map(row).collect();
+            let codes: Vec<_> = correlated_codes.into_iter().map(row).collect();
             output::json(&serde_json::json!({ "codes": codes }));
             return Ok(());
         }
         let mut table = Table::new([&*format!("HS {}", self.from), &*format!("HS {}", self.to)]);
-        for (code, target_codes) in found {
+        for (code, target_codes) in correlated_codes {
             let codes = target_codes.map(|it| it.iter().map(String::as_str).collect::<Vec<_>>());
             let target_codes = match codes.as_deref() {
                 None => format!("{code} (not listed: unchanged)"),

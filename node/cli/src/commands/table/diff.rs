@@ -41,17 +41,17 @@ struct Rows {
     /// The rows, each with one cell per heading.
     rows: Vec<Vec<String>>,
     /// Index of the column that holds the codes, if there is exactly one.
-    code: Option<usize>,
+    code_column: Option<usize>,
     /// Indexes of the rows that hold no data, in ascending order: subtitles, notes, and invalid
     /// rows that the publisher accepted.
-    remarks: Vec<usize>,
+    non_data_rows: Vec<usize>,
 }
 
 impl From<Contents> for Rows {
     fn from(contents: Contents) -> Rows {
         let rows =
             contents.rows(0).map(|row| row.into_iter().map(str::to_owned).collect()).collect();
-        let code = if let [only] = contents.code_columns[..] { Some(only) } else { None };
+        let code_column = if let [only] = contents.code_columns[..] { Some(only) } else { None };
         // Cells are compared by heading, so give each column without a heading a name such as `#3`.
         let heading_or_number = |(index, heading): (usize, String)| {
             if heading.is_empty() { format!("#{}", index + 1) } else { heading }
@@ -59,8 +59,8 @@ impl From<Contents> for Rows {
         Rows {
             columns: contents.headings.into_iter().enumerate().map(heading_or_number).collect(),
             rows,
-            code,
-            remarks: contents.remarks,
+            code_column,
+            non_data_rows: contents.remarks,
         }
     }
 }
@@ -92,11 +92,12 @@ impl Diff {
     /// Compares the versions that were in force.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let (owner, name) = &self.table;
-        let known = self.known.as_deref();
+        let recorded_until = self.known.as_deref();
         let started_ms = self.proof.start(client).await?;
-        let (old_version, mut old) = read(client, (owner, name), Some(&self.old), known).await?;
+        let (old_version, mut old) =
+            read(client, (owner, name), Some(&self.old), recorded_until).await?;
         let (new_version, mut new) =
-            read(client, (owner, name), self.new.as_deref(), known).await?;
+            read(client, (owner, name), self.new.as_deref(), recorded_until).await?;
         let [dropped_old, dropped_new] = drop_subtitles([&mut old, &mut new], &self.key);
         if dropped_old + dropped_new > 0 {
             output::notice(format_args!(
@@ -116,7 +117,7 @@ impl Diff {
             ));
             print(&difference);
         }
-        let times = [self.new.as_deref(), known];
+        let times = [self.new.as_deref(), recorded_until];
         self.proof.write_at(client, ProofOf::Table { owner, name }, started_ms, times).await
     }
 }
@@ -124,12 +125,12 @@ impl Diff {
 /// Reads the version that is in force on a day.
 async fn read(
     client: &Client,
-    table: (&str, &str),
+    (owner, name): (&str, &str),
     day: Option<&str>,
-    known: Option<&str>,
+    recorded_until: Option<&str>,
 ) -> anyhow::Result<(TableVersion, Rows)> {
-    let (version, file) = published::in_force(client, table, day, known).await?;
-    let contents = Contents::read(&file, table.1, &version.source);
+    let (version, file) = published::in_force(client, (owner, name), day, recorded_until).await?;
+    let contents = Contents::read(&file, name, &version.source);
     let contents = contents.map_err(|error| published::unreadable(&version, error))?;
     Ok((version, contents.into()))
 }
@@ -147,13 +148,13 @@ fn drop_subtitles(mut versions: [&mut Rows; 2], key: &[String]) -> [usize; 2] {
         match_headings(&mut key, &rows.columns);
         has_duplicate_keys |= match key.first() {
             Some(first) => {
-                rows.code = rows.columns.iter().position(|it| it == first);
+                rows.code_column = rows.columns.iter().position(|it| it == first);
                 rows.index_by(&key).is_err()
             }
             None => default_key(rows, rows).is_err(),
         };
     }
-    if has_duplicate_keys { versions.map(Rows::drop_uncoded) } else { [0; 2] }
+    if has_duplicate_keys { versions.map(Rows::drop_rows_without_code) } else { [0; 2] }
 }
 
 /// Compares the rows of two versions.
@@ -221,22 +222,26 @@ fn default_key(old: &Rows, new: &Rows) -> anyhow::Result<Vec<String>> {
         let key = std::slice::from_ref(*column);
         old.index_by(key).is_ok() && new.index_by(key).is_ok()
     };
-    let found =
-        new.code.iter().map(|index| &new.columns[*index]).chain(&new.columns).find(is_unique);
-    found
+    let unique_column = new
+        .code_column
+        .iter()
+        .map(|index| &new.columns[*index])
+        .chain(&new.columns)
+        .find(is_unique);
+    unique_column
         .map(|column| vec![column.clone()])
         .context("no column has unique values: specify the key columns with --key")
 }
 
 impl Rows {
-    /// Removes the rows listed in `remarks` and the rows with an empty code. Returns how many were
-    /// removed.
-    fn drop_uncoded(&mut self) -> usize {
-        let remarks = std::mem::take(&mut self.remarks);
+    /// Removes the rows listed in `non_data_rows` and the rows with an empty code. Returns how many
+    /// were removed.
+    fn drop_rows_without_code(&mut self) -> usize {
+        let non_data_rows = std::mem::take(&mut self.non_data_rows);
         let mut positions = 0..;
         let is_uncoded = |row: &mut Vec<String>| {
-            positions.next().is_some_and(|index| remarks.binary_search(&index).is_ok())
-                || self.code.is_some_and(|index| row[index].is_empty())
+            positions.next().is_some_and(|index| non_data_rows.binary_search(&index).is_ok())
+                || self.code_column.is_some_and(|index| row[index].is_empty())
         };
         self.rows.extract_if(.., is_uncoded).count()
     }
@@ -277,7 +282,8 @@ fn print(difference: &Difference) {
     for (sign, rows) in [("-", removed), ("+", added)] {
         for row in rows {
             let first = key.iter().filter_map(|column| row.get(column));
-            let rest = row.iter().filter(|(column, _)| !key.contains(column)).map(|it| it.1);
+            let rest =
+                row.iter().filter(|(column, _)| !key.contains(column)).map(|(_, value)| value);
             let fields: Vec<&str> = first.chain(rest).map(String::as_str).collect();
             output::line(format_args!("{sign} {}", fields.join(" | ")));
         }
@@ -308,12 +314,12 @@ mod tests {
     }
 
     #[test]
-    fn neither_a_row_counter_nor_subtitles_hide_a_new_code() {
+    fn a_new_code_is_detected_in_a_table_with_row_numbers_or_subtitles() {
         for (old, key) in
             [("nr,code\n1,0101\n", &[][..]), ("hts,text\n,Other\n,Other\n0101,Horses\n", &["HTS"])]
         {
-            let found = difference(old, &old.replace("0101", "0102"), key).unwrap();
-            assert_eq!((found.added.len(), found.removed.len()), (1, 1));
+            let diff = difference(old, &old.replace("0101", "0102"), key).unwrap();
+            assert_eq!((diff.added.len(), diff.removed.len()), (1, 1));
         }
     }
 
@@ -330,21 +336,21 @@ mod tests {
     fn rows_are_matched_by_key_regardless_of_position() {
         let old = "section,code,duty\nI,0101,5\nI,0102,10\nI,0103,0\n";
         let new = "code;section;duty;unit\n0104;I;7;kg\n0102;I;12;kg\n0101;I;5;kg\n";
-        let found = difference(old, new, &[]).unwrap();
+        let diff = difference(old, new, &[]).unwrap();
         assert_eq!(
-            (&found.key[..], &found.added_columns[..]),
+            (&diff.key[..], &diff.added_columns[..]),
             (&["code".into()][..], &["unit".into()][..])
         );
-        assert_eq!((found.added.len(), &found.added[0]["code"][..]), (1, "0104"));
-        assert_eq!((found.removed.len(), &found.removed[0]["code"][..]), (1, "0103"));
+        assert_eq!((diff.added.len(), &diff.added[0]["code"][..]), (1, "0104"));
+        assert_eq!((diff.removed.len(), &diff.removed[0]["code"][..]), (1, "0103"));
         let duty = BTreeMap::from([("duty".into(), ["10".into(), "12".into()])]);
-        assert_eq!(found.changed, [ChangedRow { key: vec!["0102".into()], fields: duty }]);
+        assert_eq!(diff.changed, [ChangedRow { key: vec!["0102".into()], fields: duty }]);
     }
 
     #[test]
-    fn a_row_that_is_repeated_whole_counts_once() {
-        let found = difference("code,duty\n0101,5\n0101,5\n", "code,duty\n0101,5\n", &[]).unwrap();
-        assert_eq!(found, Difference { key: vec!["code".into()], ..Difference::default() });
+    fn identical_rows_count_once() {
+        let diff = difference("code,duty\n0101,5\n0101,5\n", "code,duty\n0101,5\n", &[]).unwrap();
+        assert_eq!(diff, Difference { key: vec!["code".into()], ..Difference::default() });
     }
 
     #[test]

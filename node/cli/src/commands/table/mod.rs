@@ -97,7 +97,7 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
     let client = || target.client();
     match command {
         TableCommand::Publish(publish) => publish.run(target, json).await,
-        TableCommand::List => list(&client()?, json).await,
+        TableCommand::List => list_tables(&client()?, json).await,
         TableCommand::Show { table: (owner, name), day, known, proof } => {
             let client = client()?;
             let day = day.as_deref();
@@ -107,7 +107,7 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
             if json {
                 output::json(&version);
             } else {
-                print(&version);
+                print_version(&version);
             }
             proof
                 .write_at(
@@ -119,7 +119,7 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
                 .await
         }
         TableCommand::Versions { table: (owner, name) } => {
-            versions(&client()?, &owner, &name, json).await
+            list_versions(&client()?, &owner, &name, json).await
         }
         TableCommand::Withdraw { name, number, reason, common } => {
             let transaction = client()?
@@ -144,7 +144,7 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
     }
 }
 
-async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
+async fn list_tables(client: &Client, json: bool) -> anyhow::Result<()> {
     let mut tables = Received::list();
     let mut cursor = None::<String>;
     loop {
@@ -170,7 +170,7 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn versions(client: &Client, owner: &str, name: &str, json: bool) -> anyhow::Result<()> {
+async fn list_versions(client: &Client, owner: &str, name: &str, json: bool) -> anyhow::Result<()> {
     let mut all_versions = Received::list();
     let mut cursor = None::<String>;
     loop {
@@ -200,7 +200,7 @@ async fn versions(client: &Client, owner: &str, name: &str, json: bool) -> anyho
     Ok(())
 }
 
-fn print(version: &TableVersion) {
+fn print_version(version: &TableVersion) {
     let TableVersion { number, label, effective, digest, rows, source, .. } = version;
     output::line(format_args!("version    {label}, in force from {effective} (number {number})"));
     output::line(format_args!("published  {} UTC", output::time(version.published_ms)));

@@ -29,7 +29,7 @@ use crate::{
 const MAX_FILE_BYTES: usize = 256 * 1024 * 1024;
 
 /// Maximum number of rows whose codes a dry run prints.
-const MAX_SHOWN: usize = 10;
+const MAX_PREVIEW_ROWS: usize = 10;
 
 /// Maximum number of printed errors. It equals the number of bad rows that a publisher can accept.
 const MAX_ERRORS: usize = 20;
@@ -117,7 +117,7 @@ impl Publish {
         let table = &publication.table;
         let digest = sha256(&[&bytes]);
         if self.dry_run {
-            self.show(&publication, digest, json);
+            self.print_dry_run(&publication, digest, json);
         }
         if !json {
             print_problems(&publication);
@@ -158,13 +158,13 @@ impl Publish {
     }
 
     /// Prints the result of a dry run.
-    fn show(
+    fn print_dry_run(
         &self,
         Publication { table, layout, notices, .. }: &Publication,
         digest: Hash,
         json: bool,
     ) {
-        let first_rows = table.preview_rows.iter().take(MAX_SHOWN);
+        let first_rows = table.preview_rows.iter().take(MAX_PREVIEW_ROWS);
         if json {
             let first_rows = first_rows
                 .map(|(place, codes)| serde_json::json!({ "line": place.line, "codes": codes }));
@@ -185,10 +185,11 @@ impl Publish {
                 "understood": first_rows.collect::<Vec<_>>(),
                 "skipped": table.skipped.iter().map(|it| it.line).collect::<Vec<_>>(),
                 "accepted": table.accepted.iter().map(|it| it.line).collect::<Vec<_>>(),
-            "errors": table.errors,
+                "errors": table.errors,
             }));
             return;
         }
+        // Describe which codes in records the node will validate against this table.
         let checks = match (table.list, &table.edition) {
             (None, _) => "no records".to_owned(),
             (_, Some(year)) => format!("HS codes in records of the edition {year}"),
@@ -208,7 +209,7 @@ impl Publish {
             let separator = if table.columns.len() > 1 { " -> " } else { ", " };
             output::line(format_args!("columns    {}", table.columns.join(separator)));
             let codes: Vec<String> = first_rows.map(|(_, codes)| codes.join(separator)).collect();
-            let more = if table.preview_rows.len() > MAX_SHOWN { ", ..." } else { "" };
+            let more = if table.preview_rows.len() > MAX_PREVIEW_ROWS { ", ..." } else { "" };
             output::line(format_args!("codes      {}{more}", codes.join(", ")));
         }
         output::line(format_args!("Dry run: nothing was uploaded or published."));

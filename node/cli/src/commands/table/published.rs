@@ -5,7 +5,7 @@ use precinto_client::{Client, types::TableVersion};
 use crate::exit::Failure;
 
 /// Returns the version of a table that is in force on `day` (default: today), and its file. Uses
-/// only data that was recorded by the time `known`.
+/// only data that was recorded up to the time `recorded_until`.
 ///
 /// # Errors
 /// If there is no such version, or its file is unavailable.
@@ -13,9 +13,9 @@ pub(super) async fn in_force(
     client: &Client,
     (owner, name): (&str, &str),
     day: Option<&str>,
-    known: Option<&str>,
+    recorded_until: Option<&str>,
 ) -> anyhow::Result<(TableVersion, Vec<u8>)> {
-    let version = client.table_in_force(owner, name, day, known).await?;
+    let version = client.table_in_force(owner, name, day, recorded_until).await?;
     let file = client.table_file(owner, name, &version.digest).await?;
     Ok((version, file))
 }

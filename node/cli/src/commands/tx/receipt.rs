@@ -73,32 +73,35 @@ pub async fn collect(
     // trust file.
     let verifier = current::verifier(&client).await.ok();
     let deadline = Instant::now() + SIGNING_TIMEOUT;
-    let (sealed, refusal) = loop {
-        let sealed = SealedStatement::decode(&fetch_receipts(&client, id).await?)
+    // Fetch the receipts again until the verifier accepts them or the deadline passes, because more
+    // nodes may still sign.
+    let (sealed_statement, verification_error) = loop {
+        let sealed_statement = SealedStatement::decode(&fetch_receipts(&client, id).await?)
             .map_err(|it| bad_receipt(it.to_string()))?;
-        let refusal = verifier.as_ref().and_then(|it| it.receipts(&sealed).err());
-        if refusal.is_none() || Instant::now() >= deadline {
-            break (sealed, refusal);
+        let verification_error =
+            verifier.as_ref().and_then(|it| it.receipts(&sealed_statement).err());
+        if verification_error.is_none() || Instant::now() >= deadline {
+            break (sealed_statement, verification_error);
         }
         sleep(RETRY_INTERVAL).await;
     };
     let signers: Vec<Signer> = nodes.iter().filter_map(signer).collect();
-    let (receipt_signers, unknown_count) =
-        check(&sealed.transparent, &signers).map_err(|it| bad_receipt(it.to_string()))?;
-    if sealed.transparent.statement.id() != id || unknown_count > 0 {
+    let (receipt_signers, unknown_count) = verify_receipts(&sealed_statement.transparent, &signers)
+        .map_err(|it| bad_receipt(it.to_string()))?;
+    if sealed_statement.transparent.statement.id() != id || unknown_count > 0 {
         return Err(bad_receipt(
             "a receipt is for another transaction, or is signed by an unknown key".into(),
         )
         .into());
     }
-    let active = nodes.iter().filter(|node| node.retired_ms.is_none());
-    for node in active.filter(|node| receipt_signers.iter().all(|it| it.node != node.id)) {
+    let active_nodes = nodes.iter().filter(|node| node.retired_ms.is_none());
+    for node in active_nodes.filter(|node| receipt_signers.iter().all(|it| it.node != node.id)) {
         output::notice(format_args!(
             "no receipt from node {} of {}: the node is offline or behind",
             node.id, node.member
         ));
     }
-    if let Some(error) = refusal {
+    if let Some(error) = verification_error {
         let hint =
             "try again; `precinto status` shows who does not sign, and whether a seal is stuck";
         return Err(Failure::retry(
@@ -110,7 +113,7 @@ pub async fn collect(
     }
     let file = out.unwrap_or_else(|| format!("{id}.cose").into());
     let write_error = || format!("cannot write {}", file.display());
-    std::fs::write(&file, sealed.encode()).with_context(write_error)?;
+    std::fs::write(&file, sealed_statement.encode()).with_context(write_error)?;
     print(&ReceiptReport { file: &file, receipts: receipt_signers }, json);
     Ok(())
 }
@@ -126,7 +129,7 @@ async fn fetch_receipts(client: &Client, id: TransactionId) -> anyhow::Result<Ve
             {
                 sleep(RETRY_INTERVAL).await;
             }
-            answer => return Ok(answer?),
+            response => return Ok(response?),
         }
     }
 }
@@ -138,7 +141,7 @@ fn signer(node: &Node) -> Option<Signer> {
 
 /// Verifies every receipt that one of `signers` signed. Returns their signers, and the number of
 /// receipts with unknown keys.
-fn check(
+fn verify_receipts(
     file: &TransparentStatement,
     signers: &[Signer],
 ) -> Result<(Vec<ReceiptSigner>, usize), ReceiptError> {

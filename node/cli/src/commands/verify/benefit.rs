@@ -70,12 +70,15 @@ enum ShownTerms {
 #[derive(Debug, Serialize)]
 struct ShownDecision {
     tag: String,
+    /// Whether the operator is eligible for the benefit.
     due: bool,
     reason: &'static str,
+    /// Whether the proof has all the data that could make the operator eligible.
     complete: bool,
     results: Vec<ShownResult>,
 }
 
+/// An operator's eligibility at one party, based on one issuer.
 #[derive(Debug, Serialize)]
 struct ShownResult {
     party: String,
@@ -133,21 +136,23 @@ impl BenefitArgs {
     }
 
     /// Decides whether each operator in `tags` is eligible under each matching arrangement, and
-    /// stores the decisions in `shown`. Returns whether any operator is eligible, or `None` if no
+    /// stores the decisions in `claims`. Returns whether any operator is eligible, or `None` if no
     /// arrangement matches.
     pub(super) fn decide(
         &self,
-        shown: &mut [ShownClaim],
-        proven: &ProvenOperators,
+        claims: &mut [ShownClaim],
+        operators: &ProvenOperators,
         tags: &[Hash],
         as_of: AsOf,
     ) -> Option<bool> {
         let mut any_eligible = None;
-        for shown in shown {
-            let (ShownClaim::Arrangement(it) | ShownClaim::NoArrangement(it)) = shown else {
+        for claim in claims {
+            let (ShownClaim::Arrangement(arrangement) | ShownClaim::NoArrangement(arrangement)) =
+                claim
+            else {
                 continue;
             };
-            if self.mra.as_ref().is_some_and(|id| id != it.id()) {
+            if self.mra.as_ref().is_some_and(|id| id != arrangement.id()) {
                 continue;
             }
             for tag in tags {
@@ -156,8 +161,8 @@ impl BenefitArgs {
                 question.issuer = self.issuer.clone();
                 question.role = self.role;
                 question.aeo_type = self.aeo_type;
-                let decision = proven.decide(it.mra.as_ref(), &question);
-                it.eligibility.push(ShownDecision {
+                let decision = operators.decide(arrangement.mra.as_ref(), &question);
+                arrangement.eligibility.push(ShownDecision {
                     tag: tag.to_hex(),
                     due: decision.reason == BenefitReason::Due,
                     reason: decision.reason_name(),
@@ -165,33 +170,34 @@ impl BenefitArgs {
                     results: decision
                         .results
                         .into_iter()
-                        .map(|it| result(it, proven.removals()))
+                        .map(|eligibility| shown_result(eligibility, operators.removals()))
                         .collect(),
                 });
             }
-            any_eligible = any_eligible.max(Some(it.eligibility.iter().any(|it| it.due)));
+            any_eligible =
+                any_eligible.max(Some(arrangement.eligibility.iter().any(|decision| decision.due)));
         }
         any_eligible
     }
 }
 
-fn names(items: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
+fn to_strings(items: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
     items.into_iter().map(|it| it.to_string()).collect()
 }
 
-fn result(eligibility: Eligibility, removals: &Removals) -> ShownResult {
-    let authorization = eligibility.authorization.map(|eligibility| eligibility.authorization);
+fn shown_result(eligibility: Eligibility, removals: &Removals) -> ShownResult {
+    let authorization = eligibility.authorization.map(|it| it.authorization);
     ShownResult {
         explanation: explain_with(&eligibility.query, &eligibility.answer, removals),
         party: eligibility.query.member,
         issuer: eligibility.query.partner,
-        consent: authorization.as_ref().map(|eligibility| eligibility.terms.consent),
-        number: authorization.map(|eligibility| eligibility.number),
+        consent: authorization.as_ref().map(|it| it.terms.consent),
+        number: authorization.map(|it| it.number),
         due: eligibility.answer.is_due(),
         reason: eligibility.answer.reason_name(),
         since_ms: eligibility.answer.since_ms,
-        types: names(eligibility.types),
-        roles: names(eligibility.roles),
+        types: to_strings(eligibility.types),
+        roles: to_strings(eligibility.roles),
     }
 }
 
@@ -213,8 +219,8 @@ pub(super) fn interpret(id: String, mra: Option<Mra>, as_of: AsOf) -> ShownClaim
     let proposal = NewMra {
         id,
         parties: terms.parties,
-        types: names(terms.types),
-        roles: names(terms.roles),
+        types: to_strings(terms.types),
+        roles: to_strings(terms.roles),
         needs_consent: terms.needs_consent,
         valid_from: terms.valid_from.to_string(),
         valid_until: terms.valid_until.map(|it| it.to_string()),

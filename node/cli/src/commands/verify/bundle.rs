@@ -29,18 +29,18 @@ use crate::{commands::record::export::ExportedRecord, output};
 struct VerifiedFile<'a> {
     ctx: &'a VerifyContext<'a>,
     file: &'a ProofFile,
-    proven: ProvenAnswer,
+    proven_answer: ProvenAnswer,
     removals: Removals,
     operators: ProvenOperators,
 }
 
 /// Answers the question of a file whose bundle is verified.
-fn answer(
+fn answer_stored_question(
     file: &ProofFile,
     proven: Proven,
     ctx: &VerifyContext<'_>,
 ) -> anyhow::Result<ProvenAnswer> {
-    let key = file
+    let lookup_key = file
         .question
         .as_ref()
         .and_then(|it| operator(&it.subject))
@@ -48,7 +48,7 @@ fn answer(
         .transpose()?
         .flatten();
     let contract = |name: &str| ctx.trusted.contracts.get(name).copied();
-    Ok(file.answer(proven, contract, key).map_err(refused_with_key)?)
+    Ok(file.answer(proven, contract, lookup_key).map_err(refused_with_key)?)
 }
 
 impl<'a> VerifiedFile<'a> {
@@ -57,21 +57,21 @@ impl<'a> VerifiedFile<'a> {
         proven: Proven,
         ctx: &'a VerifyContext<'a>,
     ) -> anyhow::Result<VerifiedFile<'a>> {
-        let proven = answer(file, proven, ctx)?;
-        let removals = Removals::proven(&file.bundle, &proven.proven.signers);
+        let proven_answer = answer_stored_question(file, proven, ctx)?;
+        let removals = Removals::proven(&file.bundle, &proven_answer.proven.signers);
         let operators = ctx
             .trusted
             .contracts
             .get(aeo::CONTRACT)
             .map(|id| ProvenOperators::read(&file.bundle, *id));
         let operators = operators.unwrap_or_default().with_removals(removals.clone());
-        Ok(VerifiedFile { ctx, file, proven, removals, operators })
+        Ok(VerifiedFile { ctx, file, proven_answer, removals, operators })
     }
 
     fn claims_at(&self, as_of: AsOf) -> Vec<ShownClaim> {
         let mut shown =
             ShownClaim::all(&self.file.bundle, &self.ctx.trusted.contracts, &self.removals, as_of);
-        shown.iter_mut().for_each(|it| it.add_names(&self.proven.details));
+        shown.iter_mut().for_each(|it| it.add_names(&self.proven_answer.details));
         shown
     }
 
@@ -79,10 +79,11 @@ impl<'a> VerifiedFile<'a> {
     /// disclosed that identifier.
     fn tag_of(&self, identifier: &PublicIdentifier) -> Option<Hash> {
         let queried_operator = self.file.question.as_ref().and_then(|it| operator(&it.subject));
-        if self.proven.tie.is_some()
+        // A `tie` is evidence that links the queried identifier to the authorization.
+        if self.proven_answer.tie.is_some()
             && queried_operator.is_some_and(|it| it.identifier == *identifier)
         {
-            return self.proven.authorization.as_ref().map(|it| it.authorization.operator);
+            return self.proven_answer.authorization.as_ref().map(|it| it.authorization.operator);
         }
         let time_ms = self.file.bundle.head.block.time_ms;
         let text = format!("{} {}", identifier.scheme, identifier.value);
@@ -104,13 +105,13 @@ impl<'a> VerifiedFile<'a> {
     fn answer(&self, question: &Question) -> anyhow::Result<AnsweredQuestion> {
         let shown = self.claims_at(question.as_of);
         if self.file.question.as_ref() == Some(question) {
-            return Ok(AnsweredQuestion::new(question, &self.proven, &shown));
+            return Ok(AnsweredQuestion::new(question, &self.proven_answer, &shown));
         }
         let mut file = self.file.clone();
         file.question = Some(question.clone());
         Ok(AnsweredQuestion::new(
             question,
-            &answer(&file, self.proven.proven.clone(), self.ctx)?,
+            &answer_stored_question(&file, self.proven_answer.proven.clone(), self.ctx)?,
             &shown,
         ))
     }
@@ -143,7 +144,8 @@ impl<'a> VerifiedFile<'a> {
             // the alias applies.
             let mut authorizations =
                 tags.iter().flat_map(|tag| operators.authorizations(*tag, None, as_of));
-            let status = |it| operators.removals().authorization(&it, as_of).0;
+            let status =
+                |authorization| operators.removals().authorization(&authorization, as_of).0;
             return Ok(authorizations.any(|it| status(it) == Standing::Valid.name()));
         }
         Ok(in_force)
@@ -154,7 +156,9 @@ impl<'a> VerifiedFile<'a> {
 struct UserQuery<'a> {
     subject: Option<&'a Subject>,
     tag: Option<Hash>,
+    /// The benefit options as the user specified them.
     options: &'a BenefitArgs,
+    /// The benefit options, completed with the values of the stored question.
     benefit: BenefitArgs,
 }
 
@@ -170,12 +174,12 @@ impl Verify {
         let trusted = ctx.trusted;
         let verified =
             VerifiedFile::new(file, ctx.verifier.bundle(bundle).map_err(refused_with_key)?, ctx)?;
-        let proven = &verified.proven.proven;
-        let proven_ms = bundle.head.block.time_ms;
+        let proven = &verified.proven_answer.proven;
+        let proof_time_ms = bundle.head.block.time_ms;
         let subject =
             self.subject(ctx.target, proven.checkpoint.genesis, |it| verified.tag_of(it))?;
         let subject = subject.as_ref();
-        let as_of = self.as_of(proven_ms, file.question.as_ref().map(|it| it.as_of))?;
+        let as_of = self.as_of(proof_time_ms, file.question.as_ref().map(|it| it.as_of))?;
         let question = file.question.as_ref().map(|it| self.apply_options(it, subject, as_of));
         let query = UserQuery {
             subject,
@@ -196,13 +200,13 @@ impl Verify {
         shown.extend(record.map(ShownClaim::Record));
         let files = listed::files(&shown);
         let has_files = !files.is_empty();
-        let listed = files.into_iter().find(
+        let matching_file = files.into_iter().find(
             |it| matches!(subject, Some(Subject::Document { digest, .. }) if *digest == it.sha256),
         );
-        let listing = listed.as_ref().map(listed::ShownFile::answer);
-        shown.extend(listed.map(ShownClaim::File));
+        let file_description = matching_file.as_ref().map(listed::ShownFile::answer);
+        shown.extend(matching_file.map(ShownClaim::File));
         let stored_answer = file.question.as_ref().map(|it| verified.answer(it)).transpose()?;
-        let about = subject.map_or(Ok(()), |subject| subject.check(&shown, has_files));
+        let subject_check = subject.map_or(Ok(()), |subject| subject.check(&shown, has_files));
         let mut warnings = Vec::new();
         if let Some(id) = trust::unnamed_contract(trusted, bundle) {
             // Fail instead of answering "no": the real answer may be in the records that cannot be
@@ -212,7 +216,7 @@ impl Verify {
                 .map_or(self.check && !shown.iter().any(ShownClaim::has_status), |answer| {
                     answer.yes.is_none()
                 });
-            if about.is_err() || is_undecided {
+            if subject_check.is_err() || is_undecided {
                 return Err(trust::unknown_contract(&format!("with id {id}")).into());
             }
             warnings.push(format!(
@@ -220,81 +224,88 @@ impl Verify {
                 trust::CONTRACT_HINT
             ));
         }
-        about?;
+        subject_check?;
 
         let in_force = verified.decide(&mut shown, &query, as_of)? && is_current;
-        let now = AsOf { effective_ms: proven_ms, recorded_ms: proven_ms };
+        let at_proof_time = AsOf { effective_ms: proof_time_ms, recorded_ms: proof_time_ms };
         let user_answer = question
             .filter(|it| Some(it) != file.question.as_ref())
             .map(|it| verified.answer(&it))
             .transpose()?;
         let final_answer = user_answer.as_ref().or(stored_answer.as_ref());
-        let current_answer =
-            final_answer.map(|it| verified.answer(&with_times(&it.asked, now))).transpose()?;
+        let current_answer = final_answer
+            .map(|it| verified.answer(&with_times(&it.asked, at_proof_time)))
+            .transpose()?;
         let change_note =
-            final_answer.zip(current_answer).filter(|(then, now)| then.reason != now.reason);
-        let change_note = change_note
-            .map(|(_, now)| format!("At the time of the proof, the answer is: {}", now.verdict()));
+            final_answer.zip(current_answer).filter(|(at_requested_time, at_proof_time)| {
+                at_requested_time.reason != at_proof_time.reason
+            });
+        let change_note = change_note.map(|(_, at_proof_time)| {
+            format!("At the time of the proof, the answer is: {}", at_proof_time.verdict())
+        });
         let is_forecast =
-            final_answer.is_some() && Date::of_ms(as_of.effective_ms) > Date::of_ms(proven_ms);
+            final_answer.is_some() && Date::of_ms(as_of.effective_ms) > Date::of_ms(proof_time_ms);
         let forecast_note = is_forecast.then(|| {
             "The question is about a day after the proof, so the answer can still change."
                 .to_owned()
         });
         let is_user_query = subject.is_some() || self.benefit != BenefitArgs::default();
-        let mut passes = final_answer
+        let mut passes_check = final_answer
             .map_or(in_force, |it| it.yes == Some(true) && (in_force || !is_user_query));
         // Anyone who holds the file can edit the times in its question. So if the user asks their
         // own question, check that the answer is still yes when the file's times are ignored.
         if let Some(answer) = final_answer.filter(|_| {
-            passes && self.known.is_none() && (is_user_query || self.effective.is_some())
+            passes_check && self.known.is_none() && (is_user_query || self.effective.is_some())
         }) {
             let user_as_of = if self.effective.is_some() {
-                AsOf { recorded_ms: proven_ms, ..as_of }
+                AsOf { recorded_ms: proof_time_ms, ..as_of }
             } else {
-                now
+                at_proof_time
             };
-            passes = verified.answer(&with_times(&answer.asked, user_as_of))?.yes == Some(true)
+            passes_check = verified.answer(&with_times(&answer.asked, user_as_of))?.yes
+                == Some(true)
                 && (!is_user_query
                     || verified.decide(&mut verified.claims_at(user_as_of), &query, user_as_of)?);
             let cause = "the answer is yes only for the date or the cut-off that the file states";
-            warnings
-                .extend((self.check && !passes).then(|| format!("--check fails, because {cause}")));
+            warnings.extend(
+                (self.check && !passes_check).then(|| format!("--check fails, because {cause}")),
+            );
         }
         if self.check
             && final_answer.is_none()
-            && !passes
+            && !passes_check
             && !shown.iter().any(ShownClaim::has_status)
         {
             let cause = "the file has no authorization, document or exported record";
             warnings.push(format!("--check fails, because {cause}"));
         }
 
-        let has_key = query.tag.is_some() && ctx.key()?.is_some();
-        let has_key =
-            has_key || (subject.is_some() && self.lookup_key.is_some() && user_answer.is_none());
-        let rows = claims::all(&shown, |claim| {
+        let has_lookup_key = query.tag.is_some() && ctx.key()?.is_some();
+        let has_lookup_key = has_lookup_key
+            || (subject.is_some() && self.lookup_key.is_some() && user_answer.is_none());
+        let summaries = claims::all(&shown, |claim| {
             subject.is_none_or(|subject| subject.has(claim))
-                || (listing.is_some() && matches!(claim, ShownClaim::Versions { .. }))
+                || (file_description.is_some() && matches!(claim, ShownClaim::Versions { .. }))
         });
-        let mut finding = stored_answer
-            .as_ref()
-            .map_or_else(|| claims::finding(&rows), |answer| answer.finding(proven_ms, has_key));
+        let mut finding = stored_answer.as_ref().map_or_else(
+            || claims::finding(&summaries),
+            |answer| answer.finding(proof_time_ms, has_lookup_key),
+        );
         if stored_answer.is_none() && shown.iter().any(ShownClaim::depends_on_time) {
             let effective_time = output::time(as_of.effective_ms);
-            let cut_off = cut_off(as_of, proven_ms);
+            let cut_off = cut_off(as_of, proof_time_ms);
             finding.question = format!("none; the result is for {effective_time} UTC{cut_off}");
         }
-        if let Some(listing) = listing.filter(|_| stored_answer.is_none()) {
-            finding.answer = format!("{listing}; {}", finding.answer);
+        if let Some(file_description) = file_description.filter(|_| stored_answer.is_none()) {
+            finding.answer = format!("{file_description}; {}", finding.answer);
         }
         if let Err(altered) = &integrity_check {
             finding.answer = altered.to_string();
         }
         let mut description = signers::proven(finding, &ctx.verifier, bundle, proven);
-        description.other = user_answer
-            .as_ref()
-            .map(|answer| answer.finding(proven_ms, has_key || self.lookup_key.is_some()));
+        description.other = user_answer.as_ref().map(|answer| {
+            answer.finding(proof_time_ms, has_lookup_key || self.lookup_key.is_some())
+        });
         description
             .other
             .as_mut()
@@ -308,10 +319,10 @@ impl Verify {
         report.asked = user_answer.as_ref();
         description.json = serde_json::to_value(report)?;
         description.limits = "later changes; that the data recorded by members is true";
-        description.passes = passes;
+        description.passes = passes_check;
         description.altered = integrity_check.err().map(Into::into);
 
-        let versions = rows.into_iter().filter_map(|it| it.version).map(QueryKind::Version);
+        let versions = summaries.into_iter().filter_map(|it| it.version).map(QueryKind::Version);
         let kinds = match &file.question {
             Some(question) => vec![QueryKind::Stored(question.clone())],
             None => versions.chain([QueryKind::Claims]).collect(),
@@ -326,8 +337,9 @@ impl Verify {
             kinds.into_iter().map(|about| Query { about, as_of, prefixes: prefixes() }).collect();
         description.parts = vec![Part { bundle: bundle.clone(), proven: proven.clone(), queries }];
         let names = Names::new(&shown, subject);
-        let has_fields = bundle.disclosure.is_some();
-        description.details = Some(Box::new(move || print_claims(&shown, &names, has_fields)));
+        let has_disclosed_fields = bundle.disclosure.is_some();
+        description.details =
+            Some(Box::new(move || print_claims(&shown, &names, has_disclosed_fields)));
         Ok(description)
     }
 
@@ -377,19 +389,19 @@ pub(super) fn reevaluate(
         _ => {
             let operators = &verified.operators;
             BenefitArgs::default().decide(&mut shown, operators, &operators.identifiers(), as_of);
-            let rows = claims::all(&shown, |it| !matches!(it, ShownClaim::Versions { .. }));
-            rows.into_iter().map(|it| it.answer).collect()
+            let summaries = claims::all(&shown, |it| !matches!(it, ShownClaim::Versions { .. }));
+            summaries.into_iter().map(|it| it.answer).collect()
         }
     };
     Ok(output::plain(&answers.join("; ")))
 }
 
-fn print_claims(shown: &[ShownClaim], names: &Names, has_fields: bool) {
-    let is_details = |it: &ShownClaim| matches!(it, ShownClaim::Versions { versions } if versions.iter().all(|it| it.contract == precinto_protocol::records::details::CONTRACT));
+fn print_claims(shown: &[ShownClaim], names: &Names, has_disclosed_fields: bool) {
+    let is_details = |claim: &ShownClaim| matches!(claim, ShownClaim::Versions { versions } if versions.iter().all(|it| it.contract == precinto_protocol::records::details::CONTRACT));
     // In a proof of authorizations, the issuer's record serves only to prove the holder's name, so
     // it is not printed separately.
     let hide_details =
-        !has_fields && shown.iter().any(|it| matches!(it, ShownClaim::Authorizations(_)));
+        !has_disclosed_fields && shown.iter().any(|it| matches!(it, ShownClaim::Authorizations(_)));
     shown
         .iter()
         .filter(|it| !(hide_details && is_details(it)))

@@ -35,7 +35,7 @@ pub(super) enum CallSubject {
 
 /// Decodes only the first element of a CBOR array.
 #[derive(Decode)]
-struct First<T>(#[n(0)] T);
+struct FirstElement<T>(#[n(0)] T);
 
 /// Decodes the authorization number from a call's arguments. Every call that changes an
 /// authorization has the number as its second argument.
@@ -44,32 +44,36 @@ struct AuthorizationNumber(#[n(1)] String);
 
 /// Decodes a call's arguments. Also accepts the format of newer methods: an array with the
 /// arguments first, then the call's conditions.
-fn arguments<T: for<'b> Decode<'b, ()>>(call: &Call) -> Option<T> {
-    decode(&call.args).or_else(|_| decode(&call.args).map(|First(it)| it)).ok()
+fn decode_arguments<T: for<'b> Decode<'b, ()>>(call: &Call) -> Option<T> {
+    decode(&call.args).or_else(|_| decode(&call.args).map(|FirstElement(it)| it)).ok()
 }
 
 impl CallSubject {
     /// Returns the subject of `call`, or `None` if the call is not about a record, an authorization
     /// or a document.
     pub(super) fn of(call: &Call) -> Option<CallSubject> {
-        let number = |number| CallSubject::Authorization { number };
+        let authorization = |number| CallSubject::Authorization { number };
         match (call.contract.as_str(), call.method.as_str()) {
             (
                 aeo::CONTRACT,
                 "certify" | "amend" | "suspend" | "reinstate" | "withdraw" | "revoke" | "annul",
-            ) => arguments(call).map(|AuthorizationNumber(it)| number(it)),
+            ) => decode_arguments(call).map(|AuthorizationNumber(number)| authorization(number)),
             (aeo::CONTRACT, "approve" | "decline") => {
-                arguments(call).map(|it: Decide| number(it.number))
+                decode_arguments(call).map(|decision: Decide| authorization(decision.number))
             }
-            (documents::CONTRACT, _) => arguments(call)
-                .map(|First::<Hash>(it)| CallSubject::Document { digest: it.to_hex() }),
+            (documents::CONTRACT, _) => {
+                decode_arguments(call).map(|FirstElement::<Hash>(digest)| CallSubject::Document {
+                    digest: digest.to_hex(),
+                })
+            }
             (contract, method) => CallSubject::record(record_type(contract)?, method, &call.args),
         }
     }
 
     fn record(record_type: &'static str, method: &str, args: &[u8]) -> Option<CallSubject> {
-        let notarized =
-            |version, it: Notarize<AnyFacts>| (it.id, Some(version), Some(it.commitment.to_hex()));
+        let notarized = |version, notarization: Notarize<AnyFacts>| {
+            (notarization.id, Some(version), Some(notarization.commitment.to_hex()))
+        };
         let (id, version, commitment) = match method {
             "notarize" => notarized(1, decode(args).ok()?),
             "correct" => {

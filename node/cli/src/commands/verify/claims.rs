@@ -36,16 +36,20 @@ pub(super) fn all(
     shown: &[ShownClaim],
     is_relevant: impl Fn(&ShownClaim) -> bool,
 ) -> Vec<ClaimSummary> {
-    let row = |kind, subject, answer| ClaimSummary { kind, subject, answer, version: None };
-    let mut rows = Vec::new();
+    let summary = |kind, subject, answer| ClaimSummary { kind, subject, answer, version: None };
+    let mut summaries = Vec::new();
     let has_authorizations = shown.iter().any(|it| matches!(it, ShownClaim::Authorizations(_)));
     for claim in shown {
         match claim {
             ShownClaim::Arrangement(arrangement) | ShownClaim::NoArrangement(arrangement) => {
                 let kind = if has_authorizations { "benefit" } else { "arrangement" };
-                rows.insert(
+                summaries.insert(
                     0,
-                    row(kind, format!("arrangement {}", arrangement.id()), arrangement.answer()),
+                    summary(
+                        kind,
+                        format!("arrangement {}", arrangement.id()),
+                        arrangement.answer(),
+                    ),
                 );
             }
             _ if !is_relevant(claim) => {}
@@ -58,7 +62,7 @@ pub(super) fn all(
                     "{status}: {}.{} by {}",
                     transaction.contract, transaction.method, transaction.member
                 );
-                rows.push(row("transaction", subject, answer));
+                summaries.push(summary("transaction", subject, answer));
             }
             ShownClaim::Authorizations(operator) => {
                 for authorization in &operator.authorizations {
@@ -69,19 +73,19 @@ pub(super) fn all(
                             authorization.number, authorization.standing
                         ),
                     };
-                    rows.push(row("status", authorization.title(), answer));
+                    summaries.push(summary("status", authorization.title(), answer));
                 }
             }
             ShownClaim::Versions { versions } if !has_authorizations => {
                 let records = versions.chunk_by(|a, b| (&a.member, &a.id) == (&b.member, &b.id));
-                rows.extend(records.map(|it| record(it, shown)));
+                summaries.extend(records.map(|it| summarize_record(it, shown)));
             }
             ShownClaim::Document(document) => {
                 let answer = match document.answer() {
                     (Some(true), _) => "VALID".into(),
                     (_, reason) => format!("NOT VALID: {reason}"),
                 };
-                rows.push(row(
+                summaries.push(summary(
                     "document",
                     format!("document with SHA-256 {}", document.document),
                     answer,
@@ -89,38 +93,42 @@ pub(super) fn all(
             }
             ShownClaim::Table(table) => {
                 let subject = format!("table {}/{}", table.owner, table.name);
-                rows.push(row("table", subject, format!("in force: {}", table.answer().1)));
+                summaries.push(summary(
+                    "table",
+                    subject,
+                    format!("in force: {}", table.answer().1),
+                ));
             }
             _ => {}
         }
     }
-    if rows.is_empty() {
+    if summaries.is_empty() {
         let (kind, answer) = match has_authorizations {
             true => ("status", "NOT VALID: no-authorization"),
             false => ("proof", "no record of a known kind"),
         };
-        rows.push(row(kind, "not named in the file".into(), answer.into()));
+        summaries.push(summary(kind, "not named in the file".into(), answer.into()));
     }
-    rows
+    summaries
 }
 
 /// Combines the summaries from [`all`] into one finding.
-pub(super) fn finding(rows: &[ClaimSummary]) -> Finding {
+pub(super) fn finding(summaries: &[ClaimSummary]) -> Finding {
     Finding {
-        kind: rows[0].kind,
-        subject: join_truncated(rows.iter().map(|it| it.subject.clone()).collect()),
-        answer: join_truncated(rows.iter().map(|it| it.answer.clone()).collect()),
+        kind: summaries[0].kind,
+        subject: join_truncated(summaries.iter().map(|it| it.subject.clone()).collect()),
+        answer: join_truncated(summaries.iter().map(|it| it.answer.clone()).collect()),
         ..Finding::default()
     }
 }
 
 /// Summarizes one version of a record: the version that the file exports or discloses, or else the
 /// newest.
-fn record(versions: &[ShownVersion], shown: &[ShownClaim]) -> ClaimSummary {
+fn summarize_record(versions: &[ShownVersion], shown: &[ShownClaim]) -> ClaimSummary {
     let newest = &versions[versions.len() - 1];
     let is_same_record =
         |member: &String, id: &String| (member, id) == (&newest.member, &newest.id);
-    let chosen = shown.iter().rev().find_map(|claim| match claim {
+    let revealed_version = shown.iter().rev().find_map(|claim| match claim {
         ShownClaim::Record(exported) if is_same_record(&exported.member, &exported.id) => {
             Some(("exported record", exported.number, exported.reference.as_deref()))
         }
@@ -133,7 +141,7 @@ fn record(versions: &[ShownVersion], shown: &[ShownClaim]) -> ClaimSummary {
         }
         _ => None,
     });
-    let (kind, number, reference) = chosen.unwrap_or(("record", newest.number, None));
+    let (kind, number, reference) = revealed_version.unwrap_or(("record", newest.number, None));
     let version = versions.iter().find(|it| it.number == number).unwrap_or(newest);
     let name = reference.map_or_else(|| version.id.clone(), |it| format!("{it} ({})", version.id));
     let record_type = record_type(&version.contract).unwrap_or("record");

@@ -1,5 +1,8 @@
 //! `precinto trust`: downloads a channel's current trust file from a node, or checks an existing
 //! one.
+//!
+//! A trust file can have a *pin*: a checkpoint that the user verified earlier. The verifier then
+//! refuses proofs that contradict the pin, and older proofs that are not linked to it.
 
 use std::{
     mem,
@@ -53,33 +56,37 @@ impl TrustArgs {
     /// Writes or shows the trust file.
     pub async fn run(self, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
         let file = self.to.as_ref().or(self.show.as_ref()).context("specify --output or --show")?;
-        let trusted = match self.to {
-            Some(_) => self.updated(&Target::from_args(target)?.client()?, file).await?,
+        let trust_file = match self.to {
+            Some(_) => self.updated_trust_file(&Target::from_args(target)?.client()?, file).await?,
             None if read_genesis(file).is_ok() => TrustFile::from(&read_genesis(file)?),
             None => trust::read(file, &target.genesis_and_keys().0, false)?,
         };
-        let verifier = trust::parse(&trusted)?;
-        let sets = verifier.signer_sets().context("the trust file has an invalid seal")?;
-        let newest = sets[sets.len() - 1];
+        let verifier = trust::parse(&trust_file)?;
+        let signer_sets = verifier.signer_sets().context("the trust file has an invalid seal")?;
+        let newest = signer_sets[signer_sets.len() - 1];
         if self.to.is_some() {
-            trust::write(&trusted, file)?;
+            trust::write(&trust_file, file)?;
         }
-        let fingerprint = verifier.fingerprint(&trusted.contracts).to_hex();
+        let fingerprint = verifier.fingerprint(&trust_file.contracts).to_hex();
         let name = file.display().to_string();
-        let channel = &trusted.channel;
+        let channel = &trust_file.channel;
         let version = newest.version;
         let since_ms = verifier.seals.last().map(|it| it.time_ms);
         let since = since_ms.map_or("the genesis".into(), |it| output::time(it) + " UTC");
-        let required =
-            trusted.members.map(|it| format!(" (includes the requirement of {it} members)"));
+        let requirement_note =
+            trust_file.members.map(|it| format!(" (includes the requirement of {it} members)"));
         let pin = verifier.trust.pin.map_or("none".into(), |pin| {
-            format!("{} leaves; older checkpoints linked to it: {}", pin.size, trusted.linked.len())
+            format!(
+                "{} leaves; older checkpoints linked to it: {}",
+                pin.size,
+                trust_file.linked.len()
+            )
         });
         output::result(
             json,
             &json!({
                 "file": name, "channel": channel, "signer_set": version, "since_ms": since_ms,
-                "fingerprint": fingerprint, "linked": trusted.linked,
+                "fingerprint": fingerprint, "linked": trust_file.linked,
             }),
             format_args!(
                 "trust file         {name}\n\
@@ -88,21 +95,21 @@ impl TrustArgs {
                  trust fingerprint  {fingerprint}{}\n\
                  Compare the trust fingerprint with another member's before you rely on this file.",
                 newest.members(),
-                required.unwrap_or_default()
+                requirement_note.unwrap_or_default()
             ),
         );
         Ok(())
     }
 
-    async fn updated(&self, client: &Client, file: &Path) -> anyhow::Result<TrustFile> {
-        let mut trusted = fetch(client).await?;
+    async fn updated_trust_file(&self, client: &Client, file: &Path) -> anyhow::Result<TrustFile> {
+        let mut trust_file = fetch(client).await?;
         if file.is_file() && file.metadata()?.len() > 0 {
-            trusted = extend(trust::read_file(file)?, trusted)?;
+            trust_file = extend(trust::read_file(file)?, trust_file)?;
         }
-        for older in &self.link {
-            link(client, &mut trusted, &read(older)?).await?;
+        for older_file in &self.link {
+            link_to_pin(client, &mut trust_file, &read(older_file)?).await?;
         }
-        Ok(trusted)
+        Ok(trust_file)
     }
 }
 
@@ -128,15 +135,16 @@ pub(crate) async fn verifier(client: &Client) -> anyhow::Result<Verifier> {
 pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile> {
     let old_verifier = trust::parse(&old)?;
     let new_verifier = trust::parse(&new)?;
-    let mut sets =
+    let mut signer_sets =
         new_verifier.seals.iter().map(|it| &it.seal.next).chain([&new_verifier.trust.signers]);
-    let has_set = |pin: Pin| sets.any(|it| (it.version, it.digest()) == (pin.version, pin.signers));
+    let has_pinned_signer_set =
+        |pin: Pin| signer_sets.any(|it| (it.version, it.digest()) == (pin.version, pin.signers));
     let problem = if old_verifier.trust.channel != new_verifier.trust.channel
         || old_verifier.trust.signers != new_verifier.trust.signers
     {
         "is for another channel, or has other first signers"
     } else if !new_verifier.seals.starts_with(&old_verifier.seals)
-        || !old_verifier.trust.pin.is_none_or(has_set)
+        || !old_verifier.trust.pin.is_none_or(has_pinned_signer_set)
     {
         "has a signer set that the node does not know"
     } else if old_verifier.trust.pin.is_some_and(|pin| was_lost_in_recovery(&pin, &new_verifier)) {
@@ -156,39 +164,46 @@ pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile
 fn was_lost_in_recovery(pin: &Pin, served: &Verifier) -> bool {
     let mut epoch = 0;
     served.seals.iter().any(|DatedSeal { seal, .. }| {
-        let is_recovery = mem::replace(&mut epoch, seal.head.block.epoch) < epoch;
+        let previous_epoch = mem::replace(&mut epoch, seal.head.block.epoch);
+        let is_recovery = previous_epoch < epoch;
         is_recovery && seal.next.version > pin.version && seal.head.size <= pin.size
     })
 }
 
-/// Adds the checkpoints of an older file to `trusted.linked`. For each checkpoint, first verifies
-/// that the pinned log extends it.
-async fn link(client: &Client, trusted: &mut TrustFile, file: &[u8]) -> anyhow::Result<()> {
-    let mut unpinned = trust::parse(trusted)?;
+/// Adds the checkpoints of an older file to `trust_file.linked`. For each checkpoint, first
+/// verifies that the pinned log extends it.
+async fn link_to_pin(
+    client: &Client,
+    trust_file: &mut TrustFile,
+    file: &[u8],
+) -> anyhow::Result<()> {
+    let mut unpinned = trust::parse(trust_file)?;
     let Some(Pin { size, root: Some(root), .. }) = unpinned.trust.pin.take() else {
         let hint = "pin a new proof first: precinto verify PROOF --trust FILE --remember FILE";
         return Err(Failure::usage("no-pin", "the trust file pins no log to link to", hint).into());
     };
-    for older in checkpoints(file, &unpinned)?.into_iter().filter(|it| it.size <= size) {
-        let path = client.consistency_proof(older.size, size).await?;
-        verify_consistency(older.size, &older.root, size, &root, &path).map_err(|_| {
+    for checkpoint in
+        verified_checkpoints(file, &unpinned)?.into_iter().filter(|it| it.size <= size)
+    {
+        let path = client.consistency_proof(checkpoint.size, size).await?;
+        verify_consistency(checkpoint.size, &checkpoint.root, size, &root, &path).map_err(|_| {
             let message = "the node cannot show that the pinned log extends the log of the older file";
             let hint = "try another member's node; if that also fails, the file or the pinned proof is false";
             Failure::failed("proof-refused", message, hint)
         })?;
-        let entry = LinkEntry { size: older.size, root: older.root.to_hex() };
-        if !trusted.linked.contains(&entry) {
-            trusted.linked.push(entry);
+        let entry = LinkEntry { size: checkpoint.size, root: checkpoint.root.to_hex() };
+        if !trust_file.linked.contains(&entry) {
+            trust_file.linked.push(entry);
         }
     }
-    checkpoints(file, &trust::parse(trusted)?).map(drop)
+    verified_checkpoints(file, &trust::parse(trust_file)?).map(drop)
 }
 
 /// Verifies the members' signatures in a file of any kind, and returns the signed checkpoints.
-fn checkpoints(file: &[u8], verifier: &Verifier) -> anyhow::Result<Vec<Checkpoint>> {
+fn verified_checkpoints(file: &[u8], verifier: &Verifier) -> anyhow::Result<Vec<Checkpoint>> {
     if let Ok(receipts) = SealedStatement::decode(file) {
         let attested = verifier.receipts(&receipts).map_err(refused_signatures)?;
-        return Ok(attested.signed.into_iter().map(|it| it.1).collect());
+        return Ok(attested.signed.into_iter().map(|(_, checkpoint)| checkpoint).collect());
     }
     if let Some(file) = NoteFile::read(file)? {
         return Ok(vec![verifier.note(&file.note).map_err(refused_signatures)?.0]);

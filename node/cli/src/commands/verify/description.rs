@@ -56,6 +56,7 @@ pub(super) struct Description {
     pub(super) passes: bool,
     /// The error for an altered record. It is returned after the description has been printed.
     pub(super) altered: Option<anyhow::Error>,
+    /// The checkpoint that `--remember` stores in a trust file.
     pub(super) pin: Option<Pin>,
     /// The file's signed data and its questions. A report uses them to check whether newer files
     /// change the answers.

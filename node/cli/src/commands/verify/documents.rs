@@ -97,29 +97,30 @@ pub(super) fn interpret(listing: &Listing, removals: &Removals, as_of: AsOf) -> 
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let [kind, digest] = parts.as_slice() else { return None };
     match kind.as_slice() {
-        HISTORY => history(listing, digest, removals, as_of).map(ShownClaim::Document),
-        MOVEMENTS => movements(listing, digest, as_of).map(ShownClaim::Movements),
+        HISTORY => interpret_history(listing, digest, removals, as_of).map(ShownClaim::Document),
+        MOVEMENTS => interpret_movements(listing, digest, as_of).map(ShownClaim::Movements),
         _ => None,
     }
 }
 
-fn movements(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownMovements> {
-    let mut log = &[][..];
-    let mut notes = &[][..];
+fn interpret_movements(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownMovements> {
+    let mut movement_entries = &[][..];
+    let mut note_entries = &[][..];
     for record in listing.records() {
         let RecordValue::Log(entries) = &record.value else { return None };
         match record.key.components().skip(2).collect::<Vec<_>>().as_slice() {
-            [] => log = entries.as_slice(),
-            [last] if last == NOTES => notes = entries.as_slice(),
+            [] => movement_entries = entries.as_slice(),
+            [last] if last == NOTES => note_entries = entries.as_slice(),
             _ => return None,
         }
     }
-    let recorded_movements = documents::movements(log, notes, as_of.recorded_ms).ok()?;
+    let recorded_movements =
+        documents::movements(movement_entries, note_entries, as_of.recorded_ms).ok()?;
     let movements = recorded_movements.into_iter().map(Into::into).collect();
     Some(ShownMovements { document: hex::encode(digest), movements })
 }
 
-fn history(
+fn interpret_history(
     listing: &Listing,
     digest: &[u8],
     removals: &Removals,
@@ -132,16 +133,16 @@ fn history(
     };
     let change = |entry: &RecordLogEntry| cbor::decode::<DocumentChange>(&entry.payload).ok();
     let changes: Vec<DocumentChange> = entries.iter().map(change).collect::<Option<_>>()?;
-    let requested = documents::standing(entries, as_of).ok()?;
-    let statuses = requested
+    let at_requested_time = documents::standing(entries, as_of).ok()?;
+    let statuses = at_requested_time
         .as_ref()
         .zip(changes.last())
-        .map(|(requested, last)| (requested.document.status, last.document.status));
+        .map(|(at_requested_time, last)| (at_requested_time.document.status, last.document.status));
     Some(ShownDocument {
         document: hex::encode(digest),
-        state: requested.map(|it| document_state(&it, removals, as_of)),
+        state: at_requested_time.map(|it| document_state(&it, removals, as_of)),
         later_status: statuses
-            .and_then(|(requested, last)| (requested != last).then(|| last.name())),
+            .and_then(|(at_requested_time, last)| (at_requested_time != last).then(|| last.name())),
         changes: entries
             .iter()
             .zip(changes)

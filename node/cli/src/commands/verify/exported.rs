@@ -30,10 +30,12 @@ const MAX_SHOWN: usize = 50;
 pub(super) struct ShownRecord {
     #[serde(rename = "type")]
     record_type: String,
+    /// The record's type, and its notarized values by JSON pointer.
     #[serde(skip)]
     notarized: (RecordType, BTreeMap<String, serde_json::Value>),
     pub(super) member: String,
     pub(super) id: String,
+    /// The version number.
     pub(super) number: u32,
     /// The reference that the owner assigned to the record.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -53,6 +55,7 @@ pub(super) struct ShownRecord {
 struct AlteredField {
     pointer: String,
     notarized: Option<serde_json::Value>,
+    /// The value in the file.
     found: Option<serde_json::Value>,
 }
 
@@ -61,7 +64,7 @@ fn invalid(reason: impl std::fmt::Display) -> Failure {
     Failure::failed("proof-refused", format!("PROVES NOTHING: {reason}"), hint)
 }
 
-fn base64(name: &str, text: &str) -> Result<Vec<u8>, Failure> {
+fn decode_base64(name: &str, text: &str) -> Result<Vec<u8>, Failure> {
     Base64::decode_vec(text).map_err(|_| invalid(format!("the field {name} is not base64")))
 }
 
@@ -77,21 +80,21 @@ pub(super) fn read(file: &[u8]) -> Result<Option<(ExportedRecord, ProofBundle)>,
     if exported.format != FORMAT {
         return Err(super::later_format(&exported.format));
     }
-    let bundle = ProofBundle::decode(&base64("proof", &exported.proof)?);
+    let bundle = ProofBundle::decode(&decode_base64("proof", &exported.proof)?);
     Ok(Some((exported, bundle.map_err(|error| refused(&error))?)))
 }
 
-/// Compares the document with the version in the verified proof. `proven` has one entry for each of
-/// the bundle's claims, in the same order. `contracts` maps contract names to ids.
+/// Compares the document with the version in the verified proof. `shown_claims` has one entry for
+/// each of the bundle's claims, in the same order. `contracts` maps contract names to ids.
 pub(super) fn compare(
     exported: &ExportedRecord,
-    (bundle, proven): (&ProofBundle, &[ShownClaim]),
+    (bundle, shown_claims): (&ProofBundle, &[ShownClaim]),
     contracts: &BTreeMap<String, u32>,
 ) -> Result<ShownRecord, Failure> {
     let ExportedRecord { member, id, version: number, .. } = exported;
     let record_type: RecordType = exported.record_type.parse().map_err(invalid)?;
     let disclosure =
-        Disclosure::decode(&base64("disclosure", &exported.disclosure)?).map_err(invalid)?;
+        Disclosure::decode(&decode_base64("disclosure", &exported.disclosure)?).map_err(invalid)?;
     let secret = Secret::new(*keyfile::parse(&exported.secret).map_err(invalid)?);
     let fields = disclosure.fields.into_iter().map(|it| it.field).collect();
     let notarized = Record::new(record_type, disclosure.schema, fields).map_err(invalid)?;
@@ -104,7 +107,7 @@ pub(super) fn compare(
     let contract = precinto_records::contract(record_type)
         .map(|name| super::trust::contract_id(contracts, name))
         .transpose()?;
-    let versions = bundle.claims.iter().zip(proven).flat_map(|claim| match claim {
+    let versions = bundle.claims.iter().zip(shown_claims).flat_map(|claim| match claim {
         (Claim::Listing(listing), ShownClaim::Versions { versions })
             if contract == Some(listing.prefix.contract()) =>
         {
@@ -124,8 +127,10 @@ pub(super) fn compare(
             "the disclosure and the secret do not match the commitment of this version",
         ));
     }
-    let in_file = Record::read(record_type, disclosure.schema, exported.record.get())
-        .map_err(|error| Failure::failed("record-altered", format!("ALTERED: {error}"), HINT))?;
+    let in_file =
+        Record::read(record_type, disclosure.schema, exported.record.get()).map_err(|error| {
+            Failure::failed("record-altered", format!("ALTERED: {error}"), ALTERED_RECORD_HINT)
+        })?;
     let values = notarized.fields().iter().map(|it| (it.pointer.clone(), record::json(&it.value)));
     Ok(ShownRecord {
         record_type: record_type.name().into(),
@@ -146,7 +151,8 @@ fn reference(fields: &[Field]) -> Option<String> {
     record::json(&field.value).as_str().map(Into::into)
 }
 
-const HINT: &str = "do not rely on this document; ask the record's owner for a new export";
+const ALTERED_RECORD_HINT: &str =
+    "do not rely on this document; ask the record's owner for a new export";
 
 fn differences(notarized: &[Field], in_file: &[Field]) -> Vec<AlteredField> {
     let [notarized, in_file]: [BTreeMap<_, _>; 2] = [notarized, in_file]
@@ -170,7 +176,7 @@ impl ShownRecord {
         let message = format!(
             "ALTERED: the document differs from the notarized record (fields: {count}, first {first:?})"
         );
-        Err(Failure::failed("record-altered", message, HINT))
+        Err(Failure::failed("record-altered", message, ALTERED_RECORD_HINT))
     }
 
     /// Returns the fields as the owner notarized them, whatever the exported document says.

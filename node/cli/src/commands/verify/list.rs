@@ -40,6 +40,7 @@ struct ShownList<'a> {
 
 #[derive(Serialize)]
 struct ShownRow<'a> {
+    /// The entry as the officer wrote it.
     entry: &'a str,
     #[serde(rename = "match")]
     matched: &'a str,
@@ -51,7 +52,9 @@ struct ShownRow<'a> {
     number: Option<&'a str>,
     /// The holder's legal name in the issuer's record.
     name: Option<&'a str>,
+    /// The authorization's status.
     standing: Option<&'static str>,
+    /// The kind of evidence that links the entry to the authorization.
     tie: Option<&'static str>,
     identifiers: Vec<Identifier>,
 }
@@ -79,9 +82,10 @@ impl Verify {
         let trusted = ctx.trusted;
         let key = ctx.key()?;
         let contract = trust::contract_id(&trusted.contracts, aeo::CONTRACT)?;
-        let details = trusted.contracts.get(details::CONTRACT).copied();
-        let results =
-            list.verify_with_details(verifier, contract, details, key).map_err(refused_with_key)?;
+        let details_contract = trusted.contracts.get(details::CONTRACT).copied();
+        let results = list
+            .verify_with_details(verifier, contract, details_contract, key)
+            .map_err(refused_with_key)?;
         let bundle = &list.parts[results.earliest].bundle;
         let proven = &results.proven;
         let shown = ShownList {
@@ -107,7 +111,7 @@ impl Verify {
         inquiry.aeo_type = list.aeo_type;
         inquiry.role = list.role;
         let part = |ListPart { rows, bundle, .. }| {
-            let queries = rows.into_iter().map(|row| query(&inquiry, row, contract)).collect();
+            let queries = rows.into_iter().map(|row| row_query(&inquiry, row, contract)).collect();
             Part { bundle, proven: proven.clone(), queries }
         };
         description.parts = list.parts.into_iter().map(part).collect();
@@ -115,7 +119,7 @@ impl Verify {
     }
 }
 
-fn query(inquiry: &Inquiry, row: ListRow, contract: u32) -> Query {
+fn row_query(inquiry: &Inquiry, row: ListRow, contract: u32) -> Query {
     let operator_prefixes = row
         .subjects
         .iter()
@@ -157,7 +161,8 @@ pub(crate) async fn rows_at_node(
 
 impl<'a> ShownRow<'a> {
     fn new(row: &'a ListRow, result: &'a ProvenRow) -> ShownRow<'a> {
-        let authorization = result.verdict.as_ref().map(|it| &it.0.authorization.authorization);
+        let authorization =
+            result.verdict.as_ref().map(|(verdict, _)| &verdict.authorization.authorization);
         let identifier = |PublicIdentifier { scheme, value }| Identifier { scheme, value };
         ShownRow {
             entry: &row.entry,
@@ -168,7 +173,7 @@ impl<'a> ShownRow<'a> {
             issuer: authorization.map(|it| it.member.as_str()),
             number: authorization.map(|it| it.number.as_str()),
             name: result.name.as_deref(),
-            standing: result.verdict.as_ref().map(|it| it.1),
+            standing: result.verdict.as_ref().map(|(_, status)| *status),
             tie: result.tie.map(Tie::name),
             identifiers: result.identifiers.iter().cloned().map(identifier).collect(),
         }
@@ -184,8 +189,10 @@ impl<'a> ShownRow<'a> {
 
     fn entry(&self) -> Entry {
         let name = self.name.map(truncate_cell);
-        let authorization =
-            self.issuer.zip(self.number).map(|it| holder(it.0, it.1, name.as_deref()));
+        let authorization = self
+            .issuer
+            .zip(self.number)
+            .map(|(issuer, number)| holder(issuer, number, name.as_deref()));
         let identifiers =
             self.identifiers.iter().map(|it| truncate_cell(&format!("{} {}", it.scheme, it.value)));
         Entry {
@@ -199,11 +206,11 @@ impl<'a> ShownRow<'a> {
 }
 
 impl ShownList<'_> {
-    fn finding(&self, as_of: AsOf, proven_ms: u64) -> Finding {
+    fn finding(&self, as_of: AsOf, proof_time_ms: u64) -> Finding {
         let aeo_type = self.aeo_type.unwrap_or("any");
         let role = self.role.unwrap_or("any");
         let effective_time = output::time(as_of.effective_ms);
-        let cut_off = cut_off(as_of, proven_ms);
+        let cut_off = cut_off(as_of, proof_time_ms);
         let party = output::plain(self.party);
         Finding {
             kind: "list",

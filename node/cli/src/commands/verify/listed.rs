@@ -14,6 +14,7 @@ pub(super) struct RevealedFields<'a> {
     pub(super) record_type: RecordType,
     pub(super) member: &'a str,
     pub(super) id: &'a str,
+    /// The version number.
     pub(super) number: u32,
     /// The values, by JSON pointer.
     pub(super) fields: &'a BTreeMap<String, Value>,
@@ -25,6 +26,7 @@ pub(super) struct ShownFile {
     pub(super) sha256: String,
     member: String,
     id: String,
+    /// The record's version number.
     number: u32,
     /// The JSON pointer of the file's entry in the record, such as `/images/0`.
     pointer: String,

@@ -89,8 +89,8 @@ pub(super) fn show(
     Ok(Description { finding, json, ..Description::default() })
 }
 
-/// Verifies evidence against the signer sets that contain the accused key. If no set contains it,
-/// uses the newest set. That is always the case for a key that signs blocks.
+/// Verifies evidence against the signer sets that contain the accused key. If no set contains the
+/// key, uses the newest set. A key that signs blocks is never in a signer set.
 fn verify_with_chain(evidence: &Evidence, verifier: &Verifier) -> Result<Option<Owner>, Failure> {
     let sets = verifier.signer_sets().map_err(refused_by_chain)?;
     let verify = |set: &SignerSet| evidence.verify_key(&verifier.trust.channel, set);
@@ -101,6 +101,7 @@ fn verify_with_chain(evidence: &Evidence, verifier: &Verifier) -> Result<Option<
         let owner = if evidence.node < FIRST_ROOT_SIGNER { Owner::Node } else { Owner::RootKey };
         Some(verify(set).map(|()| Some(owner(member))))
     });
+    // Prefer a successful verification: one signer set that confirms the evidence is enough.
     let result = results.min_by_key(Result::is_err);
     result
         .unwrap_or_else(|| verify(sets[sets.len() - 1]).map(|()| None))
@@ -124,10 +125,10 @@ fn verify_with_genesis(
         ),
         error => refused(&error),
     })?;
-    let root = genesis.members.iter().find(|it| it.root_key == evidence.key);
+    let root_key_owner = genesis.members.iter().find(|it| it.root_key == evidence.key);
     Ok(accused
         .map(|it| Owner::Node(it.member.clone()))
-        .or(root.map(|it| Owner::RootKey(it.id.clone()))))
+        .or(root_key_owner.map(|it| Owner::RootKey(it.id.clone()))))
 }
 
 /// Removes the cosignatures of nodes that the genesis does not list, and returns how many were
@@ -146,10 +147,10 @@ fn describe_misconduct(misconduct: &Misconduct) -> String {
             let first = first.checkpoint;
             let second = second.checkpoint;
             if first.size == second.size {
-                let one = first.root.to_hex();
-                let other = second.root.to_hex();
+                let first_root = first.root.to_hex();
+                let second_root = second.root.to_hex();
                 return format!(
-                    "signed two histories of {} entries, with the roots {one} and {other}",
+                    "signed two histories of {} entries, with the roots {first_root} and {second_root}",
                     first.size
                 );
             }

@@ -239,8 +239,9 @@ impl Verify {
         // Ignore an unreadable key file, unless the user specified it.
         let default_key =
             || self.own_key(target, verifier.trust.channel).filter(|it| keyfile::read(it).is_ok());
-        // With --operator, ignore --lookup-key here. `Verify::subject` reads that key itself, so
-        // that a later error can point out that it may belong to another channel.
+        // With --operator, ignore --lookup-key here. That key is read when the operator's lookup
+        // tag is computed, so that a later error can say that the key may belong to another
+        // channel.
         let key_file =
             self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(default_key);
         Ok(VerifyContext { trusted, verifier, genesis, target, key_file, key: OnceCell::new() })
@@ -366,10 +367,11 @@ impl Verify {
         let default_key = self.own_key(target, channel);
         let file = self.lookup_key.clone().or_else(|| default_key.clone());
         let file = file.unwrap_or_else(|| target.genesis_and_keys().1.join("lookup.key"));
-        let public = PublicIdentifier { scheme: scheme.name().into(), value: identifier.clone() };
+        let public_identifier =
+            PublicIdentifier { scheme: scheme.name().into(), value: identifier.clone() };
         let tag = match keyfile::read(&file) {
             Ok(key) => aeo::lookup_tag(&key, scheme, &identifier),
-            Err(error) => find_tag_in_file(&public).filter(|_| self.lookup_key.is_none()).ok_or(error).context(
+            Err(error) => find_tag_in_file(&public_identifier).filter(|_| self.lookup_key.is_none()).ok_or(error).context(
                 "the proof does not show this identifier, and the channel's lookup key cannot be read; specify its file with --lookup-key",
             )?,
         };
@@ -377,7 +379,7 @@ impl Verify {
         let head_office = aeo::establishment::head_office(scheme, &identifier);
         Ok(Some(Subject::Operator {
             tag: tag.to_hex(),
-            named: Box::new(Named::new(tag, public)),
+            named: Box::new(Named::new(tag, public_identifier)),
             name: format!("{scheme} {identifier}"),
             unconfirmed_key,
             head_office,
@@ -392,7 +394,7 @@ impl Verify {
 
     /// Returns the query's effective time and its cut-off, after which recorded data is ignored.
     /// Each defaults to the value in the `stored` question, or else to the time of the proof.
-    fn as_of(&self, proven_ms: u64, stored: Option<AsOf>) -> anyhow::Result<AsOf> {
+    fn as_of(&self, proof_time_ms: u64, stored: Option<AsOf>) -> anyhow::Result<AsOf> {
         let parse_time = |text: &Option<String>| {
             let parsed = text.as_deref().map(precinto_api::read_time).transpose();
             parsed.map_err(|error| {
@@ -403,13 +405,13 @@ impl Verify {
                 )
             })
         };
-        let effective = parse_time(&self.effective)?;
-        let known = parse_time(&self.known)?;
-        if let Some(known) = known.filter(|known| *known > proven_ms) {
-            let known = output::time(known);
-            let proven = output::time(proven_ms);
+        let effective_ms = parse_time(&self.effective)?;
+        let cut_off_ms = parse_time(&self.known)?;
+        if let Some(cut_off_ms) = cut_off_ms.filter(|cut_off_ms| *cut_off_ms > proof_time_ms) {
+            let cut_off = output::time(cut_off_ms);
+            let proof_time = output::time(proof_time_ms);
             let message = format!(
-                "the proof ends at {proven} UTC: it does not cover data recorded up to {known}"
+                "the proof ends at {proof_time} UTC: it does not cover data recorded up to {cut_off}"
             );
             return Err(Failure::failed(
                 "after-the-proof",
@@ -418,12 +420,13 @@ impl Verify {
             )
             .into());
         }
-        let stored = stored.unwrap_or(AsOf { effective_ms: proven_ms, recorded_ms: proven_ms });
+        let stored =
+            stored.unwrap_or(AsOf { effective_ms: proof_time_ms, recorded_ms: proof_time_ms });
         // If the question has no separate effective time, `--known` sets the effective time too.
-        let implied_effective = known.filter(|_| stored.effective_ms == stored.recorded_ms);
+        let implied_effective = cut_off_ms.filter(|_| stored.effective_ms == stored.recorded_ms);
         Ok(AsOf {
-            effective_ms: effective.or(implied_effective).unwrap_or(stored.effective_ms),
-            recorded_ms: known.unwrap_or(stored.recorded_ms),
+            effective_ms: effective_ms.or(implied_effective).unwrap_or(stored.effective_ms),
+            recorded_ms: cut_off_ms.unwrap_or(stored.recorded_ms),
         })
     }
 }

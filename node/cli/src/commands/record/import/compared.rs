@@ -60,13 +60,14 @@ impl Comparisons {
         self.verdicts.get(verdict).copied().unwrap_or(0)
     }
 
-    /// Returns the number of valid records that the node would refuse to file.
+    /// Returns the number of valid records that the node would refuse to file. These are withdrawn
+    /// records and, unless `restore` is set, records that repeat an earlier version.
     pub(super) fn skipped(&self, restore: bool) -> usize {
         self.count("withdrawn") + if restore { 0 } else { self.count("earlier") }
     }
 
     /// Prints the warnings and the differences. Ordinary corrections are printed only if `is_check`
-    /// is set.
+    /// is set, which means that the import validated the records without filing them.
     pub(super) fn print(&self, file: &str, is_check: bool) {
         for (warning, line) in &self.warnings {
             output::notice(format_args!("{file}:{line}: warning: {warning}"));

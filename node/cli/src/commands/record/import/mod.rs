@@ -93,7 +93,7 @@ struct Batch {
 
 /// Pairs each record's position in the file with the version that the first pass found on the
 /// ledger. Sorted by position.
-type Versions = Vec<(Place, u32)>;
+type LedgerVersions = Vec<(Place, u32)>;
 
 impl Import {
     /// Validates the table, then imports it unless this is a dry run.
@@ -118,20 +118,21 @@ impl Import {
         let max_shown = if self.dry_run { self.show.into() } else { 0 };
         let mut report = Report::new(&self.file, max_shown, self.errors.as_deref())?;
         let progress = Progress::new("Checking", None, !json);
-        let first_pass = self.pass(client, (&input, &mapping), None, &mut report, progress).await;
+        let first_pass =
+            self.run_pass(client, (&input, &mapping), None, &mut report, progress).await;
         let (summary, ledger_versions) = first_pass.inspect_err(|error| {
             if error.is::<Failure>() {
                 offer_draft()
             }
         })?;
-        let skipped = report.checked(summary);
+        let skipped_places = report.checked(summary);
         let is_blocked = report.invalid > 0 && !self.skip_bad;
         if !self.dry_run && !is_blocked {
             let progress = Progress::new("Filing", Some(report.valid), !json);
-            self.pass(
+            self.run_pass(
                 client,
                 (&input, &mapping),
-                Some((skipped, ledger_versions)),
+                Some((skipped_places, ledger_versions)),
                 &mut report,
                 progress,
             )
@@ -159,18 +160,18 @@ impl Import {
     /// Streams the table to the node. If `first_pass` is `None`, the node only validates the
     /// records. Otherwise it stores them. `first_pass` then holds the positions of the records to
     /// skip, and the version that each other record is expected to have on the ledger.
-    async fn pass(
+    async fn run_pass(
         &self,
         client: &Client,
         (input, mapping): (&File, &Mapping),
-        first_pass: Option<(BTreeSet<Place>, Versions)>,
+        first_pass: Option<(BTreeSet<Place>, LedgerVersions)>,
         report: &mut Report,
         mut progress: Progress,
-    ) -> anyhow::Result<(Summary, Versions)> {
-        let (skipped, versions) = first_pass.unzip();
-        let versions = &versions.unwrap_or_default();
-        let mut ledger_versions = Versions::new();
-        let mode = if skipped.is_some() { BatchMode::SkipBad } else { BatchMode::Check };
+    ) -> anyhow::Result<(Summary, LedgerVersions)> {
+        let (skipped_places, expected_versions) = first_pass.unzip();
+        let expected_versions = &expected_versions.unwrap_or_default();
+        let mut ledger_versions = LedgerVersions::new();
+        let mode = if skipped_places.is_some() { BatchMode::SkipBad } else { BatchMode::Check };
         let (sender, mut receiver) = mpsc::channel(IN_FLIGHT);
         let mut input = input.try_clone()?;
         let mapping = mapping.clone();
@@ -180,14 +181,16 @@ impl Import {
         // only after the file is read.
         let status = client.status().await;
         let member = status.as_ref().map(|it| it.member.clone()).unwrap_or_default();
-        let reader =
-            spawn_blocking(move || read(input, record_type, &member, &mapping, skipped, &sender));
+        let reader = spawn_blocking(move || {
+            read_batches(input, record_type, &member, &mapping, skipped_places, &sender)
+        });
         let send = |batch: Batch| async move {
-            let follows = batch.records.iter().map(|record| {
-                let found = versions.binary_search_by_key(&record.place, |it| it.0);
-                found.ok().map(|index| versions[index].1)
+            let batch_versions = batch.records.iter().map(|record| {
+                let search_result =
+                    expected_versions.binary_search_by_key(&record.place, |(place, _)| *place);
+                search_result.ok().map(|index| expected_versions[index].1)
             });
-            let options = FilingOptions::new(mode, follows.collect());
+            let options = FilingOptions::new(mode, batch_versions.collect());
             let results = match batch.documents.is_empty() {
                 true => Vec::new(),
                 false => send_batch(client, record_type, &batch.documents, options).await?,
@@ -205,8 +208,9 @@ impl Import {
             progress.add(results.len());
             batch.refused.into_iter().try_for_each(|it| report.add_invalid(it.place, it.errors))?;
             for (record, filing) in batch.records.into_iter().zip(results) {
-                let follows = filing.comparison.as_ref().and_then(|it| it.follows(self.restore));
-                ledger_versions.extend(follows.map(|version| (record.place, version)));
+                let ledger_version =
+                    filing.comparison.as_ref().and_then(|it| it.follows(self.restore));
+                ledger_versions.extend(ledger_version.map(|version| (record.place, version)));
                 report.add(record, filing, mode)?;
             }
         }
@@ -219,24 +223,25 @@ impl Import {
     }
 }
 
-/// Reads the table and sends it to `batches`. In the second pass, `skipped` is set. The records at
-/// those positions are then left out, and so are the invalid rows, which were already reported.
-fn read(
+/// Reads the table and sends it to `batches`. In the second pass, `skipped_places` is set. The
+/// records at those positions are then left out, and so are the invalid rows, which were already
+/// reported.
+fn read_batches(
     input: File,
     record_type: RecordType,
     member: &str,
     mapping: &Mapping,
-    skipped: Option<BTreeSet<Place>>,
+    skipped_places: Option<BTreeSet<Place>>,
     batches: &mpsc::Sender<Batch>,
 ) -> Result<Summary, Error> {
     let mut batch = Batch::default();
     let flush = |batch: &mut Batch| {
-        let stopped = |_| Error::new("failed", "the import was stopped", "run it again");
-        batches.blocking_send(std::mem::take(batch)).map_err(stopped)
+        let stopped_error = |_| Error::new("failed", "the import was stopped", "run it again");
+        batches.blocking_send(std::mem::take(batch)).map_err(stopped_error)
     };
     let summary = records::read::<Error>(BufReader::new(input), record_type, mapping, |item| {
-        match (item.and_then(|it| it.of_member(member)).and_then(encode), &skipped) {
-            (Ok((record, _)), Some(skipped)) if skipped.contains(&record.place) => {}
+        match (item.and_then(|it| it.of_member(member)).and_then(encode), &skipped_places) {
+            (Ok((record, _)), Some(skipped_places)) if skipped_places.contains(&record.place) => {}
             (Ok((record, document)), _) => {
                 batch.bytes += document.get().len();
                 batch.records.push(record);
@@ -257,8 +262,8 @@ fn read(
 }
 
 fn encode(record: Record) -> Result<(Record, Box<RawValue>), RefusedRecord> {
-    let document =
-        serde_json::value::to_raw_value(&record.document).expect("a JSON value can be written");
+    let document = serde_json::value::to_raw_value(&record.document)
+        .expect("serializing a JSON value cannot fail");
     if document.get().len() <= MAX_RECORD_BYTES {
         return Ok((record, document));
     }

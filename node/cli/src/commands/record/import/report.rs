@@ -52,12 +52,12 @@ pub(super) struct Report {
     pub compared: Comparisons,
     seconds: f64,
     #[serde(skip)]
-    shown: usize,
+    max_shown_records: usize,
     /// Positions of the invalid records.
     #[serde(skip)]
-    bad: BTreeSet<Place>,
+    invalid_places: BTreeSet<Place>,
     #[serde(skip)]
-    log: Option<ErrorFile>,
+    error_file: Option<ErrorFile>,
 }
 
 #[derive(Serialize)]
@@ -79,16 +79,25 @@ struct ParsedRecord {
 }
 
 impl Report {
-    pub(super) fn new(file: &Path, shown: usize, log: Option<&Path>) -> anyhow::Result<Report> {
+    pub(super) fn new(
+        file: &Path,
+        max_shown_records: usize,
+        error_file: Option<&Path>,
+    ) -> anyhow::Result<Report> {
         let create = |path: &Path| {
             let is_input = path
                 .canonicalize()
-                .is_ok_and(|it| file.canonicalize().is_ok_and(|file| file == it));
+                .is_ok_and(|error_path| file.canonicalize().is_ok_and(|file| file == error_path));
             anyhow::ensure!(!is_input, "--errors names the table itself");
             ErrorFile::create(path, !is_xlsx(path), true)
         };
-        let log = log.map(create).transpose()?;
-        Ok(Report { file: file.display().to_string(), shown, log, ..Report::default() })
+        let error_file = error_file.map(create).transpose()?;
+        Ok(Report {
+            file: file.display().to_string(),
+            max_shown_records,
+            error_file,
+            ..Report::default()
+        })
     }
 
     pub(super) fn add_invalid(
@@ -96,14 +105,14 @@ impl Report {
         place: Place,
         errors: Vec<RowError>,
     ) -> anyhow::Result<()> {
-        self.bad.insert(place);
+        self.invalid_places.insert(place);
         self.add_errors(errors)
     }
 
     fn add_errors(&mut self, errors: Vec<RowError>) -> anyhow::Result<()> {
         for error in errors {
-            if let Some(log) = &mut self.log {
-                log.add(&error)?;
+            if let Some(error_file) = &mut self.error_file {
+                error_file.add(&error)?;
             }
             let is_same_error = |group: &&mut ErrorGroup| {
                 (&group.first.field, &group.first.reason) == (&error.field, &error.reason)
@@ -130,9 +139,9 @@ impl Report {
                 self.valid += 1;
                 let verdict = comparison.as_ref().map(|it| it.verdict.clone());
                 if let Some(comparison) = comparison {
-                    self.compared.add(record.place, comparison, self.shown);
+                    self.compared.add(record.place, comparison, self.max_shown_records);
                 }
-                if self.understood.len() < self.shown {
+                if self.understood.len() < self.max_shown_records {
                     self.understood.push(ParsedRecord {
                         place: record.place,
                         lines: record.lines,
@@ -149,11 +158,11 @@ impl Report {
             "unchanged" => self.unchanged += 1,
             "proposed" => self.proposed += 1,
             _ if mode == BatchMode::Check => {
-                return self.add_invalid(record.place, errors(&record, filing));
+                return self.add_invalid(record.place, row_errors(&record, filing));
             }
             _ => {
                 self.refused += 1;
-                return self.add_errors(errors(&record, filing));
+                return self.add_errors(row_errors(&record, filing));
             }
         }
         Ok(())
@@ -161,16 +170,16 @@ impl Report {
 
     /// Ends the check. Returns the positions of the records that must not be filed.
     pub(super) fn checked(&mut self, summary: Summary) -> BTreeSet<Place> {
-        self.valid -= summary.incomplete.difference(&self.bad).count();
+        self.valid -= summary.incomplete.difference(&self.invalid_places).count();
         self.understood.retain(|it| !summary.incomplete.contains(&it.place));
         self.compared.finish(|place| !summary.incomplete.contains(place));
-        self.bad.extend(summary.incomplete);
+        self.invalid_places.extend(summary.incomplete);
         self.format = reading::describe(&summary.head);
         self.rows = summary.rows;
         self.unread = summary.unread;
-        self.invalid = self.bad.len();
+        self.invalid = self.invalid_places.len();
         self.notices = summary.notices;
-        std::mem::take(&mut self.bad)
+        std::mem::take(&mut self.invalid_places)
     }
 
     pub(super) fn conclude(
@@ -179,7 +188,7 @@ impl Report {
         elapsed: Duration,
         json: bool,
     ) -> anyhow::Result<()> {
-        self.log.take().map(ErrorFile::finish).transpose()?;
+        self.error_file.take().map(ErrorFile::finish).transpose()?;
         self.errors.sort_by_key(|it| it.first.place());
         self.seconds = elapsed.as_secs_f64();
         if json {
@@ -239,7 +248,7 @@ impl ErrorGroup {
 }
 
 /// Maps the node's validation errors for a record to rows and columns of the table.
-fn errors(record: &Record, filing: Filing) -> Vec<RowError> {
+fn row_errors(record: &Record, filing: Filing) -> Vec<RowError> {
     let faults = filing.faults.into_iter().map(|fault| {
         let (place, field) = record.locate(&fault.pointer);
         RowError {
