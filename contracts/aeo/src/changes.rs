@@ -1,5 +1,8 @@
 //! Suspensions, reinstatements and withdrawals, and how they affect changes that are already
 //! scheduled.
+//!
+//! A [`Guard`] holds the optional conditions of a call, such as the version that the caller expects
+//! (`follows`). The *time line* of an authorization has one [`Moment`] for each recorded change.
 
 use alloc::{format, vec::Vec};
 
@@ -47,7 +50,7 @@ pub(crate) fn guarded_moments_for_status(
     }
     let moments = record::moments(host, current)?;
     let moments_since_guard =
-        guard.follows.and_then(|it| moments.get((it as usize).checked_sub(1)?..));
+        guard.follows.and_then(|version| moments.get((version as usize).checked_sub(1)?..));
     let is_one_amendment = |rest: &[Moment]| {
         // An amendment sets a status only when it reinstates the authorization after a gap in its
         // validity.
@@ -91,11 +94,11 @@ pub(crate) fn apply(
     }
     record::check_end(&current, effective_ms)?;
     let scheduled = statuses_after(&moments, effective_ms.max(now_ms));
-    let before = moments[deciding_at(&moments, effective_ms.max(now_ms)).status];
-    let surviving = surviving_changes(&moments, &scheduled, before, status, now_ms)?;
-    let start_day = Date::of_ms(before.effective_ms);
+    let deciding_moment = moments[deciding_at(&moments, effective_ms.max(now_ms)).status];
+    let surviving = surviving_changes(&moments, &scheduled, deciding_moment, status, now_ms)?;
+    let start_day = Date::of_ms(deciding_moment.effective_ms);
     if action == Action::Reinstate
-        && before.status != Some(status)
+        && deciding_moment.status != Some(status)
         && effective_ms < start_day.start_ms()
     {
         let message =
@@ -111,19 +114,19 @@ pub(crate) fn apply(
     if guard.cancels && preceding_moment.status == Some(status) {
         change.effective_ms = preceding_moment.effective_ms;
     }
-    let mut last =
+    let mut latest =
         record::change(host, &current, change, Authorization { status, ..current.clone() })?;
     // The new transition overrides all scheduled changes, so record the surviving changes again.
     for index in surviving {
         let transition = record::transition(host, &current, index)?;
-        let changed = Authorization { status: transition.authorization.status, ..last.clone() };
-        last = record::change(host, &last, transition.into(), changed)?;
+        let changed = Authorization { status: transition.authorization.status, ..latest.clone() };
+        latest = record::change(host, &latest, transition.into(), changed)?;
     }
     encode_result(&())
 }
 
 /// Returns the indexes of the `scheduled` changes that still apply after the status changes from
-/// `before.status` to `status`.
+/// `deciding_moment.status` to `status`.
 ///
 /// A scheduled end always survives. A suspension cancels all other scheduled changes, so that no
 /// earlier decision can lift the suspension. A reinstatement cancels only the next scheduled
@@ -131,18 +134,20 @@ pub(crate) fn apply(
 fn surviving_changes(
     moments: &[Moment],
     scheduled: &[usize],
-    before: Moment,
+    deciding_moment: Moment,
     status: AeoStatus,
     now_ms: u64,
 ) -> Result<Vec<usize>> {
     let is_end = |index: &usize| moments[*index].status.is_some_and(AeoStatus::is_terminal);
-    let last = scheduled.iter().rfind(|it| !is_end(it)).map_or(before, |it| moments[*it]);
-    if before.status == Some(status) && last.status == Some(status) {
-        return Err(no_change_rejection(status, before.effective_ms, now_ms));
+    let last_moment =
+        scheduled.iter().rfind(|it| !is_end(it)).map_or(deciding_moment, |it| moments[*it]);
+    if deciding_moment.status == Some(status) && last_moment.status == Some(status) {
+        return Err(no_change_rejection(status, deciding_moment.effective_ms, now_ms));
     }
     let mut surviving = Vec::new();
     let mut latest_status = Some(status);
-    let status_changes = scheduled.iter().skip_while(|it| moments[**it].status == before.status);
+    let status_changes =
+        scheduled.iter().skip_while(|it| moments[**it].status == deciding_moment.status);
     for (position, index) in status_changes.enumerate() {
         let survives = is_end(index) || (status == AeoStatus::Valid && position > 0);
         if survives && moments[*index].status != latest_status {

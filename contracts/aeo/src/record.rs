@@ -221,11 +221,14 @@ pub(crate) fn status_at(
     current: Authorization,
     as_of: AsOf,
 ) -> Result<Option<StandingAuthorization>> {
+    // If the newest version already applies at `as_of`, the history is not needed. `stand` pairs an
+    // authorization with its status at an effective time.
     if current.is_settled(as_of) {
         return Ok(Some(current.stand(as_of.effective_ms)));
     }
     let keys = Keys::of(&current);
     let moments = time_line(host, &keys, &current)?;
+    // Find the transitions that determine the status and the terms at `as_of`.
     let Some(deciding) = Deciding::of(&moments, as_of) else { return Ok(None) };
     let entry = host.log_read(&keys.history, deciding.terms as u64);
     let transition = entry.map(|entry| decode_stored::<Transition>(&entry.payload)).transpose()?;

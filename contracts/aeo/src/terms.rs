@@ -30,7 +30,7 @@ struct Version {
 /// the amendment.
 struct AmendmentPlanner<'a> {
     host: &'a dyn Host,
-    present: &'a Authorization,
+    current: &'a Authorization,
     moments: &'a [Moment],
     now_ms: u64,
 }
@@ -38,18 +38,18 @@ struct AmendmentPlanner<'a> {
 /// `amend`: changes the terms of an authorization that the author's member granted.
 pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let (Amend { operator, number, effective_ms, terms }, guard) = changes::arguments(args)?;
-    let mut present = record::load_own(host, &operator, &number)?;
-    let moments = changes::guarded_moments(host, &present, &guard)?;
+    let mut current = record::load_own(host, &operator, &number)?;
+    let moments = changes::guarded_moments(host, &current, &guard)?;
     let planner = AmendmentPlanner {
         host,
-        present: &present,
+        current: &current,
         moments: &moments,
         now_ms: host.context().time_ms,
     };
     let versions = match (guard.renews_from, guard.corrected_from, effective_ms) {
-        (None, None, _) => planner.amended(terms, effective_ms, &guard)?,
-        (Some(day), None, None) => planner.renewed(day, &terms)?,
-        (None, Some(day), None) => planner.corrected(day, terms)?,
+        (None, None, _) => planner.plan_amendment(terms, effective_ms, &guard)?,
+        (Some(day), None, None) => planner.plan_renewal(day, &terms)?,
+        (None, Some(day), None) => planner.plan_correction(day, terms)?,
         _ => {
             return Err(bad_argument(
                 "guard",
@@ -59,10 +59,10 @@ pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     };
     // Withdrawing the consent is exempt from the history limit. The history stays bounded, because
     // giving the consent again is not exempt.
-    if !matches!(&versions[..], [only] if only_withdraws_consent(&present.terms, &only.terms)) {
+    if !matches!(&versions[..], [only] if only_withdraws_consent(&current.terms, &only.terms)) {
         record::check_history_limit(moments.len() + versions.len() - 1)?;
     }
-    let resumed_ms = planner.resumption(&versions)?;
+    let resumed_ms = planner.resumption_ms(&versions)?;
     if resumed_ms.is_some() {
         record::check_history_limit(moments.len() + versions.len())?;
     }
@@ -72,13 +72,13 @@ pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             effective_ms,
             guard.corrected_from.map(|_| ReasonClass::Correction),
         );
-        let changed = Authorization { valid_from, terms, ..present.clone() };
-        present = record::change(host, &present, change, changed)?;
+        let changed = Authorization { valid_from, terms, ..current.clone() };
+        current = record::change(host, &current, change, changed)?;
     }
     if let Some(effective_ms) = resumed_ms {
         let change =
             change_without_reference(Action::Reinstate, effective_ms, Some(ReasonClass::Criteria));
-        record::change(host, &present, change, present.clone())?;
+        record::change(host, &current, change, current.clone())?;
     }
     encode_result(&())
 }
@@ -100,7 +100,7 @@ fn end_ms(terms: &Terms) -> u64 {
     terms.valid_until.map_or(u64::MAX, Date::end_ms)
 }
 
-fn later_amendment(later: &Version) -> Rejection {
+fn later_amendment_rejection(later: &Version) -> Rejection {
     let day = Date::of_ms(later.effective_ms);
     Rejection::new(
         code::LATER_AMENDMENT,
@@ -115,23 +115,28 @@ fn nothing_to_amend() -> Rejection {
 impl AmendmentPlanner<'_> {
     fn version(&self, index: usize) -> Result<Version> {
         let Authorization { valid_from, terms, .. } =
-            record::transition(self.host, self.present, index)?.authorization;
+            record::transition(self.host, self.current, index)?.authorization;
         Ok(Version { effective_ms: self.moments[index].effective_ms, valid_from, terms })
     }
 
-    fn at(&self, time_ms: u64) -> Result<Version> {
+    fn version_at(&self, time_ms: u64) -> Result<Version> {
         self.version(deciding_at(self.moments, time_ms).terms)
     }
 
-    fn after(&self, time_ms: u64) -> Result<Vec<Version>> {
+    fn versions_after(&self, time_ms: u64) -> Result<Vec<Version>> {
         amendments_after(self.moments, time_ms).into_iter().map(|it| self.version(it)).collect()
     }
 
     /// Returns the versions from `from_ms` on, with the differences between `old` and `terms`
     /// applied to each.
-    fn restated(&self, from_ms: u64, old: &Terms, terms: &Terms) -> Result<Vec<Version>> {
-        let mut versions = self.after(from_ms)?;
-        versions.insert(0, Version { effective_ms: from_ms, ..self.at(from_ms)? });
+    fn versions_with_changes(
+        &self,
+        from_ms: u64,
+        old: &Terms,
+        terms: &Terms,
+    ) -> Result<Vec<Version>> {
+        let mut versions = self.versions_after(from_ms)?;
+        versions.insert(0, Version { effective_ms: from_ms, ..self.version_at(from_ms)? });
         for term in Term::ALL.iter().filter(|it| it.differs(old, terms)) {
             versions.iter_mut().for_each(|it| term.copy(terms, &mut it.terms));
         }
@@ -143,52 +148,54 @@ impl AmendmentPlanner<'_> {
     /// Returns the time at which validity resumes, if the authorization was extended too late to
     /// avoid a gap within its period. The caller records a reinstatement at that time, so that the
     /// authorization is reported as valid since then, and not since its first day.
-    fn resumption(&self, versions: &[Version]) -> Result<Option<u64>> {
+    fn resumption_ms(&self, versions: &[Version]) -> Result<Option<u64>> {
         let Some(Version { effective_ms: from_ms, valid_from, terms }) = versions.first() else {
             return Ok(None);
         };
-        let before = self.at(*from_ms)?;
-        let has_gap = before.valid_from == *valid_from
-            && end_ms(&before.terms) < *from_ms
+        let replaced_version = self.version_at(*from_ms)?;
+        let has_gap = replaced_version.valid_from == *valid_from
+            && end_ms(&replaced_version.terms) < *from_ms
             && *from_ms < end_ms(terms);
         let has_valid_status =
-            self.present.status == AeoStatus::Valid && self.present.effective_ms < *from_ms;
+            self.current.status == AeoStatus::Valid && self.current.effective_ms < *from_ms;
         Ok(Some(*from_ms).filter(|it| has_gap && has_valid_status && *it <= self.now_ms))
     }
 
     /// Refuses a new first day if the authorization has ended or an amendment is scheduled.
     fn check_first_day(&self, day: Date, terms: &Terms) -> Result<()> {
-        record::check_open(self.present, self.now_ms)?;
-        record::check_end(self.present, day.start_ms())?;
+        record::check_open(self.current, self.now_ms)?;
+        record::check_end(self.current, day.start_ms())?;
         fields::check_first_day(self.now_ms, day)?;
         fields::check_terms(day, terms)?;
-        let scheduled =
-            self.after(self.now_ms.max(self.present.valid_from.start_ms()).max(day.start_ms()))?;
-        scheduled.first().map_or(Ok(()), |it| Err(later_amendment(it)))
+        let scheduled = self.versions_after(
+            self.now_ms.max(self.current.valid_from.start_ms()).max(day.start_ms()),
+        )?;
+        scheduled.first().map_or(Ok(()), |it| Err(later_amendment_rejection(it)))
     }
 
     /// Returns the versions for a renewal, which begins a new period on `day`. Earlier days keep
     /// their terms, so the renewal does not fill a gap in validity.
-    fn renewed(&self, day: Date, terms: &Terms) -> Result<Vec<Version>> {
+    fn plan_renewal(&self, day: Date, terms: &Terms) -> Result<Vec<Version>> {
         self.check_first_day(day, terms)?;
-        if day <= self.present.valid_from {
+        if day <= self.current.valid_from {
             let rule = format!(
                 "must be after {}, the first day of the last period",
-                self.present.valid_from
+                self.current.valid_from
             );
             return Err(bad_argument("renew_from", &rule));
         }
-        let mut versions = self.restated(day.start_ms(), &self.present.terms, terms)?;
+        let mut versions =
+            self.versions_with_changes(day.start_ms(), &self.current.terms, terms)?;
         for version in &mut versions {
             version.valid_from = day;
             version.terms.valid_until = terms.valid_until;
         }
         // A withdrawal of consent takes effect immediately, even if the new period starts later.
         let now_ms = self.now_ms.max(first_day(self.moments).start_ms());
-        let old = self.at(now_ms)?.terms;
+        let old = self.version_at(now_ms)?.terms;
         if old.consent && !terms.consent {
             let interim_versions =
-                self.restated(now_ms, &old, &Terms { consent: false, ..old.clone() })?;
+                self.versions_with_changes(now_ms, &old, &Terms { consent: false, ..old.clone() })?;
             versions.splice(
                 ..0,
                 interim_versions.into_iter().filter(|it| it.effective_ms < day.start_ms()),
@@ -199,9 +206,9 @@ impl AmendmentPlanner<'_> {
 
     /// Returns the versions for a correction, which moves the start of the last period to `day`. A
     /// changed last day applies to the whole period. Other changed terms apply from now on.
-    fn corrected(&self, day: Date, terms: Terms) -> Result<Vec<Version>> {
+    fn plan_correction(&self, day: Date, terms: Terms) -> Result<Vec<Version>> {
         self.check_first_day(day, &terms)?;
-        let Authorization { valid_from: old_first_day, terms: old, .. } = self.present;
+        let Authorization { valid_from: old_first_day, terms: old, .. } = self.current;
         if day == *old_first_day && terms != *old {
             let rule = format!("the first day is {day} already; amend the other terms without it");
             return Err(bad_argument("correct_from", &rule));
@@ -213,16 +220,16 @@ impl AmendmentPlanner<'_> {
             ));
         }
         let first_ms = self.moments.iter().map(|it| it.effective_ms).min().unwrap_or(0);
-        let mut earlier = self.restated(first_ms, old, old)?;
-        let period_start_index = earlier
+        let mut earlier_versions = self.versions_with_changes(first_ms, old, old)?;
+        let period_start_index = earlier_versions
             .iter()
             .rposition(|it| it.valid_from != *old_first_day)
             .map_or(0, |index| index + 1);
-        let mut period = earlier.split_off(period_start_index);
+        let mut period = earlier_versions.split_off(period_start_index);
         let period_start_ms = period[0].effective_ms;
         let mut from_ms = day.start_ms();
         let mut versions = Vec::new();
-        match earlier.pop() {
+        match earlier_versions.pop() {
             None => from_ms = from_ms.min(period_start_ms).min(self.now_ms),
             Some(previous) if day <= previous.valid_from => {
                 let rule = format!(
@@ -269,24 +276,34 @@ impl AmendmentPlanner<'_> {
     }
 
     /// Returns the versions for an amendment that changes the terms within a period.
-    fn amended(&self, terms: Terms, stated_ms: Option<u64>, guard: &Guard) -> Result<Vec<Version>> {
-        let present = self.present;
+    fn plan_amendment(
+        &self,
+        terms: Terms,
+        stated_ms: Option<u64>,
+        guard: &Guard,
+    ) -> Result<Vec<Version>> {
+        let current = self.current;
         let now_ms = self.now_ms;
-        let effective = || fields::effective(now_ms, first_day(self.moments), stated_ms);
+        let checked_effective_ms = || fields::effective(now_ms, first_day(self.moments), stated_ms);
         let base_ms = stated_ms.unwrap_or(0).max(now_ms);
-        let base_version = self.at(base_ms.max(first_day(self.moments).start_ms()))?;
-        let status_check = record::next_status(present, Action::Amend, now_ms, None);
-        if (status_check.is_err() || record::check_end(present, base_ms).is_err())
+        let base_version = self.version_at(base_ms.max(first_day(self.moments).start_ms()))?;
+        let status_check = record::next_status(current, Action::Amend, now_ms, None);
+        // The consent can be withdrawn even if the authorization has expired or ended.
+        if (status_check.is_err() || record::check_end(current, base_ms).is_err())
             && only_withdraws_consent(&base_version.terms, &terms)
         {
-            return self.restated(effective()?, &base_version.terms, &terms);
+            return self.versions_with_changes(
+                checked_effective_ms()?,
+                &base_version.terms,
+                &terms,
+            );
         }
-        record::check_open(present, now_ms)?;
+        record::check_open(current, now_ms)?;
         let has_expired = status_check.is_err();
-        if end_ms(&terms) <= end_ms(&present.terms) {
+        if end_ms(&terms) <= end_ms(&current.terms) {
             status_check?;
         }
-        let mut effective_ms = effective()?;
+        let mut effective_ms = checked_effective_ms()?;
         // If the last day changes and the old or the new last day has passed, the change is
         // backdated to cover the days between them.
         let earlier_end_ms = end_ms(&terms).min(end_ms(&base_version.terms));
@@ -294,44 +311,52 @@ impl AmendmentPlanner<'_> {
             earlier_end_ms <= now_ms && terms.valid_until != base_version.terms.valid_until;
         let is_backdated = moves_passed_day && stated_ms.is_none();
         let backdated_ms = earlier_end_ms.max(now_ms.saturating_sub(MAX_EFFECTIVE_DISTANCE_MS));
-        if has_expired || (is_backdated && self.after(now_ms)?.is_empty()) {
+        if has_expired || (is_backdated && self.versions_after(now_ms)?.is_empty()) {
             let from_ms = stated_ms.unwrap_or(backdated_ms);
             fields::check_terms(base_version.valid_from, &terms)?;
-            record::check_end(present, from_ms)?;
-            return self.restated(
+            record::check_end(current, from_ms)?;
+            return self.versions_with_changes(
                 from_ms.max(base_version.valid_from.start_ms()),
                 &base_version.terms,
                 &terms,
             );
         }
 
-        let before = self.at(effective_ms)?;
-        let preceding_version = self.at(effective_ms.saturating_sub(1))?;
+        let replaced_version = self.version_at(effective_ms)?;
+        let preceding_version = self.version_at(effective_ms.saturating_sub(1))?;
         let cancels = guard.cancels && terms == preceding_version.terms;
-        let valid_from = if cancels { preceding_version.valid_from } else { before.valid_from };
+        let valid_from =
+            if cancels { preceding_version.valid_from } else { replaced_version.valid_from };
         fields::check_terms(valid_from, &terms)?;
-        record::check_end(present, effective_ms)?;
-        let mut later = self.after(effective_ms)?;
-        let renewals =
-            later.split_off(later.partition_point(|it| it.valid_from == before.valid_from));
+        record::check_end(current, effective_ms)?;
+        let mut later_versions = self.versions_after(effective_ms)?;
+        let renewals = later_versions.split_off(
+            later_versions.partition_point(|it| it.valid_from == replaced_version.valid_from),
+        );
         let is_unchanged = match renewals.is_empty() {
             true => {
-                terms == present.terms
+                terms == current.terms
                     && terms == base_version.terms
-                    && valid_from == present.valid_from
+                    && valid_from == current.valid_from
             }
-            false => terms == before.terms && later.is_empty() && !cancels,
+            false => terms == replaced_version.terms && later_versions.is_empty() && !cancels,
         };
         if is_unchanged {
             return Err(nothing_to_amend());
         }
-        for version in &later {
+        for version in &later_versions {
             guard
-                .check_amendment(&before.terms, &terms, (&version.terms, version.effective_ms))
+                .check_amendment(
+                    &replaced_version.terms,
+                    &terms,
+                    (&version.terms, version.effective_ms),
+                )
                 .map_err(|it| Rejection::new(code::LATER_AMENDMENT, it))?;
         }
-        if let Some(it) = later.first().filter(|_| valid_from != before.valid_from) {
-            return Err(later_amendment(it));
+        if let Some(next_version) =
+            later_versions.first().filter(|_| valid_from != replaced_version.valid_from)
+        {
+            return Err(later_amendment_rejection(next_version));
         }
         if cancels {
             effective_ms = effective_ms.min(preceding_version.effective_ms);
@@ -339,7 +364,7 @@ impl AmendmentPlanner<'_> {
         // The change of a past last day is backdated even if other amendments are scheduled.
         let mut versions = Vec::new();
         if is_backdated {
-            versions = self.restated(
+            versions = self.versions_with_changes(
                 backdated_ms.max(valid_from.start_ms()),
                 &base_version.terms,
                 &terms,
@@ -353,7 +378,7 @@ impl AmendmentPlanner<'_> {
         // that its renewal changed.
         for mut version in renewals {
             for term in Term::ALL.iter().filter(|it| **it != Term::ValidUntil) {
-                if !term.differs(&before.terms, &version.terms) {
+                if !term.differs(&replaced_version.terms, &version.terms) {
                     term.copy(&terms, &mut version.terms);
                 }
             }

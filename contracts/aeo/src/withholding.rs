@@ -2,11 +2,12 @@
 //! own border, or restores them.
 //!
 //! An *extension* applies a supervisor's withholding (its *source*) to a linked operator. A
-//! *lifting* ends a withholding, and a *release* ends the extension for one operator.
+//! *lifting* ends a withholding, and a *release* ends the extension for one operator. The log
+//! entries of extensions are called *automatic*, because no supervisor decided them directly.
 //!
 //! An operator's status is decided by the last applicable entry of its log, so a lifting ends every
-//! withholding recorded before it. To lift only one, the contract appends the others again after
-//! the lifting.
+//! withholding recorded before it. To lift a single withholding, the contract appends the remaining
+//! withholdings again after the lifting.
 
 use alloc::{collections::BTreeSet, format, vec::Vec};
 use core::cmp::Reverse;
@@ -34,7 +35,7 @@ pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Res
     fields::check_reference(&reference)?;
     let context = host.context();
     let signer = author(&context)?;
-    let is_dated = effective_ms.is_some();
+    let has_effective_time = effective_ms.is_some();
     let effective_ms = effective_ms.unwrap_or(context.time_ms);
     fields::check_distance(context.time_ms, effective_ms)?;
     if effective_ms > context.time_ms {
@@ -48,7 +49,7 @@ pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Res
         Withholding { operator, party, is_withheld, effective_ms, class, reference, result, by };
     match is_withheld {
         true => withhold(host, &decision, mra.as_deref())?,
-        false => lift(host, decision, is_dated)?,
+        false => lift(host, decision, has_effective_time)?,
     }
     encode_result(&())
 }
@@ -56,36 +57,37 @@ pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Res
 /// Records a new withholding. A supervisor may do this even if an extension already covers the
 /// operator. The benefits then stay withheld when the extension ends.
 fn withhold(host: &mut dyn Host, decision: &Withholding, mra: Option<&str>) -> Result<()> {
-    let open = open(host, &decision.operator, &decision.party)?;
-    if let Some(last) = open.first().filter(|it| !it.is_automatic() || decision.is_automatic()) {
-        return Err(already_withheld(last));
+    let open = open_withholdings(host, &decision.operator, &decision.party)?;
+    if let Some(deciding) = open.first().filter(|it| !it.is_automatic() || decision.is_automatic())
+    {
+        return Err(already_withheld(deciding));
     }
     check_partner(host, &decision.party, &decision.operator, mra)?;
-    record(host, decision)
+    append_and_publish(host, decision)
 }
 
 /// Lifts a supervisor's withholding with its extensions, or releases one operator from an
 /// extension.
-fn lift(host: &mut dyn Host, mut decision: Withholding, is_dated: bool) -> Result<()> {
-    let open = open(host, &decision.operator, &decision.party)?;
-    let last = &match open.into_iter().next() {
-        Some(last) => last,
-        None if is_dated => reopen_extension(host, &decision)?,
+fn lift(host: &mut dyn Host, mut decision: Withholding, has_effective_time: bool) -> Result<()> {
+    let open = open_withholdings(host, &decision.operator, &decision.party)?;
+    let deciding = &match open.into_iter().next() {
+        Some(deciding) => deciding,
+        None if has_effective_time => reopen_extension(host, &decision)?,
         None => return Err(not_withheld(&decision.party)),
     };
-    let since = Date::of_ms(last.effective_ms);
+    let since = Date::of_ms(deciding.effective_ms);
     if decision.effective_ms < since.start_ms() {
         let message = format!("the withholding began on {since}, so it cannot end before that day");
         return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
     }
-    if last.is_automatic() && !is_dated {
-        decision.effective_ms = last.effective_ms;
+    if deciding.is_automatic() && !has_effective_time {
+        decision.effective_ms = deciding.effective_ms;
     }
-    let mut others = periods_after(host, &decision)?;
-    others.retain(|it| !it.is_of(last));
-    record(host, &decision)?;
-    append_again(host, others)?;
-    lift_extensions(host, last, &decision)
+    let mut other_periods = periods_after(host, &decision)?;
+    other_periods.retain(|it| !it.stems_from(deciding));
+    append_and_publish(host, &decision)?;
+    append_again(host, other_periods)?;
+    lift_extensions(host, deciding, &decision)
 }
 
 /// Finds the already ended extension to which `release` applies, appends it to the log again, and
@@ -104,7 +106,7 @@ fn reopen_extension(host: &mut dyn Host, release: &Withholding) -> Result<Withho
 fn lift_extensions(host: &mut dyn Host, lifted: &Withholding, lifting: &Withholding) -> Result<()> {
     for (key, _) in scan::all(host, &keys::extensions(&lifting.operator, &lifting.party)) {
         host.remove(&key);
-        let Some(operator) = last_tag(&key) else { continue };
+        let Some(operator) = tag_in_last_component(&key) else { continue };
         end_extension(host, lifted, &lifting.extended_to(operator))?;
     }
     Ok(())
@@ -113,17 +115,17 @@ fn lift_extensions(host: &mut dyn Host, lifted: &Withholding, lifting: &Withhold
 /// Ends one operator's extension of `withholding` by recording the lifting `end`. Does nothing if
 /// the extension has already ended by that time.
 fn end_extension(host: &mut dyn Host, withholding: &Withholding, end: &Withholding) -> Result<()> {
-    let (ended, others): (Vec<_>, Vec<_>) =
-        periods_after(host, end)?.into_iter().partition(|period| period.is_of(withholding));
-    if ended.is_empty() {
+    let (ending_periods, other_periods): (Vec<_>, Vec<_>) =
+        periods_after(host, end)?.into_iter().partition(|period| period.stems_from(withholding));
+    if ending_periods.is_empty() {
         return Ok(());
     }
     // An event announces the lifting only if it makes the operator eligible now.
-    match ended.iter().any(Period::is_open) && !others.iter().any(Period::is_open) {
-        true => record(host, end)?,
+    match ending_periods.iter().any(Period::is_open) && !other_periods.iter().any(Period::is_open) {
+        true => append_and_publish(host, end)?,
         false => append(host, end),
     }
-    append_again(host, others)
+    append_again(host, other_periods)
 }
 
 /// Appends `periods` again, because the preceding lifting would otherwise end them too. They are
@@ -144,7 +146,7 @@ fn append_again(host: &mut dyn Host, mut periods: Vec<Period>) -> Result<()> {
             (None, _) => {}
         }
     }
-    deciding.map_or(Ok(()), |it| record(host, &it.start))
+    deciding.map_or(Ok(()), |it| append_and_publish(host, &it.start))
 }
 
 /// Returns the sort key for an operator's open withholdings. The one with the greatest key decides
@@ -184,16 +186,16 @@ pub(crate) fn extend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 
 /// Records an open extension, and keeps the operator's deciding withholding last in the log.
 fn extend_open(host: &mut dyn Host, extension: &Withholding) -> Result<()> {
-    let open = open(host, &extension.operator, &extension.party)?;
+    let open = open_withholdings(host, &extension.operator, &extension.party)?;
     if let Some(recorded) = open.iter().find(|it| is_same_decision(it, extension)) {
         return Err(already_withheld(recorded));
     }
     match open.first().filter(|it| precedence(it) >= precedence(extension)) {
         Some(deciding) => {
             append(host, extension);
-            record(host, deciding)
+            append_and_publish(host, deciding)
         }
-        None => record(host, extension),
+        None => append_and_publish(host, extension),
     }
 }
 
@@ -205,13 +207,13 @@ fn extend_ended(
     source_end_ms: u64,
 ) -> Result<()> {
     let end = Withholding { is_withheld: false, effective_ms: until_ms, ..extension.clone() };
-    if periods_after(host, &end)?.iter().any(|period| period.is_of(extension)) {
+    if periods_after(host, &end)?.iter().any(|period| period.stems_from(extension)) {
         // Only a supervisor may end an extension earlier than its source ends.
         if until_ms < source_end_ms {
             return Err(already_withheld(extension));
         }
     } else if since_ms < until_ms && until_ms <= host.context().time_ms {
-        record(host, extension)?;
+        append_and_publish(host, extension)?;
     } else {
         let message = "an ended extension must end after its start, and not in the future";
         return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
@@ -244,28 +246,34 @@ fn append(host: &mut dyn Host, decision: &Withholding) {
     host.append(&keys::withholdings(), decision);
 }
 
-fn record(host: &mut dyn Host, decision: &Withholding) -> Result<()> {
+/// Appends a decision to the logs and emits its event. The first decision on an operator also marks
+/// the operators that aliases link to that operator.
+fn append_and_publish(host: &mut dyn Host, decision: &Withholding) -> Result<()> {
     let operator = decision.operator;
     append(host, decision);
     host.publish(if decision.is_withheld { "aeo.withheld" } else { "aeo.lifted" }, decision);
     if host.get(&keys::ever_withheld(&operator)).is_none() {
         host.set(&keys::ever_withheld(&operator), &[]);
-        for identifier in identifiers(host, operator) {
+        for identifier in operator_and_alias_tags(host, operator) {
             mark_joined(host, identifier)?;
         }
     }
     Ok(())
 }
 
-fn last_tag(key: &Key) -> Option<Hash> {
+fn tag_in_last_component(key: &Key) -> Option<Hash> {
     key.components().last()?.try_into().ok().map(Hash)
 }
 
 /// Returns the operator's lookup tag, and the tags of all aliases that were ever declared for the
 /// operator.
-fn identifiers(host: &dyn Host, operator: Hash) -> BTreeSet<Hash> {
-    let declared = scan::all(host, &keys::aliases_of(&operator));
-    declared.iter().filter_map(|it| last_tag(&it.0)).chain([operator]).collect()
+fn operator_and_alias_tags(host: &dyn Host, operator: Hash) -> BTreeSet<Hash> {
+    let alias_entries = scan::all(host, &keys::aliases_of(&operator));
+    alias_entries
+        .iter()
+        .filter_map(|(key, _)| tag_in_last_component(key))
+        .chain([operator])
+        .collect()
 }
 
 /// Marks the operators that `identifier` links to a withheld operator. An operator is marked if the
@@ -307,7 +315,7 @@ pub(crate) fn decisions<'a>(
 
 /// Returns the party's open withholdings of an operator, newest first. These are the log entries
 /// after the last lifting.
-fn open(host: &dyn Host, operator: &Hash, party: &str) -> Result<Vec<Withholding>> {
+fn open_withholdings(host: &dyn Host, operator: &Hash, party: &str) -> Result<Vec<Withholding>> {
     let mut open = Vec::new();
     for entry in decisions(host, operator, party).rev() {
         let decision = entry?.decision;
@@ -334,8 +342,7 @@ struct Period {
 }
 
 impl Period {
-    /// Whether the period stems from `decision`.
-    fn is_of(&self, decision: &Withholding) -> bool {
+    fn stems_from(&self, decision: &Withholding) -> bool {
         is_same_decision(&self.start, decision)
     }
 
@@ -362,7 +369,7 @@ fn periods_after(host: &dyn Host, lifting: &Withholding) -> Result<Vec<Period>> 
                 break;
             }
             end = Some(entry);
-        } else if periods.iter().all(|it| !it.is_of(&entry)) {
+        } else if periods.iter().all(|it| !it.stems_from(&entry)) {
             periods.push(Period { start: entry, end: end.clone() });
         }
     }

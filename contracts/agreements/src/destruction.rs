@@ -27,8 +27,8 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let record: RecordRef = decode_args(args)?;
     check_member("owner", &record.owner)?;
-    let found = scan::all(host, &keys::destructions(&record));
+    let entries = scan::all(host, &keys::destructions(&record));
     let destructions: Result<Vec<Destruction>> =
-        found.iter().map(|(_, bytes)| decode_stored(bytes)).collect();
+        entries.iter().map(|(_, bytes)| decode_stored(bytes)).collect();
     encode_result(&destructions?)
 }

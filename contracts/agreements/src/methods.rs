@@ -1,4 +1,7 @@
 //! The methods with which parties propose, sign, suspend, resume and leave agreements.
+//!
+//! To *initial* an agreement is to give the first of the two signatures that four-eyes approval
+//! requires.
 
 use alloc::{format, vec::Vec};
 
@@ -81,7 +84,7 @@ fn sign_or_initial(host: &mut dyn Host, agreement: &mut Agreement) -> Result<&'s
 
 /// `suspend`: the author's member stops sharing and receiving records under the agreement.
 pub(crate) fn suspend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    change(host, "suspended", args, |party, now_ms| {
+    change_own_status(host, "suspended", args, |party, now_ms| {
         check_signed(party)?;
         let is_active = party.suspended_ms.is_none();
         check(
@@ -96,10 +99,10 @@ pub(crate) fn suspend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 
 /// `resume`: the author's member ends its suspension of the agreement.
 pub(crate) fn resume(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    change(host, "resumed", args, |party, _| {
-        let suspended = party.suspended_ms.take().is_some();
+    change_own_status(host, "resumed", args, |party, _| {
+        let was_suspended = party.suspended_ms.take().is_some();
         check(
-            suspended,
+            was_suspended,
             code::NOT_SUSPENDED,
             "your administration has not suspended this agreement",
         )
@@ -108,7 +111,7 @@ pub(crate) fn resume(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 
 /// `leave`: the author's member leaves the agreement permanently.
 pub(crate) fn leave(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    change(host, "left", args, |party, now_ms| {
+    change_own_status(host, "left", args, |party, now_ms| {
         check_signed(party)?;
         party.left_ms = Some(now_ms);
         Ok(())
@@ -117,7 +120,7 @@ pub(crate) fn leave(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 
 /// Changes the status of the author's member in an agreement. Fails if the member has left the
 /// agreement.
-fn change(
+fn change_own_status(
     host: &mut dyn Host,
     event: &str,
     args: &[u8],
@@ -135,8 +138,9 @@ fn load_for_change(host: &dyn Host, args: &[u8]) -> Result<Agreement> {
     let Change { id } = decode_args(args)?;
     let context = host.context();
     let mut agreement = load_agreement(host, &id)?;
-    let ended = agreement.terms.valid_until.is_some_and(|last| last.end_ms() <= context.time_ms);
-    check(!ended, code::AGREEMENT_ENDED, "the agreement has expired")?;
+    let has_expired =
+        agreement.terms.valid_until.is_some_and(|last| last.end_ms() <= context.time_ms);
+    check(!has_expired, code::AGREEMENT_ENDED, "the agreement has expired")?;
     let party = party_mut(&mut agreement, &author(&context)?.member)?;
     check(
         party.left_ms.is_none(),

@@ -26,7 +26,8 @@ pub(crate) fn history(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// `list`: a page of all agreements.
 pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let ListQuery { after, limit } = decode_args(args)?;
-    let (found, next) = scan::page(host, &keys::agreements(), &after, page_size(limit)?)?;
-    let items: Result<Vec<Agreement>> = found.iter().map(|(_, it)| decode_stored(it)).collect();
+    let (entries, next) = scan::page(host, &keys::agreements(), &after, page_size(limit)?)?;
+    let items: Result<Vec<Agreement>> =
+        entries.iter().map(|(_, bytes)| decode_stored(bytes)).collect();
     encode_result(&AgreementPage { items: items?, next })
 }

@@ -52,8 +52,8 @@ impl Kind for ControlResults {
             ));
         }
         check_set("facts.categories", 0, categories)?;
-        let irregular = matches!(finding, Finding::Minor | Finding::Discrepancy);
-        match irregular != categories.is_empty() {
+        let is_irregular = matches!(finding, Finding::Minor | Finding::Discrepancy);
+        match is_irregular != categories.is_empty() {
             true => Ok(()),
             false => Err(bad_argument(
                 "facts.categories",

@@ -66,9 +66,9 @@ pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let (args, voucher) = decode_args::<MoveWithVoucher>(args)?.into_parts();
     let member = author(&host.context())?.member.clone();
     let carnet = record::existing(host, &args.carnet)?;
-    check(&carnet, &args, Date::of_ms(host.context().time_ms))?;
-    let at_home = matches!(args.movement, Movement::Export | Movement::ReImport);
-    if at_home != (member == carnet.issuer) {
+    check_movement(&carnet, &args, Date::of_ms(host.context().time_ms))?;
+    let is_at_home_border = matches!(args.movement, Movement::Export | Movement::ReImport);
+    if is_at_home_border != (member == carnet.issuer) {
         let message = format!(
             "only the issuer, {}, records export and re-import; only other members record import and re-export",
             carnet.issuer
@@ -94,25 +94,25 @@ pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// their previous place, with effect from the day of the movement.
 pub(crate) fn cancel(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let CancelMovement { carnet, number, .. } = decode_args(args)?;
-    let mut newest = record::existing(host, &carnet)?;
+    let mut newest_carnet = record::existing(host, &carnet)?;
     let moved = load_movement(host, &carnet, number)?;
     if moved.member != author(&host.context())?.member {
         let message =
             format!("only {}, which recorded movement {number}, may cancel it", moved.member);
         return Err(Rejection::new(code::MOVEMENT_NOT_CANCELLABLE, message));
     }
-    if notes(host, &carnet)?.contains(&MovementNote::Cancelled(number)) {
+    if load_notes(host, &carnet)?.contains(&MovementNote::Cancelled(number)) {
         let message = format!("movement {number} is already cancelled");
         return Err(Rejection::new(code::MOVEMENT_NOT_CANCELLABLE, message));
     }
     // The goods are now stored under the last replacement of the carnet.
-    while let Some(next) = newest.replaced_by {
-        newest = record::existing(host, &next)?;
+    while let Some(next) = newest_carnet.replaced_by {
+        newest_carnet = record::existing(host, &next)?;
     }
     let (from, to) = route(&moved);
-    let goods = Move { carnet: newest.digest, ..moved.movement.clone() };
-    move_pieces(host, to, from, &goods, |_, item, pieces, present| {
-        let missing_pieces = pieces - present;
+    let goods = Move { carnet: newest_carnet.digest, ..moved.movement.clone() };
+    move_pieces(host, to, from, &goods, |_, item, pieces, available| {
+        let missing_pieces = pieces - available;
         let message = format!(
             "item {item}: later movements depend on {missing_pieces} of the {pieces} piece(s)"
         );
@@ -140,7 +140,7 @@ fn load_movement(host: &dyn Host, carnet: &Hash, number: u64) -> Result<Moved> {
     decode_stored(&entry.payload)
 }
 
-fn notes(host: &dyn Host, carnet: &Hash) -> Result<Vec<MovementNote>> {
+fn load_notes(host: &dyn Host, carnet: &Hash) -> Result<Vec<MovementNote>> {
     let log = scan::log_page(host, &keys::notes(carnet), 0, u32::MAX);
     log.iter().map(|entry| decode_stored(&entry.payload)).collect()
 }
@@ -165,7 +165,7 @@ fn check_repetition(
         duplicate.movement.carnet = digest;
         let log = keys::movements(&digest);
         let payload = cbor::encode(&duplicate);
-        let notes = notes(host, &digest)?;
+        let notes = load_notes(host, &digest)?;
         let movement_using_voucher = |note: &MovementNote| match *note {
             MovementNote::Voucher(number, used) if Some(used) == voucher => Some(number),
             _ => None,
@@ -178,8 +178,9 @@ fn check_repetition(
             // A replacement carnet has its own voucher numbers, so on a replaced carnet the whole
             // movement must match.
             let is_duplicate = if voucher.is_some() && digest == carnet.digest {
-                let old = load_movement(host, &digest, number)?;
-                old.member == moved.member && old.movement.movement == movement
+                let earlier_movement = load_movement(host, &digest, number)?;
+                earlier_movement.member == moved.member
+                    && earlier_movement.movement.movement == movement
             } else {
                 host.log_read(&log, number - 1).is_some_and(|it| it.payload == payload)
             };
@@ -198,7 +199,7 @@ fn check_repetition(
 
 /// Validates a movement's day and goods, and checks that the carnet is in force. `today` is the
 /// date by ledger time.
-fn check(carnet: &Document, args: &Move, today: Date) -> Result<()> {
+fn check_movement(carnet: &Document, args: &Move, today: Date) -> Result<()> {
     if carnet.kind != DocumentKind::AtaCarnet {
         let message = format!("the document is of kind {}, not an ATA carnet", carnet.kind);
         return Err(Rejection::new(code::NOT_A_CARNET, message));
@@ -214,8 +215,8 @@ fn check(carnet: &Document, args: &Move, today: Date) -> Result<()> {
         let message = format!("day: the carnet is valid from {} to {last_day}", carnet.valid_from);
         return Err(Rejection::new(code::OUTSIDE_VALIDITY, message));
     }
-    let sorted = args.goods.is_sorted_by(|one, next| one.item < next.item);
-    if args.goods.is_empty() || !sorted || args.goods.iter().any(|it| it.pieces == 0) {
+    let is_sorted = args.goods.is_sorted_by(|one, next| one.item < next.item);
+    if args.goods.is_empty() || !is_sorted || args.goods.iter().any(|it| it.pieces == 0) {
         return Err(bad_argument(
             "goods",
             "must list at least one item, sorted by number, without duplicates, each with at least one piece",
@@ -244,7 +245,7 @@ fn move_pieces(
     let available = available_pieces(host, from, &source, args)?;
     for &ItemQuantity { item, pieces } in &args.goods {
         let index = (item as usize).wrapping_sub(1);
-        let (Some(in_stock), Some(arrived)) =
+        let (Some(in_source), Some(in_target)) =
             (source.pieces.get_mut(index), target.pieces.get_mut(index))
         else {
             let message = format!("item {item}: the general list has items 1 to {item_count}");
@@ -253,8 +254,8 @@ fn move_pieces(
         if pieces > available[index] {
             return Err(shortage(args, item, pieces, available[index]));
         }
-        *in_stock -= pieces;
-        *arrived += pieces;
+        *in_source -= pieces;
+        *in_target += pieces;
     }
     target.since = target.since.min(args.day);
     host.write(&key(from), &source);
@@ -306,8 +307,8 @@ fn empty_stock(item_count: usize) -> Stock {
 }
 
 /// Builds the rejection of a movement that needs more pieces than its source holds.
-fn shortage_rejection(args: &Move, item: u32, pieces: u32, present: u32) -> Rejection {
-    let (code, place) = match (args.movement, present) {
+fn shortage_rejection(args: &Move, item: u32, pieces: u32, available: u32) -> Rejection {
+    let (code, place) = match (args.movement, available) {
         (Movement::Export, _) => (code::EXPORT_EXCEEDS_LIST, "in the home country"),
         (Movement::Import, 0) => (code::IMPORT_BEFORE_EXPORT, "en route"),
         (Movement::Import, _) => (code::IMPORT_EXCEEDS_EXPORT, "en route"),
@@ -318,6 +319,6 @@ fn shortage_rejection(args: &Move, item: u32, pieces: u32, present: u32) -> Reje
     };
     let Move { movement, day, .. } = args;
     let message =
-        format!("item {item}: cannot {movement} {pieces} piece(s) on {day}: {present} {place}");
+        format!("item {item}: cannot {movement} {pieces} piece(s) on {day}: {available} {place}");
     Rejection::new(code, message)
 }

@@ -13,8 +13,8 @@ pub(crate) fn check_issue(issue: &Issue) -> Result<()> {
     if !is_carnet && !issue.items.is_empty() {
         return Err(bad_argument("items", "allowed only for an ATA carnet"));
     }
-    let transferable = matches!(issue.kind, DocumentKind::BillOfLading | DocumentKind::Other);
-    if !transferable && issue.holder.is_some() {
+    let is_transferable = matches!(issue.kind, DocumentKind::BillOfLading | DocumentKind::Other);
+    if !is_transferable && issue.holder.is_some() {
         return Err(bad_argument("holder", "allowed only for the kinds bill-of-lading and other"));
     }
     Ok(())

@@ -1,4 +1,6 @@
 //! The layout of the keys in the contract's state.
+//!
+//! A *record log* is an append-only list of entries that the host stores under one key.
 
 use precinto_contract::Key;
 use precinto_protocol::{

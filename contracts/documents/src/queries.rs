@@ -74,7 +74,7 @@ pub(crate) fn held(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 
 /// Returns a page of documents from an index whose keys end with a document's digest.
 fn page_from_index(host: &dyn Host, index: &Key, after: &[u8], limit: u32) -> Result<Vec<u8>> {
-    let (found, next) = scan::page(host, index, after, page_size(limit)?)?;
+    let (entries, next) = scan::page(host, index, after, page_size(limit)?)?;
     let document = |(key, _): &(Key, Vec<u8>)| {
         let digest = key.components().last().and_then(|it| it.try_into().ok()).map(Hash);
         let document = digest.map(|digest| host.read(&keys::document(&digest))).transpose()?;
@@ -82,7 +82,7 @@ fn page_from_index(host: &dyn Host, index: &Key, after: &[u8], limit: u32) -> Re
             Rejection::new(Rejection::CORRUPT_STATE, "an index refers to an unknown document")
         })
     };
-    let items: Result<_> = found.iter().map(document).collect();
+    let items: Result<_> = entries.iter().map(document).collect();
     encode_result(&DocumentPage { items: items?, next })
 }
 

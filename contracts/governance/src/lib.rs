@@ -12,9 +12,9 @@
 //! for the new).
 //!
 //! Each member also replaces its own nodes: it retires one, registers the successor and, for a
-//! voter, promotes the successor once that has caught up. The *signer set*, whose attestations
-//! count, changes only when the current set has sealed the change. Evidence against a node is
-//! stored publicly; the members decide on the consequences.
+//! voter, promotes the successor when it has caught up. The *signer set* lists the members whose
+//! attestations count. It changes only by a *seal*: a handover that the current set has signed.
+//! Evidence against a node is stored publicly; the members decide on the consequences.
 //!
 //! `manifest.toml` lists the methods. Queries: `members`, `nodes`, `identities`, `contracts`,
 //! `parameters`. Arguments and results are defined in [`precinto_protocol::governance`].

@@ -78,7 +78,7 @@ pub(crate) fn enrol(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         valid_until_ms: args.valid_until_ms,
         status: IdentityStatus::Active,
     };
-    check_key(host, &context, &identity, &args.possession)?;
+    check_key_possession(host, &context, &identity, &args.possession)?;
     add(host, &identity)?;
     encode_result(&())
 }
@@ -123,7 +123,7 @@ pub(crate) fn rotate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if new.valid_until_ms <= old.valid_until_ms {
         return Err(bad_argument("valid_until_ms", "must be after the old key's expiry"));
     }
-    check_key(host, &context, &new, &args.possession)?;
+    check_key_possession(host, &context, &new, &args.possession)?;
     identities::change(host, &old, "rotate");
     add(host, &new)?;
     encode_result(&())
@@ -149,7 +149,7 @@ pub(crate) fn revoke(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 }
 
 /// Verifies the proof of possession of a new identity's key.
-fn check_key(
+fn check_key_possession(
     host: &dyn Host,
     context: &CallContext,
     identity: &Identity,

@@ -37,20 +37,20 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let member = author(&context)?.member.clone();
     let nodes = Nodes::read(host)?;
     let successor = &args.successor;
-    let mut old = nodes.own_active(&member, successor.replaces)?;
+    let mut old_node = nodes.active_node_of(&member, successor.replaces)?;
     check_successor(&nodes, successor)?;
     proposals::check_unclaimed(host, successor.id, &successor.addresses)?;
-    check_keys(host, &context, &args)?;
-    nodes.check_settled()?;
-    if old.role == NodeRole::Voter {
-        nodes.check_quorum_without(old.id)?;
+    check_key_possession(host, &context, &args)?;
+    nodes.check_no_change_pending()?;
+    if old_node.role == NodeRole::Voter {
+        nodes.check_quorum_without(old_node.id)?;
     }
-    signers::check_sealable_without(host, old.id)?;
-    let role = match old.role {
+    signers::check_sealable_without(host, old_node.id)?;
+    let role = match old_node.role {
         NodeRole::Voter | NodeRole::Joining => NodeRole::Joining,
         NodeRole::Learner => NodeRole::Learner,
     };
-    let new = Node {
+    let new_node = Node {
         id: successor.id,
         member: member.clone(),
         role,
@@ -70,10 +70,10 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         status: IdentityStatus::Active,
     };
     add(host, &identity)?;
-    old.retired_ms = Some(context.time_ms);
-    change(host, &old, "retire");
-    revoke(host, &old, context.time_ms)?;
-    change(host, &new, "register");
+    old_node.retired_ms = Some(context.time_ms);
+    store_and_publish(host, &old_node, "retire");
+    revoke(host, &old_node, context.time_ms)?;
+    store_and_publish(host, &new_node, "register");
     encode_result(&())
 }
 
@@ -82,22 +82,22 @@ pub(crate) fn promote(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let PromoteNode { node } = decode_args(args)?;
     let member = author(&host.context())?.member.clone();
     let nodes = Nodes::read(host)?;
-    let mut node = nodes.own_active(&member, node)?;
+    let mut node = nodes.active_node_of(&member, node)?;
     if node.role != NodeRole::Joining {
         let message =
             format!("node {}: only a joining node that replaced a voter can be promoted", node.id);
         return Err(Rejection::new(code::NO_SEAT, message));
     }
-    nodes.check_settled()?;
+    nodes.check_no_change_pending()?;
     node.role = NodeRole::Voter;
-    change(host, &node, "promote");
+    store_and_publish(host, &node, "promote");
     encode_result(&())
 }
 
 /// `move-node`: changes the addresses of a node of the author's member.
 pub(crate) fn relocate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let MoveNode { node, addresses } = decode_args(args)?;
-    Nodes::read(host)?.own_active(&author(&host.context())?.member, node)?;
+    Nodes::read(host)?.active_node_of(&author(&host.context())?.member, node)?;
     proposals::check_unclaimed(host, node, &addresses)?;
     let before = configuration::read(host);
     let mut after = before.clone();
@@ -110,7 +110,7 @@ pub(crate) fn relocate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 }
 
 /// Stores a node and emits the event.
-fn change(host: &mut dyn Host, node: &Node, change: &str) {
+fn store_and_publish(host: &mut dyn Host, node: &Node, change: &str) {
     host.write(&Key::from(&RegistryKey::node(node.id)), node);
     announce(host, node, change);
 }
@@ -122,8 +122,8 @@ pub(crate) fn announce(host: &mut dyn Host, node: &Node, change: &str) {
 }
 
 /// Revokes the identity key of a retired node, unless the key is already revoked.
-pub(crate) fn revoke(host: &mut dyn Host, old: &Node, now_ms: u64) -> Result<()> {
-    if let Some(mut identity) = identities::read(host, &KeyId::of(&old.identity_key))?
+pub(crate) fn revoke(host: &mut dyn Host, old_node: &Node, now_ms: u64) -> Result<()> {
+    if let Some(mut identity) = identities::read(host, &KeyId::of(&old_node.identity_key))?
         && identity.status == IdentityStatus::Active
     {
         identity.status = IdentityStatus::Revoked { at_ms: now_ms };
@@ -170,7 +170,7 @@ fn check_successor(nodes: &Nodes, successor: &Successor) -> Result<()> {
     Ok(())
 }
 
-fn check_keys(host: &dyn Host, context: &CallContext, args: &ReplaceNode) -> Result<()> {
+fn check_key_possession(host: &dyn Host, context: &CallContext, args: &ReplaceNode) -> Result<()> {
     let message = args.successor.possession(&context.channel);
     let names = ["identity_key", "network_key", "attestation_key"];
     let proofs = args.successor.keys().into_iter().zip(args.possessions());
@@ -183,21 +183,22 @@ fn check_keys(host: &dyn Host, context: &CallContext, args: &ReplaceNode) -> Res
 /// All registered nodes, and the current membership of the Raft group.
 struct Nodes {
     all: Vec<Node>,
-    in_force: Membership,
+    raft_membership: Membership,
 }
 
 impl Nodes {
     fn read(host: &dyn Host) -> Result<Nodes> {
         let all = scan::entries(host, &RegistryKey::nodes());
         let all = all.map(|(_, value)| decode_stored(&value)).collect::<Result<_>>()?;
-        let in_force: Option<Membership> = host.read(&Key::from(&RegistryKey::membership()))?;
-        let in_force = in_force.ok_or_else(|| {
+        let raft_membership: Option<Membership> =
+            host.read(&Key::from(&RegistryKey::membership()))?;
+        let raft_membership = raft_membership.ok_or_else(|| {
             Rejection::new(Rejection::CORRUPT_STATE, "the registry has no membership")
         })?;
-        Ok(Nodes { all, in_force })
+        Ok(Nodes { all, raft_membership })
     }
 
-    fn own_active(&self, member: &str, id: NodeId) -> Result<Node> {
+    fn active_node_of(&self, member: &str, id: NodeId) -> Result<Node> {
         let is_match = |node: &&Node| node.id == id && node.member == member && node.is_active();
         let node = self.all.iter().find(is_match).cloned();
         node.ok_or_else(|| {
@@ -211,8 +212,8 @@ impl Nodes {
     ///
     /// A pending promotion is ignored. A promotion must wait for its node to catch up, so one
     /// member's slow node could otherwise block the other members.
-    fn check_settled(&self) -> Result<()> {
-        let is_in_group = |node: &Node| self.in_force.contains(node.id);
+    fn check_no_change_pending(&self) -> Result<()> {
+        let is_in_group = |node: &Node| self.raft_membership.contains(node.id);
         if self.all.iter().all(|node| is_in_group(node) == node.is_active()) {
             return Ok(());
         }
@@ -226,7 +227,7 @@ impl Nodes {
         let voter_slots = active().filter(|node| node.role != NodeRole::Learner).count();
         let remains_voter = |node: &&Node| {
             node.role == NodeRole::Voter
-                && self.in_force.voters.contains(&node.id)
+                && self.raft_membership.voters.contains(&node.id)
                 && node.id != leaving
         };
         let remaining_voters = active().filter(remains_voter).count();

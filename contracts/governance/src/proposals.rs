@@ -25,7 +25,7 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut terms: Propose = decode_args(args)?;
     let context = host.context();
     let member = author(&context)?.member.clone();
-    let mut pending = pending(host)?;
+    let mut pending = pending_proposals(host)?;
     if pending.iter().filter(|(_, proposer)| *proposer == member).count() >= MAX_OPEN_PER_MEMBER {
         let message = format!(
             "your administration has {MAX_OPEN_PER_MEMBER} undecided proposals: withdraw one first"
@@ -33,7 +33,7 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         return Err(Rejection::new(code::TOO_MANY_PROPOSALS, message));
     }
     for target in terms.cancels() {
-        terms.inherit_quorums(&read(host, target)?, context.time_ms).map_err(rejection)?;
+        terms.inherit_quorums(&load_proposal(host, target)?, context.time_ms).map_err(rejection)?;
     }
     let count_key = Key::from(&RegistryKey::proposal_count());
     let id = host.read::<ProposalId>(&count_key)?.unwrap_or(0) + 1;
@@ -61,7 +61,7 @@ pub(crate) fn vote(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Vote { proposal, approve } = decode_args(args)?;
     let context = host.context();
     let member = author(&context)?.member.clone();
-    let mut proposal = read(host, proposal)?;
+    let mut proposal = load_proposal(host, proposal)?;
     if proposal.ballot(&member).is_some() {
         let message =
             format!("{member} has already voted on proposal {}; a ballot is final", proposal.id);
@@ -76,7 +76,7 @@ pub(crate) fn vote(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     proposal.ballots.push(Ballot { member, approve, time_ms: context.time_ms });
     let configuration = configuration::read(host);
-    step(host, &mut proposal, &configuration, "vote")
+    advance_and_store(host, &mut proposal, &configuration, "vote")
 }
 
 /// `installed`: records the calling node's installation report for a proposal. Replaces any earlier
@@ -92,7 +92,7 @@ pub(crate) fn installed(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             Rejection::new(methods::code::UNKNOWN_NODE, "the author is not an active node")
         })?
         .id;
-    let mut proposal = read(host, proposal)?;
+    let mut proposal = load_proposal(host, proposal)?;
     proposal.check_pending(context.time_ms).map_err(rejection)?;
     if !proposal.needs_installs() {
         return Err(bad_argument(
@@ -102,19 +102,19 @@ pub(crate) fn installed(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     if problem
         .as_ref()
-        .is_some_and(|it| it.len() > MAX_PROBLEM_BYTES || it.chars().any(char::is_control))
+        .is_some_and(|text| text.len() > MAX_PROBLEM_BYTES || text.chars().any(char::is_control))
     {
         return Err(bad_argument("problem", "must be one line of at most 160 bytes"));
     }
     let is_active = |id| configuration.active_nodes().any(|node| node.id == id);
     proposal.installs.retain(|report| report.node != node && is_active(report.node));
     proposal.installs.push(InstallReport { node, time_ms: context.time_ms, problem });
-    step(host, &mut proposal, &configuration, "installed")
+    advance_and_store(host, &mut proposal, &configuration, "installed")
 }
 
 /// `withdraw`: the proposer closes an open proposal.
 pub(crate) fn withdraw(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let mut proposal = read(host, decode_args(args)?)?;
+    let mut proposal = load_proposal(host, decode_args(args)?)?;
     let context = host.context();
     proposal.check_pending(context.time_ms).map_err(rejection)?;
     if proposal.proposer != author(&context)?.member || proposal.status != ProposalStatus::Open {
@@ -132,7 +132,7 @@ pub(crate) fn withdraw(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// `advance`: applies a status change that is due but that no ballot or installation report
 /// triggers, such as the proposal's expiry.
 pub(crate) fn advance(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let mut proposal = read(host, decode_args(args)?)?;
+    let mut proposal = load_proposal(host, decode_args(args)?)?;
     let context = host.context();
     let configuration = configuration::read(host);
     if !proposal.is_due(&configuration, context.time_ms, context.height) {
@@ -141,11 +141,11 @@ pub(crate) fn advance(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             format!("proposal {} has no step to take", proposal.id),
         ));
     }
-    step(host, &mut proposal, &configuration, "advance")
+    advance_and_store(host, &mut proposal, &configuration, "advance")
 }
 
 /// Applies the status changes that are due, stores the proposal, and returns its status.
-fn step(
+fn advance_and_store(
     host: &mut dyn Host,
     proposal: &mut Proposal,
     before: &Configuration,
@@ -178,7 +178,7 @@ fn enact(
         }
     }
     for target in proposal.terms.cancels() {
-        let mut cancelled = read(host, target)?;
+        let mut cancelled = load_proposal(host, target)?;
         cancelled.failure = Some(format!("cancelled by proposal {}", proposal.id));
         cancelled.close(ProposalStatus::Withdrawn, now_ms);
         store(host, &cancelled, "withdraw")?;
@@ -190,7 +190,7 @@ fn enact(
 /// Checks that every proposal which `proposal` cancels is still pending.
 fn check_cancellable(host: &dyn Host, proposal: &Proposal) -> Result<()> {
     let now_ms = host.context().time_ms;
-    let check = |target| read(host, target)?.check_pending(now_ms).map_err(rejection);
+    let check = |target| load_proposal(host, target)?.check_pending(now_ms).map_err(rejection);
     proposal.terms.cancels().into_iter().try_for_each(check)
 }
 
@@ -198,9 +198,16 @@ fn check_cancellable(host: &dyn Host, proposal: &Proposal) -> Result<()> {
 fn check_keys_are_new(host: &dyn Host, proposal: &Proposal) -> Result<()> {
     let mut seen = BTreeSet::new();
     for action in &proposal.terms.actions {
-        let admin = if let Action::AddMember(it) = action { Some(&it.admin_key) } else { None };
-        for key in
-            action.new_nodes().iter().map(|node| &node.request.successor.identity_key).chain(admin)
+        let admin_key = if let Action::AddMember(new_member) = action {
+            Some(&new_member.admin_key)
+        } else {
+            None
+        };
+        for key in action
+            .new_nodes()
+            .iter()
+            .map(|node| &node.request.successor.identity_key)
+            .chain(admin_key)
         {
             let id = KeyId::of(key);
             if !seen.insert(id) || identities::read(host, &id)?.is_some() {
@@ -217,8 +224,8 @@ fn check_keys_are_new(host: &dyn Host, proposal: &Proposal) -> Result<()> {
 /// Refuses a node id or an address that a pending proposal would register. Otherwise one member
 /// could make that proposal fail.
 pub(crate) fn check_unclaimed(host: &dyn Host, node: NodeId, addresses: &[String]) -> Result<()> {
-    for (id, _) in pending(host)? {
-        for new_node in read(host, id)?.terms.actions.iter().flat_map(Action::new_nodes) {
+    for (id, _) in pending_proposals(host)? {
+        for new_node in load_proposal(host, id)?.terms.actions.iter().flat_map(Action::new_nodes) {
             let new_node = &new_node.request.successor;
             let is_claimed = |address: &String| {
                 new_node.addresses.iter().any(|it| it.eq_ignore_ascii_case(address))
@@ -235,20 +242,20 @@ pub(crate) fn check_unclaimed(host: &dyn Host, node: NodeId, addresses: &[String
     Ok(())
 }
 
-fn read(host: &dyn Host, id: ProposalId) -> Result<Proposal> {
+fn load_proposal(host: &dyn Host, id: ProposalId) -> Result<Proposal> {
     let proposal = host.read(&Key::from(&RegistryKey::proposal(id)))?;
     proposal
         .ok_or_else(|| Rejection::new(code::UNKNOWN_PROPOSAL, format!("there is no proposal {id}")))
 }
 
-fn pending(host: &dyn Host) -> Result<Vec<(ProposalId, MemberId)>> {
+fn pending_proposals(host: &dyn Host) -> Result<Vec<(ProposalId, MemberId)>> {
     Ok(host.read(&Key::from(&RegistryKey::pending_proposals()))?.unwrap_or_default())
 }
 
 fn store(host: &mut dyn Host, proposal: &Proposal, method: &str) -> Result<()> {
     host.write(&Key::from(&RegistryKey::proposal(proposal.id)), proposal);
     if !proposal.is_pending() {
-        let mut pending = pending(host)?;
+        let mut pending = pending_proposals(host)?;
         pending.retain(|(id, _)| *id != proposal.id);
         host.write(&Key::from(&RegistryKey::pending_proposals()), &pending);
     }

@@ -18,17 +18,17 @@ use crate::{identities, scan};
 
 /// `members`: all members, sorted by id.
 pub(crate) fn members(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    all::<Member>(host, args, &RegistryKey::members())
+    list_values::<Member>(host, args, &RegistryKey::members())
 }
 
 /// `nodes`: all nodes, sorted by id.
 pub(crate) fn nodes(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    all::<Node>(host, args, &RegistryKey::nodes())
+    list_values::<Node>(host, args, &RegistryKey::nodes())
 }
 
 /// `contracts`: the active version of each contract, sorted by name.
 pub(crate) fn contracts(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    all::<ContractEntry>(host, args, &RegistryKey::contracts())
+    list_values::<ContractEntry>(host, args, &RegistryKey::contracts())
 }
 
 /// `parameters`: all parameters, sorted by name.
@@ -67,7 +67,7 @@ pub(crate) fn identities(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 }
 
 /// Returns all values under `prefix`, for a query that takes no arguments.
-fn all<T>(host: &dyn Host, args: &[u8], prefix: &StateKey) -> Result<Vec<u8>>
+fn list_values<T>(host: &dyn Host, args: &[u8], prefix: &StateKey) -> Result<Vec<u8>>
 where
     T: for<'b> Decode<'b, ()> + Encode<()>,
 {

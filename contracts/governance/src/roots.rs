@@ -20,18 +20,17 @@ pub(crate) fn call(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let context = host.context();
     let before = configuration::read(host);
     let digest = request.digest();
-    let id = &request.member;
+    let member_id = &request.member;
     let now_ms = context.time_ms;
     let refuse = |message| Err(Rejection::new(code::BAD_ROOT_SIGNATURE, message));
     if request.channel != context.channel {
         return refuse(format!("the request is for channel {}", request.channel));
     }
-    if !before
-        .member(id)
-        .is_some_and(|it| host.verify_signature(&it.root_key, digest.as_bytes(), &signature))
-    {
+    if !before.member(member_id).is_some_and(|member| {
+        host.verify_signature(&member.root_key, digest.as_bytes(), &signature)
+    }) {
         return refuse(format!(
-            "the request is not signed by the current root key of a member {id:?}"
+            "the request is not signed by the current root key of a member {member_id:?}"
         ));
     }
     if request.expires_ms <= now_ms || request.expires_ms - now_ms > MAX_ROOT_CALL_MS {
@@ -41,7 +40,7 @@ pub(crate) fn call(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let action = match request.change {
         RootChange::RotateRoot => {
             let mut after = before.clone();
-            for member in after.members.iter_mut().filter(|member| member.id == *id) {
+            for member in after.members.iter_mut().filter(|member| member.id == *member_id) {
                 member.root_key = request.key;
             }
             if after == before {
@@ -53,9 +52,9 @@ pub(crate) fn call(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         }
         RootChange::EnrolAdmin { revoke_others } => {
             if revoke_others {
-                revoke_admins(host, id, now_ms)?;
+                revoke_admins(host, member_id, now_ms)?;
             }
-            methods::add(host, &permanent(request.key, id, Role::Admin, now_ms))?;
+            methods::add(host, &permanent(request.key, member_id, Role::Admin, now_ms))?;
             "enrol-admin"
         }
         _ => {
@@ -64,7 +63,7 @@ pub(crate) fn call(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     };
     host.publish(
         "governance.root",
-        &RootEvent { action: action.into(), members: [id.clone()].into() },
+        &RootEvent { action: action.into(), members: [member_id.clone()].into() },
     );
     encode_result(&())
 }

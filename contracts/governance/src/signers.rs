@@ -45,7 +45,7 @@ pub(crate) fn seal(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn start(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     decode_args::<()>(args)?;
     let member = author(&host.context())?.member.clone();
-    change_awaited(host, |awaited| awaited.retain(|it| *it != member))?;
+    update_awaited_members(host, |awaited| awaited.retain(|it| *it != member))?;
     encode_result(&())
 }
 
@@ -59,14 +59,17 @@ pub(crate) fn await_newcomers(
     if after.protocol < REPAIRABLE_VERSION {
         return Ok(());
     }
-    change_awaited(host, |awaited| {
+    update_awaited_members(host, |awaited| {
         awaited.retain(|id| after.member(id).is_some());
         let is_new = |id: &&MemberId| before.active_nodes().all(|node| node.member != **id);
         awaited.extend(after.operating_members().map(|it| &it.id).filter(is_new).cloned());
     })
 }
 
-fn change_awaited(host: &mut dyn Host, change: impl FnOnce(&mut Vec<MemberId>)) -> Result<()> {
+fn update_awaited_members(
+    host: &mut dyn Host,
+    change: impl FnOnce(&mut Vec<MemberId>),
+) -> Result<()> {
     let key = Key::from(&RegistryKey::awaited_members());
     let before: Vec<MemberId> = host.read(&key)?.unwrap_or_default();
     let mut after = before.clone();

@@ -63,8 +63,8 @@ impl Contract for Models {
     fn call(host: &mut dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>> {
         match method {
             "notarize" => register(host, args),
-            "activate" => decide(host, args, ModelStatus::Active),
-            "approve" => decide(host, args, ModelStatus::Candidate),
+            "activate" => activate_or_approve(host, args, ModelStatus::Active),
+            "approve" => activate_or_approve(host, args, ModelStatus::Candidate),
             "retire" => retire(host, &decode_args::<ChangeStatus>(args)?.id),
             "withdraw" => withdraw(host, args),
             other => Err(Rejection::unknown_method(other)),
@@ -101,7 +101,7 @@ fn register(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 
 /// `activate` and `approve`: records a second person's decision to use a model, and sets the
 /// model's status to `status`.
-fn decide(host: &mut dyn Host, args: &[u8], status: ModelStatus) -> Result<Vec<u8>> {
+fn activate_or_approve(host: &mut dyn Host, args: &[u8], status: ModelStatus) -> Result<Vec<u8>> {
     let (id, reason) = match cbor::decode::<(RecordId, ByteVec)>(args) {
         Ok((id, reason)) => (id, Some(reason)),
         Err(_) => (decode_args::<ChangeStatus>(args)?.id, None),
@@ -131,7 +131,7 @@ fn decide(host: &mut dyn Host, args: &[u8], status: ModelStatus) -> Result<Vec<u
         host.write(&active_model_key, id);
     }
     let event = if is_activation { "activated" } else { "approved" };
-    let mut number = 0;
+    let mut version_number = 0;
     let output = notary::restate::<Models>(host, id, event, |version| {
         // `version.number` is already incremented. If it is above 2, the candidate has changed
         // since its registration, and that change can only be an approval.
@@ -140,20 +140,20 @@ fn decide(host: &mut dyn Host, args: &[u8], status: ModelStatus) -> Result<Vec<u
         }
         version.facts.status = status;
         version.approved_by = approver.pseudonym;
-        number = version.number;
+        version_number = version.number;
         Ok(())
     })?;
     if let Some(reason) = reason {
-        host.write(&reason_key(&author(&context)?.member, id, number), &reason);
+        host.write(&reason_key(&author(&context)?.member, id, version_number), &reason);
     }
     Ok(output)
 }
 
 /// `reason`: returns the encrypted reason that was stored with a version of a model, if any.
 fn reason(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let (RecordQuery { member, id }, number) = decode_args(args)?;
+    let (RecordQuery { member, id }, version_number) = decode_args(args)?;
     check_member("member", &member)?;
-    encode_result(&host.read::<ByteVec>(&reason_key(&member, &id, number))?)
+    encode_result(&host.read::<ByteVec>(&reason_key(&member, &id, version_number))?)
 }
 
 fn retire(host: &mut dyn Host, id: &RecordId) -> Result<Vec<u8>> {

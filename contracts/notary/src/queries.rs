@@ -25,6 +25,7 @@ pub fn query<K: Kind>(host: &dyn Host, method: &str, args: &[u8]) -> Result<Vec<
         "history" => history(host, args),
         "tagged" => tagged::<K>(host, args),
         "list" => list::<K>(host, args),
+        // The success of this query shows that the contract accepts `WithdrawNewest` arguments.
         WithdrawNewest::QUERY => encode_result(&()),
         other => Err(Rejection::unknown_method(other)),
     }
@@ -53,9 +54,9 @@ fn tagged<K: Kind>(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let TaggedQuery { tag, member, after, limit } = decode_args(args)?;
     check_owner(member.as_ref())?;
     let prefix = keys::tagged(&tag, member.as_ref());
-    let (found, next) = scan::page(host, &prefix, &after, page_size(limit)?)?;
-    let newest = found.iter().map(|(tag, _)| {
-        host.read::<Version<K::Facts>>(&keys::record_of(tag))?.ok_or_else(|| {
+    let (entries, next) = scan::page(host, &prefix, &after, page_size(limit)?)?;
+    let newest = entries.iter().map(|(index_key, _)| {
+        host.read::<Version<K::Facts>>(&keys::record_of(index_key))?.ok_or_else(|| {
             Rejection::new(Rejection::CORRUPT_STATE, "the tag index refers to an unknown record")
         })
     });
@@ -67,9 +68,9 @@ fn list<K: Kind>(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let ListQuery { member, after, limit } = decode_args(args)?;
     check_owner(member.as_ref())?;
     let prefix = keys::records(member.as_ref());
-    let (found, next) = scan::page(host, &prefix, &after, page_size(limit)?)?;
+    let (entries, next) = scan::page(host, &prefix, &after, page_size(limit)?)?;
     let items: Result<Vec<Version<K::Facts>>> =
-        found.iter().map(|(_, it)| decode_stored(it)).collect();
+        entries.iter().map(|(_, bytes)| decode_stored(bytes)).collect();
     encode_result(&RecordPage { items: items?, next })
 }
 

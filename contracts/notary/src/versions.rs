@@ -66,15 +66,15 @@ pub fn call<K: Kind>(host: &mut dyn Host, method: &str, args: &[u8]) -> Result<V
 fn notarize<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let args: Notarize<K::Facts> = decode_args(args)?;
     let context = host.context();
-    let Some(present) = newest::<K>(host, &context, &args.id)? else {
-        return add::<K>(host, &context, Change::Notarized, args, None);
+    let Some(current) = find_own_newest::<K>(host, &context, &args.id)? else {
+        return add_version::<K>(host, &context, Change::Notarized, args, None);
     };
-    check_new(&present, &args.commitment)?;
+    check_not_repeated(&current, &args.commitment)?;
     Err(Rejection::new(
         code::RECORD_EXISTS,
         format!(
             "a record with this id already exists (version {}): correct it instead",
-            present.number
+            current.number
         ),
     ))
 }
@@ -87,18 +87,18 @@ fn notarize<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 fn correct<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Correct { supersedes, version } = decode_args::<Correct<K::Facts>>(args)?;
     let context = host.context();
-    let present = existing::<K>(host, &context, &version.id)?;
-    check_new(&present, &version.commitment)?;
-    if present.number != supersedes {
+    let current = require_own_newest::<K>(host, &context, &version.id)?;
+    check_not_repeated(&current, &version.commitment)?;
+    if current.number != supersedes {
         return Err(Rejection::new(
             code::NOT_NEWEST,
             format!(
                 "version {} is the latest: review it before you correct the record",
-                present.number
+                current.number
             ),
         ));
     }
-    add::<K>(host, &context, Change::Corrected, version, Some(present))
+    add_version::<K>(host, &context, Change::Corrected, version, Some(current))
 }
 
 /// `agree`: the author's member agrees with the newest version of another member's record. `mark`
@@ -152,13 +152,13 @@ pub fn restate<K: Kind>(
     edit: impl FnOnce(&mut Version<K::Facts>) -> Result<()>,
 ) -> Result<Vec<u8>> {
     let context = host.context();
-    let present = existing::<K>(host, &context, id)?;
+    let current = require_own_newest::<K>(host, &context, id)?;
     let mut version = Version {
-        number: present.number + 1,
+        number: current.number + 1,
         endorsed_by: endorsing_members(&context),
         recorded_ms: context.time_ms,
         approved_by: None,
-        ..present
+        ..current
     };
     edit(&mut version)?;
     write::<K>(host, Change::Restated(event), &version)
@@ -175,26 +175,26 @@ fn withdraw<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let context = host.context();
     check_approval(&context, approved_by)?;
     let key = keys::record(&author(&context)?.member, &id);
-    let present = match host.read::<Version<K::Facts>>(&key)? {
-        Some(present)
+    let current = match host.read::<Version<K::Facts>>(&key)? {
+        Some(current)
             if reason == WithdrawalReason::Rights
-                && present.withdrawn.is_some_and(|old_reason| old_reason != reason) =>
+                && current.withdrawn.is_some_and(|old_reason| old_reason != reason) =>
         {
-            present
+            current
         }
-        _ => existing::<K>(host, &context, &id)?,
+        _ => require_own_newest::<K>(host, &context, &id)?,
     };
-    if expected_version.is_some_and(|number| number != present.number) {
+    if expected_version.is_some_and(|number| number != current.number) {
         let message = "the record has changed: review the latest version before you withdraw it";
         return Err(Rejection::new(code::NOT_NEWEST, message));
     }
     let withdrawn = Version {
-        number: present.number + 1,
+        number: current.number + 1,
         endorsed_by: endorsing_members(&context),
         recorded_ms: context.time_ms,
         withdrawn: Some(reason),
         approved_by,
-        ..present
+        ..current
     };
     write::<K>(host, Change::Withdrawn, &withdrawn)
 }
@@ -212,7 +212,7 @@ pub fn decode_withdrawal(args: &[u8]) -> Result<(Withdraw, Option<u32>)> {
 }
 
 /// Like [`newest_of_member`], for the author's member.
-fn newest<K: Kind>(
+fn find_own_newest<K: Kind>(
     host: &dyn Host,
     context: &CallContext,
     id: &RecordId,
@@ -227,9 +227,9 @@ fn newest_of_member<K: Kind>(
     member: &str,
     id: &RecordId,
 ) -> Result<Option<Version<K::Facts>>> {
-    let present = host.read::<Version<K::Facts>>(&keys::record(member, id))?;
-    match present.as_ref().and_then(|present| present.withdrawn) {
-        None => Ok(present),
+    let current = host.read::<Version<K::Facts>>(&keys::record(member, id))?;
+    match current.as_ref().and_then(|current| current.withdrawn) {
+        None => Ok(current),
         Some(reason) => Err(Rejection::new(
             code::RECORD_WITHDRAWN,
             format!(
@@ -239,30 +239,30 @@ fn newest_of_member<K: Kind>(
     }
 }
 
-fn existing<K: Kind>(
+fn require_own_newest<K: Kind>(
     host: &dyn Host,
     context: &CallContext,
     id: &RecordId,
 ) -> Result<Version<K::Facts>> {
-    newest::<K>(host, context, id)?.ok_or_else(|| {
+    find_own_newest::<K>(host, context, id)?.ok_or_else(|| {
         Rejection::new(code::UNKNOWN_RECORD, "your administration has no record with this id")
     })
 }
 
 /// Rejects a repeated call. Every version has a fresh salt, so only a repetition has the same
 /// commitment.
-fn check_new<F>(present: &Version<F>, commitment: &Hash) -> Result<()> {
-    if present.commitment != *commitment {
+fn check_not_repeated<F>(current: &Version<F>, commitment: &Hash) -> Result<()> {
+    if current.commitment != *commitment {
         return Ok(());
     }
     Err(Rejection::new(
         code::ALREADY_NOTARIZED,
-        format!("version {} of the record already has this commitment", present.number),
+        format!("version {} of the record already has this commitment", current.number),
     ))
 }
 
 /// Validates and stores a version with new content, and updates the tag index.
-fn add<K: Kind>(
+fn add_version<K: Kind>(
     host: &mut dyn Host,
     context: &CallContext,
     change: Change,
@@ -302,8 +302,8 @@ fn add<K: Kind>(
 fn endorsing_members(context: &CallContext) -> Vec<MemberId> {
     let author = context.author().map(|author| &author.member);
     let members = context.signers.iter().map(|signer| &signer.member);
-    let others: BTreeSet<_> = members.filter(|member| Some(*member) != author).collect();
-    others.into_iter().cloned().collect()
+    let endorsers: BTreeSet<_> = members.filter(|member| Some(*member) != author).collect();
+    endorsers.into_iter().cloned().collect()
 }
 
 /// Stores a version as the newest, appends it to the history and emits the event.

@@ -1,4 +1,6 @@
 //! The layout of the keys in the contract's state.
+//!
+//! A *record log* is an append-only list of entries that the host stores under one key.
 
 use precinto_contract::Key;
 use precinto_protocol::{
@@ -31,6 +33,8 @@ pub(crate) fn versions_of(owner: &str, name: &str, day: Date) -> Key {
     versions(owner, name).with((!day.0).to_be_bytes())
 }
 
+/// One version of a table. The bits of the day and of the number are inverted, so that an ascending
+/// scan returns the latest version first.
 pub(crate) fn version(owner: &str, name: &str, day: Date, number: u64) -> Key {
     versions_of(owner, name, day).with_u64(!number)
 }

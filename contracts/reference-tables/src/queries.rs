@@ -58,8 +58,8 @@ pub(crate) fn versions(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let VersionsQuery { owner, name, after, limit } = decode_args(args)?;
     check_table(&owner, &name)?;
     let versions = keys::versions(&owner, &name);
-    let (found, next) = scan::page(host, &versions, &after, page_size(limit)?)?;
-    let items: Result<_> = found.iter().map(|(_, version)| decode_stored(version)).collect();
+    let (entries, next) = scan::page(host, &versions, &after, page_size(limit)?)?;
+    let items: Result<_> = entries.iter().map(|(_, version)| decode_stored(version)).collect();
     encode_result(&VersionPage { items: items?, next })
 }
 
@@ -67,11 +67,11 @@ pub(crate) fn versions(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn digest(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let DigestQuery { digest, after, limit } = decode_args(args)?;
     let tables = keys::tables_with(&digest);
-    let (found, next) = scan::page(host, &tables, &after, page_size(limit)?)?;
+    let (entries, next) = scan::page(host, &tables, &after, page_size(limit)?)?;
     let corrupt_index_error =
         || Rejection::new(Rejection::CORRUPT_STATE, "the index refers to an unknown version");
     let mut items = Vec::new();
-    for (key, value) in found {
+    for (key, value) in entries {
         let (day, number): (Date, u64) = decode_stored(&value)?;
         let mut components = key.components().skip(2).map(String::from_utf8);
         let (Some(Ok(owner)), Some(Ok(name))) = (components.next(), components.next()) else {
@@ -100,8 +100,8 @@ pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             keys::tables().with(owner)
         }
     };
-    let (found, next) = scan::page(host, &tables, &after, page_size(limit)?)?;
-    let items: Result<_> = found.iter().map(|(_, table)| decode_stored(table)).collect();
+    let (entries, next) = scan::page(host, &tables, &after, page_size(limit)?)?;
+    let items: Result<_> = entries.iter().map(|(_, table)| decode_stored(table)).collect();
     encode_result(&TablePage { items: items?, next })
 }
 

@@ -60,7 +60,7 @@ macro_rules! native_and_wasm {
 /// Checks that the contract knows every method that its manifest lists.
 ///
 /// # Panics
-/// If it does not, or the manifest lists none.
+/// If a listed method is unknown to the contract, or the manifest lists no methods.
 pub fn check_manifest<C: Contract + 'static>(manifest: &str) {
     let headings = manifest.lines().filter_map(|line| line.strip_prefix("[methods."));
     let methods: Vec<&str> = headings.map(|rest| rest.trim_end_matches(']')).collect();
@@ -91,7 +91,7 @@ fn target_dir() -> PathBuf {
     if let Some(dir) = env::var_os("CARGO_TARGET_DIR") {
         return dir.into();
     }
-    let test = env::current_exe().expect("a test knows its own path");
+    let test = env::current_exe().expect("cannot determine the path of the test binary");
     test.ancestors().nth(3).expect("a test runs in <target>/<profile>/deps").into()
 }
 
@@ -146,7 +146,7 @@ impl Built {
 
     fn fuel(&self, mut host: MockHost, entry: precinto_vm::Entry, input: &ContractInput) -> u64 {
         let result = self.runner().call(&mut host, entry, input);
-        result.output.expect("it succeeds");
+        result.output.expect("the call whose fuel is measured must succeed");
         result.fuel_used
     }
 }
@@ -163,8 +163,8 @@ impl WasmRunner {
     /// # Panics
     /// In the same cases as [`on_both`].
     pub fn of(name: &str) -> WasmRunner {
-        let engine = Engine::new().expect("the machine runs the engine");
-        let admitted = admit(&module(name)).expect("a contract of ours is admitted");
+        let engine = Engine::new().expect("cannot create the WebAssembly engine");
+        let admitted = admit(&module(name)).expect("the module must pass the admission checks");
         let module = engine.compile(&admitted).expect("an admitted module compiles");
         WasmRunner { engine, module }
     }

@@ -1,4 +1,6 @@
 //! The serialized input of a review, which a node passes to a child process of the same binary.
+//!
+//! A *review* tests risk models on control results that they were not trained on.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -39,11 +41,13 @@ impl Assignment {
         models: Vec<(Vec<u8>, ModelDescription)>,
         (period, today): (Period, Date),
     ) -> Assignment {
-        let first_unseen_day = models.iter().map(|it| it.1.unseen_from()).max();
+        let first_unseen_day =
+            models.iter().map(|(_, description)| description.unseen_from()).max();
         let mut results = history.results.iter().map(PackedResult::unpack);
         let has_cases = allows_holdouts(models.len(), period)
-            || results
-                .any(|it| *it.member == *member && Some(it.consignment.day) >= first_unseen_day);
+            || results.any(|result| {
+                *result.member == *member && Some(result.consignment.day) >= first_unseen_day
+            });
         Assignment {
             member: member.into(),
             models,
@@ -77,10 +81,10 @@ impl Assignment {
         let (files, cards): (Vec<&ByteSlice>, Vec<_>) =
             self.models.iter().map(|(file, card)| (<&ByteSlice>::from(&file[..]), card)).unzip();
         let json = serde_json::json!([cards, self.tables]).to_string();
-        let head =
+        let header =
             (&self.member, files, json, self.period.from, self.period.until, self.today, aliases);
         let mut encoder = Encoder::new(Vec::new());
-        encoder.encode(head).expect("memory takes every write");
+        encoder.encode(header).expect("writing to a Vec cannot fail");
         let results = self.results.into_iter().map(PackedResult::into_bytes);
         [encoder.into_writer().into()].into_iter().chain(results).collect()
     }
@@ -120,7 +124,7 @@ impl Assignment {
     /// If a model's file is invalid.
     pub fn run(mut self) -> Result<Review, ModelError> {
         backdate_imported(self.results.iter_mut());
-        let candidates = self.models.into_iter().map(|(file, it)| it.load(&file));
+        let candidates = self.models.into_iter().map(|(file, description)| description.load(&file));
         let candidates = candidates.collect::<Result<Vec<_>, _>>()?;
         Ok(review(
             &self.member,

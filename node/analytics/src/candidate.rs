@@ -11,10 +11,10 @@ use crate::{Model, ModelError, card::Card};
 pub struct External {
     /// The name under which the model's scores are stored in control results.
     pub name: String,
-    /// The day after the newest control in the model's manifest, as days since 1970. A case that
-    /// begins on or after this day contains no training record.
+    /// The day after the newest control in the model's training manifest, as days since 1970. The
+    /// model was not trained on any case that begins on or after this day.
     pub unseen_from: u32,
-    /// The verdict ignores controls before this Unix time in milliseconds.
+    /// The review's verdict ignores controls before this Unix time in milliseconds.
     pub judged_from_ms: u64,
 }
 
@@ -54,14 +54,14 @@ impl ModelDescription {
                     .with_default_version(card.feature_version);
                 Candidate::BuiltIn(Box::new(model), Some(card))
             }
-            ModelDescription::External(it) => Candidate::External(it),
+            ModelDescription::External(external) => Candidate::External(external),
         })
     }
 
     pub(crate) fn unseen_from(&self) -> Date {
         match self {
             ModelDescription::BuiltIn(card) => day_after_training(card),
-            ModelDescription::External(it) => Date(it.unseen_from),
+            ModelDescription::External(external) => Date(external.unseen_from),
         }
     }
 }
@@ -71,7 +71,7 @@ impl Candidate {
     pub(crate) fn name(&self) -> &str {
         match self {
             Candidate::BuiltIn(_, card) => card.as_ref().map_or("", |it| &it.reference),
-            Candidate::External(it) => &it.name,
+            Candidate::External(external) => &external.name,
         }
     }
 
@@ -84,7 +84,7 @@ impl Candidate {
     }
 
     pub(crate) fn external(&self) -> Option<&External> {
-        if let Candidate::External(it) = self { Some(it) } else { None }
+        if let Candidate::External(external) = self { Some(external) } else { None }
     }
 
     /// Returns the first day after the model's training period.
@@ -93,8 +93,8 @@ impl Candidate {
         external.or(self.card().map(day_after_training)).unwrap_or(Date(0))
     }
 
-    /// Returns the holdout model, whose evaluation is on the card, and the first day of its test
-    /// period.
+    /// Returns the holdout model and the first day of its test period. The holdout model was
+    /// trained without that period, and the card reports its evaluation.
     pub(crate) fn holdout(&self) -> Option<&(Box<Model>, Date)> {
         self.model()?.holdout.as_ref()
     }

@@ -26,7 +26,7 @@ pub struct Card {
     pub file: File,
     /// The training manifest.
     pub manifest: File,
-    /// Root of the manifest's tree.
+    /// Root of the manifest's Merkle tree.
     pub manifest_root: String,
     /// SHA-256 of the feature table of an imported model.
     pub table: Option<String>,
@@ -50,7 +50,7 @@ pub struct Card {
 /// The member's random controls of goods in the training data.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Calibration {
-    /// Controls.
+    /// Number of controls.
     pub controls: u64,
     /// Controls with a finding.
     pub findings: u64,
@@ -73,7 +73,7 @@ pub struct ThreatCard {
 /// Evaluation of a head. It uses the same test cases as the evaluation of the overall score.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct ThreatEvaluation {
-    /// Test cases.
+    /// Number of test cases.
     pub cases: u64,
     /// Test cases with a finding of this threat.
     pub findings: u64,
@@ -162,7 +162,7 @@ pub struct Source {
     pub findings: u64,
 }
 
-/// A feature's share of the total gain.
+/// A feature's share of the total gain: the improvement that all splits of the trees achieve.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Importance {
     /// Name of the feature.
@@ -177,15 +177,17 @@ pub struct Importance {
 pub struct Evaluation {
     /// First day of the test period.
     pub from: String,
-    /// Source of the labels: `controls`, or a sample's `truth`.
+    /// Source of the labels: `controls` (the findings of controls), or `truth` (the known labels of
+    /// sample data).
     pub basis: String,
-    /// Test cases.
+    /// Number of test cases.
     pub cases: u64,
-    /// Irregular test cases.
+    /// Number of irregular test cases.
     pub findings: u64,
     /// The model first, then its baselines.
     pub methods: Vec<Performance>,
-    /// The pooled model's metrics minus the local model's; `None` without a local model.
+    /// The benefit of partners' data: the metrics of [`Method::Pooled`] minus those of
+    /// [`Method::Local`]. `None` without a local model.
     pub gain: Option<Metrics>,
     /// The model's performance on subsets of the test cases.
     pub segments: Vec<Segment>,
@@ -200,9 +202,9 @@ pub struct Evaluation {
 /// The model's performance on random controls, which are representative of all declarations.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct RandomControls {
-    /// Test cases.
+    /// Number of test cases.
     pub cases: u64,
-    /// Irregular test cases.
+    /// Number of irregular test cases.
     pub findings: u64,
     /// Mean of the scores; 0 without cases.
     pub mean_score: Figure,
@@ -304,9 +306,9 @@ pub struct Segment {
     pub kind: String,
     /// The country, if `kind` is `origin`.
     pub origin: Option<String>,
-    /// Test cases.
+    /// Number of test cases.
     pub cases: u64,
-    /// Irregular test cases.
+    /// Number of irregular test cases.
     pub findings: u64,
     /// Cases among the top 5 % of all scores.
     pub selected: u64,

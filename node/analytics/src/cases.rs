@@ -29,7 +29,7 @@ const MAX_RESULTS: usize = 20;
 
 /// Maximum number of results that may share an identifier. An identifier that occurs more often is
 /// not used for linking.
-const MAX_USES: usize = 200;
+const MAX_IDENTIFIER_USES: usize = 200;
 
 /// An identifier of a consignment, within one member's results.
 #[derive(Clone, Copy, Debug, Encode, Decode)]
@@ -81,7 +81,7 @@ type Records = Vec<Fingerprint>;
 #[derive(Default)]
 struct Search {
     /// A record that the search treats as absent.
-    without: Option<Fingerprint>,
+    excluded: Option<Fingerprint>,
     /// Records that are known to be linked with more than [`MAX_RESULTS`] results. The search stops
     /// when it reaches such a record.
     oversized: BTreeSet<Fingerprint>,
@@ -100,14 +100,14 @@ impl Results {
     pub(crate) fn insert(&mut self, record: Fingerprint, packed: PackedResult) -> ControlResult {
         let result = packed.unpack();
         self.by_identifier
-            .extend(identifiers(&result).iter().map(|it| ((it.key, record), day(&result))));
+            .extend(linking_identifiers(&result).iter().map(|it| ((it.key, record), day(&result))));
         self.by_record.insert(record, packed);
         result
     }
 
     pub(crate) fn remove(&mut self, record: Fingerprint) {
         let Some(result) = self.by_record.remove(&record) else { return };
-        for identifier in identifiers(&result.unpack()) {
+        for identifier in linking_identifiers(&result.unpack()) {
             self.by_identifier.remove(&(identifier.key, record));
         }
     }
@@ -124,13 +124,14 @@ impl Results {
             if case.len() == 1 {
                 return Some((*record, result.clone()));
             }
-            let joined = (*record == case[0]).then(|| self.merge(&case));
-            joined.map(|(first, case)| (first, case.pack()))
+            let merged = (*record == case[0]).then(|| self.merge(&case));
+            merged.map(|(first, case)| (first, case.pack()))
         })
     }
 
-    /// Returns the changes to the counts when a record is added (`sign` 1) or removed (`sign` -1):
-    /// first the cases to subtract (-1), then the cases to add (1).
+    /// Returns how the set of cases changes when a record is added (`sign` 1) or removed (`sign`
+    /// -1). The cases that disappear come first, each paired with -1. The new cases follow, each
+    /// paired with 1.
     pub(crate) fn changes<'a>(
         &self,
         record: Fingerprint,
@@ -141,10 +142,11 @@ impl Results {
         if affected.is_empty() {
             return vec![(Cow::Borrowed(result), sign)];
         }
-        let [without, with] = self.changed_cases(record, affected);
-        let (removed, new) = if sign > 0 { (without, with) } else { (with, without) };
+        let [cases_without, cases_with] = self.changed_cases(record, affected);
+        let (removed, added) =
+            if sign > 0 { (cases_without, cases_with) } else { (cases_with, cases_without) };
         let removed = removed.into_iter().map(|it| (Cow::Owned(it), -1));
-        removed.chain(new.into_iter().map(|it| (Cow::Owned(it), 1))).collect()
+        removed.chain(added.into_iter().map(|it| (Cow::Owned(it), 1))).collect()
     }
 
     /// Returns the other records whose cases may change when `record` is added or removed.
@@ -154,13 +156,13 @@ impl Results {
         result: &ControlResult,
     ) -> BTreeSet<Fingerprint> {
         let mut affected = BTreeSet::new();
-        for identifier in identifiers(result) {
-            let others = self.records_with(identifier.key, Some(record));
-            // If this record pushes the identifier over `MAX_USES`, all other records with that
-            // identifier are unlinked.
-            let crosses_limit = others.len() == MAX_USES;
+        for identifier in linking_identifiers(result) {
+            let other_records = self.records_with(identifier.key, Some(record));
+            // If this record pushes the identifier over `MAX_IDENTIFIER_USES`, all other records
+            // with that identifier are unlinked.
+            let crosses_limit = other_records.len() == MAX_IDENTIFIER_USES;
             let is_affected = |it: &_| crosses_limit || self.are_linked(*identifier, result, *it);
-            affected.extend(others.into_iter().filter(is_affected).map(|it| it.0));
+            affected.extend(other_records.into_iter().filter(is_affected).map(|it| it.0));
         }
         affected
     }
@@ -172,24 +174,25 @@ impl Results {
         record: Fingerprint,
         mut affected: BTreeSet<Fingerprint>,
     ) -> [Vec<ControlResult>; 2] {
-        let mut absent = Search { without: Some(record), ..Search::default() };
-        let mut present = Search::default();
-        let reached = [&mut absent, &mut present].map(|it| self.cases_of(affected.clone(), it));
-        affected.extend(reached.into_iter().flatten().flatten().filter(|it| *it != record));
-        let without = self.cases_of(affected.clone(), &mut absent);
+        let mut search_without = Search { excluded: Some(record), ..Search::default() };
+        let mut search_with = Search::default();
+        let affected_cases =
+            [&mut search_without, &mut search_with].map(|it| self.cases_of(affected.clone(), it));
+        affected.extend(affected_cases.into_iter().flatten().flatten().filter(|it| *it != record));
+        let cases_without = self.cases_of(affected.clone(), &mut search_without);
         affected.insert(record);
-        let with = self.cases_of(affected, &mut present);
-        [without.difference(&with), with.difference(&without)]
+        let cases_with = self.cases_of(affected, &mut search_with);
+        [cases_without.difference(&cases_with), cases_with.difference(&cases_without)]
             .map(|cases| cases.map(|it| self.merge(it).1).collect())
     }
 
-    /// Returns the records with the identifier `key`, except `without`. Returns an empty list if
-    /// there are more than [`MAX_USES`].
-    fn records_with(&self, key: Key, without: Option<Fingerprint>) -> Vec<(Fingerprint, Day)> {
+    /// Returns the records with the identifier `key`, except `excluded`. Returns an empty list if
+    /// there are more than [`MAX_IDENTIFIER_USES`].
+    fn records_with(&self, key: Key, excluded: Option<Fingerprint>) -> Vec<(Fingerprint, Day)> {
         let all = self.by_identifier.range((key, Fingerprint(0))..=(key, Fingerprint(u64::MAX)));
-        let all = all.map(|((_, record), day)| (*record, *day)).filter(|it| Some(it.0) != without);
-        Some(Vec::from_iter(all.take(MAX_USES + 1)))
-            .filter(|it| it.len() <= MAX_USES)
+        let all = all.map(|((_, record), day)| (*record, *day)).filter(|it| Some(it.0) != excluded);
+        Some(Vec::from_iter(all.take(MAX_IDENTIFIER_USES + 1)))
+            .filter(|it| it.len() <= MAX_IDENTIFIER_USES)
             .unwrap_or_default()
     }
 
@@ -198,11 +201,11 @@ impl Results {
         &self,
         shared: Identifier,
         result: &ControlResult,
-        other: (Fingerprint, Day),
+        (other_record, other_day): (Fingerprint, Day),
     ) -> bool {
-        let is_near = u64::from(day(result).abs_diff(other.1)) <= CONTAINER_DAYS;
+        let is_near = u64::from(day(result).abs_diff(other_day)) <= CONTAINER_DAYS;
         shared.scheme != ConsignmentScheme::Container
-            || is_near && is_one_journey(result, &self.unpacked(other.0))
+            || is_near && is_one_journey(result, &self.unpacked(other_record))
     }
 
     fn cases_of(
@@ -213,8 +216,8 @@ impl Results {
         let mut cases = BTreeSet::new();
         while let Some(record) = records.pop_first() {
             let case = self.case_of(record, search);
-            for it in &case {
-                records.remove(it);
+            for case_record in &case {
+                records.remove(case_record);
             }
             cases.insert(case);
         }
@@ -229,13 +232,16 @@ impl Results {
         let mut next = 0;
         while let Some(result) = case.get(next).map(|it| self.unpacked(*it)) {
             next += 1;
-            for identifier in identifiers(&result) {
-                for other in self.records_with(identifier.key, search.without) {
-                    if case.contains(&other.0) || !self.are_linked(*identifier, &result, other) {
+            for identifier in linking_identifiers(&result) {
+                for (other_record, other_day) in self.records_with(identifier.key, search.excluded)
+                {
+                    if case.contains(&other_record)
+                        || !self.are_linked(*identifier, &result, (other_record, other_day))
+                    {
                         continue;
                     }
-                    case.push(other.0);
-                    if case.len() > MAX_RESULTS || search.oversized.contains(&other.0) {
+                    case.push(other_record);
+                    if case.len() > MAX_RESULTS || search.oversized.contains(&other_record) {
                         search.oversized.extend(case);
                         return vec![record];
                     }
@@ -262,8 +268,8 @@ impl Results {
             }
             let lines = &mut case.consignment.lines;
             for line in lines.iter_mut() {
-                let same = later.consignment.lines.iter().find(|it| it.number == line.number);
-                line.found_hs = same.and_then(|it| it.found_hs).or(line.found_hs);
+                let later_line = later.consignment.lines.iter().find(|it| it.number == line.number);
+                line.found_hs = later_line.and_then(|it| it.found_hs).or(line.found_hs);
             }
             for irregularity in &later.irregularities {
                 let number = irregularity.line.map(|at| later.consignment.lines[at].number);
@@ -295,7 +301,8 @@ pub(crate) fn cases<'a>(
     cases
 }
 
-fn identifiers(result: &ControlResult) -> &[Identifier] {
+/// Returns the identifiers that can link a result into a case. An unlabelled result has none.
+fn linking_identifiers(result: &ControlResult) -> &[Identifier] {
     if result.label().is_some() { &result.identifiers } else { &[] }
 }
 

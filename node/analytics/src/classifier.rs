@@ -23,7 +23,7 @@ pub struct ClassifierCard {
     pub file: File,
     /// The training manifest.
     pub manifest: File,
-    /// Root of the manifest's tree.
+    /// Root of the manifest's Merkle tree.
     pub manifest_root: String,
     /// Training data and evaluation.
     pub classifier: Classifier,

@@ -63,7 +63,7 @@ struct Operator {
     /// The key of the normalized identifier in the document; `None` if it equals the canonical
     /// identifier.
     #[n(2)]
-    written: Option<Key>,
+    original_key: Option<Key>,
 }
 
 /// The keys by which a consignment's operators are grouped.
@@ -123,9 +123,10 @@ impl Consignment {
             day: time.and_then(|it| Date::parse(it.get(..10)?)).unwrap_or(Date::of_ms(latest_ms)),
             direction: document["direction"].as_str().map(key),
             edition: document["hs_edition"].as_str().and_then(|it| it.parse().ok()),
-            importer: operator(document, "importer"),
-            exporter: operator(document, "exporter").or_else(|| operator(document, "seller")),
-            declarant: operator(document, "declarant"),
+            importer: read_operator(document, "importer"),
+            exporter: read_operator(document, "exporter")
+                .or_else(|| read_operator(document, "seller")),
+            declarant: read_operator(document, "declarant"),
             departure: document["route"]["departure"].as_str().map(key),
             office: office.map(key),
             transport: document["transport_mode"].as_str().map(key),
@@ -162,7 +163,9 @@ impl Consignment {
     /// Returns the keys of the operators' identifiers as written, without linking the identifiers
     /// of one firm.
     pub(crate) fn written_operators(&self) -> Operators {
-        self.operator_keys(|it| it.written.unwrap_or_else(|| key((it.scheme.name(), &*it.firm))))
+        self.operator_keys(|operator| {
+            operator.original_key.unwrap_or_else(|| key((operator.scheme.name(), &*operator.firm)))
+        })
     }
 
     fn operator_keys(&self, key: impl Fn(&Operator) -> Key) -> Operators {
@@ -250,13 +253,13 @@ pub(crate) fn key(values: impl Hash) -> Key {
 
 /// Returns the first operator with `role`. The identifier is normalized, so that it matches across
 /// members that use the same company register.
-fn operator(document: &Value, role: &str) -> Option<Operator> {
+fn read_operator(document: &Value, role: &str) -> Option<Operator> {
     let operator = entries(&document["operators"]).find(|it| it["role"] == role)?;
     let scheme: Scheme = operator["scheme"].as_str()?.parse().ok()?;
     let identifier = scheme.normalize_stored(operator["value"].as_str()?).ok()?;
-    let (canonical, firm) = firm::canonical(scheme, &identifier);
+    let (canonical_scheme, firm) = firm::canonical(scheme, &identifier);
     let firm: Arc<str> = firm.into();
-    let is_canonical = (canonical, &*firm) == (scheme, &*identifier);
-    let written = (!is_canonical).then(|| key((scheme.name(), &identifier)));
-    Some(Operator { firm, scheme: canonical, written })
+    let is_canonical = (canonical_scheme, &*firm) == (scheme, &*identifier);
+    let original_key = (!is_canonical).then(|| key((scheme.name(), &identifier)));
+    Some(Operator { firm, scheme: canonical_scheme, original_key })
 }

@@ -49,8 +49,9 @@ impl Firm {
         (scheme, identifier): &Identifier,
         tag: &dyn Fn(Scheme, &str) -> Hash,
     ) {
-        self.identified_tags
-            .extend(spellings(*scheme, identifier).iter().map(|it| tag(it.0, &it.1)));
+        self.identified_tags.extend(
+            spellings(*scheme, identifier).iter().map(|(scheme, value)| tag(*scheme, value)),
+        );
         self.identifiers.insert(canonical(*scheme, identifier));
     }
 
@@ -61,19 +62,21 @@ impl Firm {
         identifier: &str,
         tag: &dyn Fn(Scheme, &str) -> Hash,
     ) -> bool {
-        spellings(scheme, identifier).iter().any(|it| self.tags.contains(&tag(it.0, &it.1)))
+        spellings(scheme, identifier)
+            .iter()
+            .any(|(scheme, value)| self.tags.contains(&tag(*scheme, value)))
     }
 }
 
 impl Checker<'_> {
     /// Resolves a normalized identifier to its firm, using the aliases that apply to `party`.
     pub fn firm(&self, scheme: Scheme, identifier: &str, party: &str) -> Firm {
-        self.join(vec![(scheme, identifier.into())], Vec::new(), party)
+        self.follow_links(vec![(scheme, identifier.into())], Vec::new(), party)
     }
 
     /// Resolves an operator's tag to its firm, using the aliases that apply to `party`.
     pub fn firm_of(&self, operator: Hash, party: &str) -> Firm {
-        self.join(Vec::new(), vec![operator], party)
+        self.follow_links(Vec::new(), vec![operator], party)
     }
 
     /// Returns the firms of `operators`, and the firms whose name matches `mention`. The result may
@@ -86,8 +89,12 @@ impl Checker<'_> {
     ) -> impl Iterator<Item = Firm> {
         let records = self.names.into_iter().flat_map(|it| it.mentioned(mention));
         let holders = records.filter_map(|it| self.register.holder(&it.member, &it.number));
-        let named = holders.map(move |it| self.join(Vec::new(), vec![it], party));
-        operators.iter().map(move |it| self.firm(it.0, &it.1, party)).chain(named)
+        let firms_with_name =
+            holders.map(move |holder| self.follow_links(Vec::new(), vec![holder], party));
+        operators
+            .iter()
+            .map(move |(scheme, value)| self.firm(*scheme, value, party))
+            .chain(firms_with_name)
     }
 
     /// Returns the authorizations to show when a user searches for an identifier. Those issued
@@ -101,8 +108,13 @@ impl Checker<'_> {
         [searched_tag].iter().chain(&other_tags).flat_map(|it| self.register.held_by(it)).collect()
     }
 
-    /// Follows all links from some identifiers and tags.
-    fn join(&self, mut identifiers: Vec<Identifier>, mut tags: Vec<Hash>, party: &str) -> Firm {
+    /// Builds a firm by following all links, starting from `identifiers` and `tags`.
+    fn follow_links(
+        &self,
+        mut identifiers: Vec<Identifier>,
+        mut tags: Vec<Hash>,
+        party: &str,
+    ) -> Firm {
         let links = self.register.links(party, self.tag);
         let mut firm = Firm::default();
         let mut seen = BTreeSet::new();
@@ -127,19 +139,25 @@ impl Checker<'_> {
 
     /// Returns the tags of all spellings of an identifier.
     pub(crate) fn tags_of(&self, (scheme, identifier): &Identifier) -> Vec<Hash> {
-        spellings(*scheme, identifier).iter().map(|it| (self.tag)(it.0, &it.1)).collect()
+        spellings(*scheme, identifier)
+            .iter()
+            .map(|(scheme, value)| (self.tag)(*scheme, value))
+            .collect()
     }
 
     /// Returns the identifiers in an operator's records, and the numbers of its authorizations.
     fn claimed_by(&self, operator: Hash) -> impl Iterator<Item = Identifier> {
-        let held = self.register.held_by(&operator);
-        held.filter(|it| self.register.holder(&it.member, &it.number).is_some()).flat_map(
+        let authorizations = self.register.held_by(&operator);
+        // Skip annulled authorizations, which have no holder.
+        authorizations.filter(|it| self.register.holder(&it.member, &it.number).is_some()).flat_map(
             |authorization| {
                 let record = self
                     .names
                     .and_then(|names| names.details(&authorization.member, &authorization.number));
-                let listed = record.into_iter().flat_map(|it| &it.identifiers).filter_map(read);
-                listed.chain(self.register.bare_numbers(authorization).map(|it| (Scheme::Aeo, it)))
+                let record_identifiers =
+                    record.into_iter().flat_map(|it| &it.identifiers).filter_map(read);
+                record_identifiers
+                    .chain(self.register.bare_numbers(authorization).map(|it| (Scheme::Aeo, it)))
             },
         )
     }
@@ -151,9 +169,9 @@ impl Checker<'_> {
             self.names.map(|it| it.with_identifier(scheme, identifier)).unwrap_or_default();
         records.retain(|record| {
             let holder = self.register.holder(&record.member, &record.number);
-            let mut declared = self.register.declarations(&(self.tag)(scheme, identifier));
-            !declared.any(|it| {
-                it.member == record.member && Some(it.operator) == holder && !it.is_open()
+            let mut declarations = self.register.declarations(&(self.tag)(scheme, identifier));
+            !declarations.any(|alias| {
+                alias.member == record.member && Some(alias.operator) == holder && !alias.is_open()
             })
         });
         records

@@ -22,7 +22,7 @@ type Tagger<'a> = &'a dyn Fn(Scheme, &str) -> Hash;
 pub struct Links {
     viewer: String,
     /// Maps each linked tag to the id of its firm, which is the firm's smallest tag.
-    firms: HashMap<Hash, Hash>,
+    firm_id_by_tag: HashMap<Hash, Hash>,
     /// The tags of each firm.
     tags: HashMap<Hash, Vec<Hash>>,
 }
@@ -31,22 +31,23 @@ impl Links {
     /// Returns the id of the firm that an identifier belongs to, or `None` if that firm has no
     /// alias. All spellings of an identifier give the same result.
     pub fn firm(&self, scheme: Scheme, identifier: &str, tag: Tagger<'_>) -> Option<Hash> {
-        if self.firms.is_empty() {
+        if self.firm_id_by_tag.is_empty() {
             return None;
         }
         let (scheme, identifier) = canonical(scheme, identifier);
-        let tags = spellings(scheme, &identifier).into_iter().map(|it| tag(it.0, &it.1));
-        tags.filter_map(|it| self.firms.get(&it).copied()).min()
+        let tags =
+            spellings(scheme, &identifier).into_iter().map(|(scheme, value)| tag(scheme, &value));
+        tags.filter_map(|it| self.firm_id_by_tag.get(&it).copied()).min()
     }
 
     /// Returns the id of a tag's firm, or the tag itself if no alias links it.
     pub(crate) fn id(&self, tag: Hash) -> Hash {
-        self.firms.get(&tag).copied().unwrap_or(tag)
+        self.firm_id_by_tag.get(&tag).copied().unwrap_or(tag)
     }
 
     /// Returns a tag and all tags that are linked with it.
     pub(crate) fn around(&self, tag: Hash) -> impl Iterator<Item = Hash> {
-        let linked = self.firms.get(&tag).map(|firm| &self.tags[firm]);
+        let linked = self.firm_id_by_tag.get(&tag).map(|firm| &self.tags[firm]);
         linked.into_iter().flatten().copied().chain([tag])
     }
 }
@@ -57,22 +58,26 @@ impl Register {
     pub fn links(&self, viewer: &str, tag: Tagger<'_>) -> Arc<Links> {
         let mut cached = self.links.lock();
         cached.take_if(|it| it.viewer != viewer);
-        cached.get_or_insert_with(|| Arc::new(self.link(viewer, tag))).clone()
+        cached.get_or_insert_with(|| Arc::new(self.compute_links(viewer, tag))).clone()
     }
 
-    fn link(&self, viewer: &str, tag: Tagger<'_>) -> Links {
+    fn compute_links(&self, viewer: &str, tag: Tagger<'_>) -> Links {
         let mut pairs = Vec::new();
         for alias in self.aliases.keys() {
-            let reached =
+            let authorizations =
                 self.reach(*alias, viewer, AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX });
-            let operators = reached.iter().map(|it| it.authorization.operator);
+            let operators = authorizations.iter().map(|it| it.authorization.operator);
             pairs.extend(operators.filter(|it| it != alias).map(|it| (*alias, it)));
         }
-        // A tag does not reveal that it belongs to a branch. It can be linked with the head office
-        // only if the ledger publishes its identifier.
-        for linked in BTreeSet::from_iter(pairs.iter().flat_map(|it| [it.0, it.1])) {
-            let others = self.published(linked).into_iter().flat_map(|it| spellings(it.0, &it.1));
-            pairs.extend(others.map(|it| (linked, tag(it.0, &it.1))));
+        // A tag does not reveal whether its identifier is that of a company's branch. A branch can
+        // therefore be linked with its head office only if the ledger publishes the branch's
+        // identifier.
+        for linked_tag in BTreeSet::from_iter(pairs.iter().flat_map(|it| [it.0, it.1])) {
+            let equivalents = self
+                .published(linked_tag)
+                .into_iter()
+                .flat_map(|(scheme, value)| spellings(scheme, &value));
+            pairs.extend(equivalents.map(|(scheme, value)| (linked_tag, tag(scheme, &value))));
         }
         let mut neighbours: HashMap<Hash, Vec<Hash>> = HashMap::new();
         for (from, to) in pairs.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]) {
@@ -82,9 +87,9 @@ impl Register {
         for firm in BTreeSet::from_iter(neighbours.keys().copied()) {
             let mut pending = vec![firm];
             while let Some(next) = pending.pop() {
-                let Some(others) = neighbours.remove(&next) else { continue };
-                pending.extend(others);
-                links.firms.insert(next, firm);
+                let Some(adjacent_tags) = neighbours.remove(&next) else { continue };
+                pending.extend(adjacent_tags);
+                links.firm_id_by_tag.insert(next, firm);
                 links.tags.entry(firm).or_default().push(next);
             }
         }

@@ -73,6 +73,7 @@ pub struct Page {
 #[derive(Clone, Copy)]
 struct Row<'a> {
     is_unnamed: bool,
+    /// The sort value. A time column uses only the number, and a text column only the text.
     value: (u64, &'a str),
     entry: &'a Entry,
 }
@@ -112,13 +113,13 @@ impl Order<'_> {
         Row { is_unnamed: value.is_none(), value: value.unwrap_or_default(), entry }
     }
 
-    fn directed(&self, ascending: Ordering) -> Ordering {
+    fn apply_direction(&self, ascending: Ordering) -> Ordering {
         if self.descending { ascending.reverse() } else { ascending }
     }
 
     fn compare(&self, a: &Row<'_>, b: &Row<'_>) -> Ordering {
         let ascending = a.value.cmp(&b.value).then_with(|| a.entry.key().cmp(&b.entry.key()));
-        a.is_unnamed.cmp(&b.is_unnamed).then(self.directed(ascending))
+        a.is_unnamed.cmp(&b.is_unnamed).then(self.apply_direction(ascending))
     }
 
     /// Compares a name with a row, using only the name's sort prefix. `Equal` means that the prefix
@@ -126,7 +127,7 @@ impl Order<'_> {
     fn compare_prefix(&self, prefix: u128, row: &Row<'_>) -> Ordering {
         match row.is_unnamed {
             true => Ordering::Less,
-            false => self.directed(prefix.cmp(&sort_prefix(row.value.1))),
+            false => self.apply_direction(prefix.cmp(&sort_prefix(row.value.1))),
         }
     }
 }
@@ -156,21 +157,22 @@ impl Register {
         let mut total = 0;
         for entry in &self.entries {
             let Some(standing) = entry.at(as_of) else { continue };
-            let status = removals.authorization(&standing, as_of);
-            if !filter.admits(&standing, status.0) {
+            let (status, since_ms) = removals.authorization(&standing, as_of);
+            if !filter.admits(&standing, status) {
                 continue;
             }
             total += 1;
             // Rule out rows by their prefix first, because looking up every full name is slow.
             if let Some(prefix) = sorting_names.and_then(|it| it.known_prefix(entry.name_key))
-                && (after.is_some_and(|it| order.compare_prefix(prefix, &it).is_lt())
-                    || upper_bound.is_some_and(|it| order.compare_prefix(prefix, &it).is_gt()))
+                && (after.is_some_and(|cursor| order.compare_prefix(prefix, &cursor).is_lt())
+                    || upper_bound
+                        .is_some_and(|bound| order.compare_prefix(prefix, &bound).is_gt()))
             {
                 continue;
             }
-            let row = order.row((entry, &standing), status, names);
-            if after.is_none_or(|it| order.compare(&row, &it).is_gt())
-                && upper_bound.is_none_or(|it| order.compare(&row, &it).is_lt())
+            let row = order.row((entry, &standing), (status, since_ms), names);
+            if after.is_none_or(|cursor| order.compare(&row, &cursor).is_gt())
+                && upper_bound.is_none_or(|bound| order.compare(&row, &bound).is_lt())
             {
                 rows.push(row);
             }
@@ -181,9 +183,9 @@ impl Register {
             }
         }
         rows.sort_unstable_by(|a, b| order.compare(a, b));
-        let shown = rows.iter().take(limit).filter_map(|it| it.entry.at(as_of));
+        let page_rows = rows.iter().take(limit).filter_map(|it| it.entry.at(as_of));
         Some(Page {
-            authorizations: shown.map(Cow::into_owned).collect(),
+            authorizations: page_rows.map(Cow::into_owned).collect(),
             total,
             more: upper_bound.is_some() || rows.len() > limit,
         })

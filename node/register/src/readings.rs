@@ -1,5 +1,8 @@
 //! The possible interpretations (*readings*) of a typed text as identifiers or as an authorization
 //! number.
+//!
+//! CNPJ (Brazil), NIT (Colombia), RFC (Mexico) and RUT are national tax numbers. A TIN is a trader
+//! identification number, which starts with a country code.
 
 use precinto_protocol::aeo::{
     Scheme,
@@ -54,20 +57,22 @@ impl Readings {
         let text = &with_ascii_digits(text);
         let mut readings = Readings { number: normalize_number(text), ..Readings::default() };
         Scheme::ALL.iter().for_each(|scheme| readings.add(*scheme, text, false));
-        let named = text.split_once([' ', ':']).and_then(|(scheme, rest)| {
+        let explicit_scheme = text.split_once([' ', ':']).and_then(|(scheme, rest)| {
             Some((vec![scheme.to_ascii_lowercase().parse().ok()?], rest.trim()))
         });
         // Require a digit after the scheme's name, because a company's name may begin with the same
         // word.
-        let named = named.filter(|it| it.1.contains(|it: char| it.is_ascii_digit()));
-        match split_labels(text).or(named) {
+        let explicit_scheme =
+            explicit_scheme.filter(|(_, rest)| rest.contains(|it: char| it.is_ascii_digit()));
+        match split_labels(text).or(explicit_scheme) {
             Some((schemes, rest)) => {
                 schemes.iter().for_each(|it| readings.add(*it, rest, true));
                 readings.classify(&schemes, rest, true);
-                readings.root = root(rest).filter(|_| schemes.contains(&Scheme::BrCnpj));
+                readings.root =
+                    head_office_cnpj(rest).filter(|_| schemes.contains(&Scheme::BrCnpj));
             }
             None => {
-                readings.root = root(text);
+                readings.root = head_office_cnpj(text);
                 readings.completed = completed_nit(text);
                 // Try no national scheme if the text begins with a plus sign: it is probably a
                 // telephone number.
@@ -95,18 +100,20 @@ impl Readings {
         let text = &with_ascii_digits(text);
         let number = normalize_number(text).filter(|_| scheme == Scheme::Aeo);
         let mut readings = Readings { number, ..Readings::default() };
-        let unlabelled = split_labels(text).filter(|it| it.0.contains(&scheme)).map(|it| it.1);
+        let unlabelled = split_labels(text)
+            .filter(|(schemes, _)| schemes.contains(&scheme))
+            .map(|(_, rest)| rest);
         let text = unlabelled.filter(|_| normalize(scheme, text).is_err()).unwrap_or(text);
         readings.add(scheme, text, true);
         readings.classify(&[scheme], text, true);
-        readings.root = root(text).filter(|_| scheme == Scheme::BrCnpj);
+        readings.root = head_office_cnpj(text).filter(|_| scheme == Scheme::BrCnpj);
         readings
     }
 
     fn add(&mut self, scheme: Scheme, text: &str, is_scheme_stated: bool) {
         let Ok(value) = normalize_or_complete(scheme, text, is_scheme_stated) else { return };
-        // If a TIN holds a NIT without its check digit, do not equate it with the shorter, complete
-        // NIT that has the same digits.
+        // A TIN may hold a Colombian tax number (NIT) without its check digit. The same digits can
+        // also form a shorter NIT that is complete. Do not treat that NIT as equivalent.
         let digits = || text.trim_start_matches(|it: char| !it.is_ascii_digit());
         let equivalent = equivalent_identifier(scheme, &value)
             .filter(|it| it.0 != Scheme::CoNit || completed_nit(digits()).is_none());
@@ -118,13 +125,13 @@ impl Readings {
 
     /// Finds the likely identifier, or else the flaw, among `schemes`.
     fn classify(&mut self, schemes: &[Scheme], text: &str, is_scheme_stated: bool) {
-        let digits = text.chars().filter(|it| it.is_alphanumeric()).count();
+        let length = text.chars().filter(|it| it.is_alphanumeric()).count();
         let mut valid = Vec::new();
         let mut mistyped = Vec::new();
         let mut damaged = None;
         // Without a label, do not assume that a short number is a CNPJ or NIT that lost its leading
         // zeros.
-        let needs_padding = |it: Scheme| (it == Scheme::BrCnpj && digits < 14) || digits < 7;
+        let needs_padding = |it: Scheme| (it == Scheme::BrCnpj && length < 14) || length < 7;
         for &scheme in schemes.iter().filter(|it| is_scheme_stated || !needs_padding(**it)) {
             match normalize_or_complete(scheme, text, is_scheme_stated) {
                 Ok(value) => valid.push((scheme, value)),
@@ -198,7 +205,7 @@ fn completed_nit(text: &str) -> Option<String> {
 
 /// If `text` is the root of a CNPJ, optionally followed by a branch number, returns the complete
 /// CNPJ of the head office.
-fn root(text: &str) -> Option<String> {
+fn head_office_cnpj(text: &str) -> Option<String> {
     let (root, branch) = text.split_once('/').unwrap_or((text, "0001"));
     let root = root.replace('.', "").to_ascii_uppercase();
     let is_root = root.len() == CNPJ_ROOT_CHARS
@@ -220,7 +227,7 @@ pub(crate) fn is_label(word: &str) -> bool {
 /// Whether a scheme is a national tax register of a country.
 fn is_tax_register_of(scheme: Scheme, country: &str) -> bool {
     let national = scheme.name().split_once('-').filter(|_| scheme != Scheme::UsMid);
-    national.is_some_and(|it| it.0.eq_ignore_ascii_case(country))
+    national.is_some_and(|(prefix, _)| prefix.eq_ignore_ascii_case(country))
 }
 
 /// Splits leading labels, such as `UY RUT`, from an identifier. Returns the schemes that match the
@@ -259,11 +266,11 @@ fn split_labels(text: &str) -> Option<(Vec<Scheme>, &str)> {
 
 /// Converts Arabic-Indic, Persian and full-width digits to ASCII digits, and trims the text.
 fn with_ascii_digits(text: &str) -> String {
-    let digit = |it: char| {
+    let digit = |character: char| {
         let zero = [0x660, 0x6f0, 0xff10]
             .into_iter()
-            .find(|zero| (*zero..zero + 10).contains(&u32::from(it)));
-        zero.and_then(|zero| char::from_digit(u32::from(it) - zero, 10)).unwrap_or(it)
+            .find(|zero| (*zero..zero + 10).contains(&u32::from(character)));
+        zero.and_then(|zero| char::from_digit(u32::from(character) - zero, 10)).unwrap_or(character)
     };
     text.trim().chars().map(digit).collect()
 }

@@ -29,7 +29,7 @@ pub(crate) struct Entry {
     pub(crate) present: StandingAuthorization,
     /// `present` is valid if both the effective time and the recorded time are in this range.
     stable_ms: Range<u64>,
-    /// See [`authorization_key`].
+    /// The key of the operator's name in the [`NameIndex`], from [`authorization_key`].
     pub(crate) name_key: u64,
     /// See [`Entry::last_change`].
     pub(crate) changed_ms: Option<u64>,
@@ -91,7 +91,7 @@ impl Entry {
             && self.stable_ms.contains(&as_of.recorded_ms)
         {
             true => Some(Cow::Borrowed(&self.present)),
-            false => stand(&self.moments, &self.versions, as_of).map(Cow::Owned),
+            false => compute_status(&self.moments, &self.versions, as_of).map(Cow::Owned),
         }
     }
 
@@ -103,18 +103,20 @@ impl Entry {
         BTreeSet::from_iter(moments.chain(ends).chain(starts)).into_iter().collect()
     }
 
+    /// Updates the cached status, and the period in which it is valid, to `now_ms`.
     fn advance(&mut self, now_ms: u64) {
         let points = self.change_points();
-        let passed = points.partition_point(|it| *it <= now_ms);
+        let passed_count = points.partition_point(|it| *it <= now_ms);
         let now = AsOf { effective_ms: now_ms, recorded_ms: now_ms };
-        let Some(present) = stand(&self.moments, &self.versions, now) else { return };
+        let Some(present) = compute_status(&self.moments, &self.versions, now) else { return };
         self.present = present;
-        self.stable_ms = points[passed - 1]..points.get(passed).copied().unwrap_or(u64::MAX);
-        self.changed_ms = self.last_change(&points[..passed]);
+        self.stable_ms =
+            points[passed_count - 1]..points.get(passed_count).copied().unwrap_or(u64::MAX);
+        self.changed_ms = self.last_change(&points[..passed_count]);
     }
 }
 
-fn stand(
+fn compute_status(
     moments: &[Moment],
     versions: &[Authorization],
     as_of: AsOf,
@@ -159,13 +161,13 @@ pub struct Register {
     by_bare_number: HashMap<String, Vec<usize>>,
     /// The aliases that were ever declared for each operator.
     aliases_of: HashMap<Hash, BTreeSet<Hash>>,
-    /// See [`Register::identities`].
-    identities: u64,
+    /// Counts new authorizations, annulments and changes of a published identifier.
+    identity_changes: u64,
     /// The declarations of each alias, by member and operator.
     pub(crate) aliases: HashMap<Hash, BTreeMap<(MemberId, Hash), Alias>>,
     /// Number of calls of [`Register::set_alias`].
     pub(crate) aliases_set: u64,
-    /// See [`Register::links`].
+    /// The cached result of [`Register::links`].
     pub(crate) links: Mutex<Option<Arc<crate::Links>>>,
     /// Sorted by id.
     mras: Vec<Mra>,
@@ -204,7 +206,7 @@ impl Register {
         let entry =
             Entry { moments, versions, present, name_key, stable_ms: 0..0, changed_ms: None };
         let identity = |it: &Entry| (it.is_annulled(), it.newest().terms.identifier.clone());
-        self.identities +=
+        self.identity_changes +=
             u64::from(index.is_none_or(|index| identity(&self.entries[index]) != identity(&entry)));
         match index {
             Some(index) => self.entries[index] = entry,
@@ -311,7 +313,7 @@ impl Register {
     /// Returns a revision that changes whenever an identifier may resolve to different
     /// authorizations. It also changes when a snapshot replaces the register.
     pub(crate) fn identities(&self) -> (u64, u64) {
-        (self.loaded_height.unwrap_or(0), self.identities + self.aliases_set)
+        (self.loaded_height.unwrap_or(0), self.identity_changes + self.aliases_set)
     }
 
     /// Whether a tag has ever belonged to an operator or an alias.
@@ -332,9 +334,9 @@ impl Register {
         &'a self,
         authorization: &'a Authorization,
     ) -> impl Iterator<Item = String> {
-        let is_annulled = |it: &&str| {
-            self.position(&authorization.member, it)
-                .is_some_and(|at| self.entries[at].is_annulled())
+        let is_annulled = |number: &&str| {
+            self.position(&authorization.member, number)
+                .is_some_and(|index| self.entries[index].is_annulled())
         };
         [&*authorization.number]
             .into_iter()
@@ -346,7 +348,7 @@ impl Register {
     /// returns its holder and the later of two ledger times: that of the annulment and that of the
     /// new grant.
     pub(crate) fn successors(&self, operator: &Hash) -> Vec<(Hash, u64)> {
-        let mut found = Vec::new();
+        let mut successors = Vec::new();
         for old in self.entries_of(operator) {
             let annulled = old.versions.iter().find(|it| it.status == AeoStatus::Annulled);
             let Some(annulled) = annulled else { continue };
@@ -356,19 +358,21 @@ impl Register {
             for new in candidates.map(|index| &self.entries[*index]) {
                 let granted_ms = new.first_recorded_ms();
                 if succeeds(new.newest(), annulled) && granted_ms >= old.first_recorded_ms() {
-                    found.push((new.newest().operator, granted_ms.max(annulled.recorded_ms)));
+                    successors.push((new.newest().operator, granted_ms.max(annulled.recorded_ms)));
                 }
             }
         }
-        found
+        successors
     }
 
     /// Returns the operators that hold an authorization with this number. The number is compared
     /// with the output of [`Self::bare_numbers`].
     pub(crate) fn holders_of(&self, bare_number: &str) -> Vec<Hash> {
         let entries = self.by_bare_number.get(bare_number).into_iter().flatten();
-        let entries = entries.map(|at| &self.entries[*at]).filter(|it| !it.is_annulled());
-        let has_number = |it: &&Authorization| self.bare_numbers(it).any(|it| it == bare_number);
+        let entries = entries.map(|index| &self.entries[*index]).filter(|it| !it.is_annulled());
+        let has_number = |authorization: &&Authorization| {
+            self.bare_numbers(authorization).any(|number| number == bare_number)
+        };
         entries.map(Entry::newest).filter(has_number).map(|it| it.operator).collect()
     }
 
@@ -399,7 +403,7 @@ impl Register {
     }
 
     pub(crate) fn entries_of(&self, operator: &Hash) -> impl Iterator<Item = &Entry> + use<'_> {
-        self.by_operator.get(operator).into_iter().flatten().map(|at| &self.entries[*at])
+        self.by_operator.get(operator).into_iter().flatten().map(|index| &self.entries[*index])
     }
 
     /// Returns all alias declarations that were ever made for an operator.
@@ -415,8 +419,8 @@ impl Register {
 
     /// Returns the authorizations that `tag` resolves to for `viewer`, directly or through aliases.
     pub fn reach(&self, tag: Hash, viewer: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
-        let is_reached = |found: &StandingAuthorization| {
-            let Authorization { operator, member: issuer, .. } = &found.authorization;
+        let is_match = |standing: &StandingAuthorization| {
+            let Authorization { operator, member: issuer, .. } = &standing.authorization;
             *operator == tag
                 || self
                     .declarations(&tag)
@@ -424,19 +428,19 @@ impl Register {
         };
         let operators: BTreeSet<Hash> = self.meanings(&tag).chain([tag]).collect();
         let entries = operators.iter().filter_map(|it| self.by_operator.get(it)).flatten();
-        entries.filter_map(|at| self.standing(*at, as_of)).filter(is_reached).collect()
+        entries.filter_map(|index| self.standing(*index, as_of)).filter(is_match).collect()
     }
 
     /// Returns the authorizations under an operator's own tag that were recorded by `as_of`.
     pub fn of_operator(&self, operator: &Hash, as_of: AsOf) -> Vec<StandingAuthorization> {
         let entries = self.by_operator.get(operator).into_iter().flatten();
-        entries.filter_map(|at| self.standing(*at, as_of)).collect()
+        entries.filter_map(|index| self.standing(*index, as_of)).collect()
     }
 
     /// Returns the authorizations with this number, from all issuers.
     pub fn find_by_number(&self, number: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
         let entries = self.by_number.get(number).into_iter().flatten();
-        entries.filter_map(|at| self.standing(*at, as_of)).collect()
+        entries.filter_map(|index| self.standing(*index, as_of)).collect()
     }
 
     /// Returns an authorization, if it was recorded by `as_of`.
@@ -459,6 +463,6 @@ impl Register {
 
     pub(crate) fn position(&self, member: &str, number: &str) -> Option<usize> {
         let mut entries = self.by_number.get(number)?.iter().copied();
-        entries.find(|at| self.entries[*at].present.authorization.member == member)
+        entries.find(|index| self.entries[*index].present.authorization.member == member)
     }
 }

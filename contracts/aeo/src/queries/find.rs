@@ -24,7 +24,7 @@ pub(crate) fn find(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if let Some(viewer) = &viewer {
         check_member("viewer", viewer)?;
     }
-    let lookup = Lookup { tag, viewer, granting: None, as_of: resolved(host, as_of) };
+    let lookup = Lookup { tag, viewer, issuer: None, as_of: resolved(host, as_of) };
     encode_result(&FindAnswer { as_of: lookup.as_of, operators: lookup.operators(host)? })
 }
 
@@ -38,18 +38,20 @@ pub(crate) fn benefit(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let lookup = Lookup {
         tag: query.tag,
         viewer: Some(query.member.clone()),
-        granting: Some(query.partner.clone()),
+        issuer: Some(query.partner.clone()),
         as_of: resolved(host, query.as_of),
     };
     let mra: Option<Mra> = host.read(&keys::mra(&query.mra))?;
-    let found = lookup.operators(host)?;
+    let operators = lookup.operators(host)?;
     let mut decisions = Withholdings::default();
-    for tag in found.iter().map(|it| it.operator).filter(|it| *it != query.tag).chain([query.tag]) {
+    for tag in
+        operators.iter().map(|it| it.operator).filter(|it| *it != query.tag).chain([query.tag])
+    {
         for entry in withholding::decisions(host, &tag, &query.member) {
             decisions.push(entry?);
         }
     }
-    let authorizations: Vec<_> = found.into_iter().flat_map(|it| it.authorizations).collect();
+    let authorizations: Vec<_> = operators.into_iter().flat_map(|it| it.authorizations).collect();
     let answer =
         answer::benefit_with(&query, lookup.as_of, mra.as_ref(), &authorizations, &decisions);
     encode_result(&answer)
@@ -61,7 +63,7 @@ struct Lookup {
     /// The querying member, whose own aliases of mode `Receiver` apply.
     viewer: Option<String>,
     /// The member whose authorizations are returned; `None` for all members.
-    granting: Option<String>,
+    issuer: Option<String>,
     as_of: AsOf,
 }
 
@@ -69,14 +71,14 @@ impl Lookup {
     /// Returns the matching operators that have at least one authorization. The direct match comes
     /// first. Matches through aliases follow, sorted by tag.
     fn operators(&self, host: &dyn Host) -> Result<Vec<FoundOperator>> {
-        let direct = self.authorizations(host, &self.tag, self.granting.as_deref())?;
-        let mut found =
+        let direct = self.authorizations(host, &self.tag, self.issuer.as_deref())?;
+        let mut operators =
             vec![FoundOperator { operator: self.tag, via: vec![], authorizations: direct }];
         for (operator, declarations) in self.declarations(host)? {
-            found.push(self.aliased(host, operator, &declarations)?);
+            operators.push(self.operator_via_aliases(host, operator, &declarations)?);
         }
-        found.retain(|operator| !operator.authorizations.is_empty());
-        Ok(found)
+        operators.retain(|operator| !operator.authorizations.is_empty());
+        Ok(operators)
     }
 
     /// Returns the tag's alias declarations that were in force at `self.as_of`, grouped by
@@ -93,26 +95,29 @@ impl Lookup {
     }
 
     /// Returns the authorizations of `operator` that the viewer reaches through `declarations`.
-    fn aliased(
+    fn operator_via_aliases(
         &self,
         host: &dyn Host,
         operator: Hash,
         declarations: &[(Alias, AliasMode)],
     ) -> Result<FoundOperator> {
-        let leads_to = |(alias, mode): &&(Alias, AliasMode), granting: &str| {
-            alias.leads(*mode, self.viewer.as_deref(), granting)
+        let leads_to = |(alias, mode): &&(Alias, AliasMode), issuer: &str| {
+            alias.leads(*mode, self.viewer.as_deref(), issuer)
         };
         let mut authorizations = Vec::new();
         // The viewer's own `Receiver` alias leads to all members' authorizations. Any other alias
         // leads only to the authorizations that its declaring member granted.
-        let has_receiver_alias = declarations
-            .iter()
-            .any(|it| it.1 == AliasMode::Receiver && self.viewer.as_ref() == Some(&it.0.member));
+        let has_receiver_alias = declarations.iter().any(|(alias, mode)| {
+            *mode == AliasMode::Receiver && self.viewer.as_ref() == Some(&alias.member)
+        });
         if has_receiver_alias {
-            authorizations = self.authorizations(host, &operator, self.granting.as_deref())?;
+            authorizations = self.authorizations(host, &operator, self.issuer.as_deref())?;
         } else {
-            for (alias, _) in declarations.iter().filter(|it| leads_to(it, &it.0.member)) {
-                if self.granting.as_ref().is_none_or(|granting| granting == &alias.member) {
+            for (alias, _) in declarations
+                .iter()
+                .filter(|declaration| leads_to(declaration, &declaration.0.member))
+            {
+                if self.issuer.as_ref().is_none_or(|issuer| issuer == &alias.member) {
                     authorizations.extend(self.authorizations(
                         host,
                         &operator,
@@ -121,8 +126,10 @@ impl Lookup {
                 }
             }
         }
-        let was_used = |it: &&(Alias, AliasMode)| {
-            authorizations.iter().any(|found| leads_to(it, &found.authorization.member))
+        let was_used = |declaration: &&(Alias, AliasMode)| {
+            authorizations
+                .iter()
+                .any(|standing| leads_to(declaration, &standing.authorization.member))
         };
         let via = declarations.iter().filter(was_used);
         let via = via.map(|(alias, mode)| Via { member: alias.member.clone(), mode: *mode });
@@ -130,19 +137,19 @@ impl Lookup {
     }
 
     /// Returns an operator's authorizations at `self.as_of`, optionally only those of the member
-    /// `granting`.
+    /// `issuer`.
     fn authorizations(
         &self,
         host: &dyn Host,
         operator: &Hash,
-        granting: Option<&str>,
+        issuer: Option<&str>,
     ) -> Result<Vec<StandingAuthorization>> {
         let operator = keys::of_operator(operator);
-        let prefix: Key = granting.map_or_else(|| operator.clone(), |member| operator.with(member));
-        let mut found = Vec::new();
+        let prefix: Key = issuer.map_or_else(|| operator.clone(), |member| operator.with(member));
+        let mut authorizations = Vec::new();
         for (_, value) in scan::all(host, &prefix) {
-            found.extend(record::status_at(host, decode_stored(&value)?, self.as_of)?);
+            authorizations.extend(record::status_at(host, decode_stored(&value)?, self.as_of)?);
         }
-        Ok(found)
+        Ok(authorizations)
     }
 }

@@ -28,12 +28,14 @@ pub(crate) fn number(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     check_member("member", &member)?;
     check_number("number", &number)?;
     let operator: Option<Hash> = host.read(&keys::number(&member, &number))?;
-    let found: Option<Authorization> = match operator {
+    let authorization: Option<Authorization> = match operator {
         Some(operator) => host.read(&keys::authorization(&operator, &member, &number))?,
         None => None,
     };
     let as_of = resolved(host, as_of);
-    let entry = found.map(|found| record::status_at(host, found, as_of)).transpose()?;
+    let entry = authorization
+        .map(|authorization| record::status_at(host, authorization, as_of))
+        .transpose()?;
     encode_result(&entry.flatten())
 }
 
@@ -66,16 +68,16 @@ fn candidates(host: &dyn Host, filter: &ListFilter, after: &[u8]) -> Result<(Fou
     };
     check_member("filter.member", member)?;
     let (numbers, next) = scan::page(host, &keys::numbers(member), after, MAX_SCANNED_KEYS)?;
-    let mut found = Found::new();
+    let mut authorizations = Found::new();
     for (key, operator) in numbers {
         let number = key.components().last().unwrap_or_default();
         let operator: Hash = decode_stored(&operator)?;
         let authorization_key = keys::of_operator(&operator).with(member).with(number);
         if let Some(value) = host.get(&authorization_key) {
-            found.push((key, value));
+            authorizations.push((key, value));
         }
     }
-    Ok((found, next))
+    Ok((authorizations, next))
 }
 
 /// Whether an authorization meets every condition that the filter sets.

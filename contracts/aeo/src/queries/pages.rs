@@ -40,14 +40,14 @@ pub(crate) fn aliases(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         let mut components = key.components().skip(2);
         let member = components.next();
         let alias = components.next();
-        let alias = member.zip(alias).and_then(|(member, alias)| {
+        let alias_key = member.zip(alias).and_then(|(member, alias)| {
             let member = String::from_utf8(member).ok()?;
             Some(keys::alias(&Hash(alias.try_into().ok()?), &member, &operator))
         });
-        let alias = alias.and_then(|key| host.get(&key)).ok_or_else(|| {
+        let encoded = alias_key.and_then(|key| host.get(&key)).ok_or_else(|| {
             Rejection::new(Rejection::CORRUPT_STATE, "the alias index refers to an unknown alias")
         })?;
-        declarations.push(decode_stored(&alias)?);
+        declarations.push(decode_stored(&encoded)?);
     }
     encode_result(&declarations)
 }
@@ -56,8 +56,9 @@ pub(crate) fn aliases(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn pending(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let PendingQuery { member, after, limit } = decode_args(args)?;
     check_member("member", &member)?;
-    let (found, next) = scan::page(host, &keys::pending_of(&member), &after, page_size(limit)?)?;
-    let items: Result<Vec<PendingAction>> = found.iter().map(|(_, it)| decode_stored(it)).collect();
+    let (entries, next) = scan::page(host, &keys::pending_of(&member), &after, page_size(limit)?)?;
+    let items: Result<Vec<PendingAction>> =
+        entries.iter().map(|(_, bytes)| decode_stored(bytes)).collect();
     encode_result(&PendingPage { items: items?, next })
 }
 
@@ -79,7 +80,7 @@ pub(crate) fn mras(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         }
     };
     let max = page_size(limit)?.min(MAX_MRA_PAGE);
-    let (found, next) = scan::page(host, &keys::mras(), &after, max)?;
-    let items: Result<Vec<Mra>> = found.iter().map(|(_, it)| decode_stored(it)).collect();
+    let (entries, next) = scan::page(host, &keys::mras(), &after, max)?;
+    let items: Result<Vec<Mra>> = entries.iter().map(|(_, bytes)| decode_stored(bytes)).collect();
     encode_result(&MraPage { items: items?, more: !next.is_empty() })
 }

@@ -60,7 +60,7 @@ impl Mention {
     /// nor an identifier.
     pub fn new(text: &str, operators: &[(Scheme, String)]) -> Option<Mention> {
         let words: Vec<String> = fold(text).split_whitespace().map(String::from).collect();
-        let identifiers: Vec<String> = operators.iter().flat_map(folded).collect();
+        let identifiers: Vec<String> = operators.iter().flat_map(searchable_spellings).collect();
         let is_empty = words.is_empty() && identifiers.is_empty();
         (!is_empty).then_some(Mention { words, identifiers, firms: None })
     }
@@ -72,13 +72,15 @@ impl Mention {
     /// fields contain similar numbers.
     pub fn with_firms(mut self, firms: &[Firm], namesakes: &[Firm], tag: Tagger) -> Mention {
         let identifiers = firms.iter().flat_map(|it| &it.identifiers);
-        self.identifiers.extend(identifiers.filter(|it| it.0 != Scheme::Aeo).flat_map(folded));
-        let joined = |firms: &[Firm]| {
+        self.identifiers
+            .extend(identifiers.filter(|it| it.0 != Scheme::Aeo).flat_map(searchable_spellings));
+        let merge_tags = |firms: &[Firm]| {
             let mut merged = Firm::default();
             merged.tags.extend(firms.iter().flat_map(|it| &it.tags));
             merged
         };
-        self.firms = Some(Firms { requested: joined(firms), namesakes: joined(namesakes), tag });
+        self.firms =
+            Some(Firms { requested: merge_tags(firms), namesakes: merge_tags(namesakes), tag });
         self
     }
 
@@ -100,13 +102,13 @@ impl Mention {
         let is_namesake = |scheme: Option<Scheme>, text: &Value| {
             let identifier = scheme
                 .zip(text.as_str())
-                .and_then(|it| Some((it.0, it.0.normalize_stored(it.1).ok()?)));
-            identifier.is_some_and(|it| namesakes.has(it.0, &it.1, &**tag))
+                .and_then(|(scheme, text)| Some((scheme, scheme.normalize_stored(text).ok()?)));
+            identifier.is_some_and(|(scheme, value)| namesakes.has(scheme, &value, &**tag))
         };
-        let mut listed = document["identifiers"].as_array().into_iter().flatten();
+        let mut identifiers = document["identifiers"].as_array().into_iter().flatten();
         document["names"].is_array()
             && (is_namesake(Some(Scheme::Aeo), &document["number"])
-                || listed.any(|entry| {
+                || identifiers.any(|entry| {
                     is_namesake(
                         entry["scheme"].as_str().and_then(|it| it.parse().ok()),
                         &entry["value"],
@@ -118,37 +120,37 @@ impl Mention {
     /// match the query.
     pub fn places(&self, document: &Value) -> Vec<String> {
         let mut word_matches = Vec::new();
-        let mut places = Vec::new();
+        let mut pointers = Vec::new();
         let may_match_name = !self.is_namesake_record(document);
         let phrase = self.words.concat();
-        let mut found = vec![false; self.words.len()];
-        each_text(document, &mut String::new(), &mut |pointer, text| {
+        let mut is_word_found = vec![false; self.words.len()];
+        visit_strings(document, &mut String::new(), &mut |pointer, text| {
             let identifies_firm = self.identifies_firm(document, pointer, text);
             let text = fold(text);
-            let mut has_any = false;
-            for (word, is_found) in self.words.iter().zip(&mut found) {
-                let is_here = has_word(&text, word);
-                *is_found |= is_here;
-                has_any |= is_here;
+            let mut has_any_word = false;
+            for (word, is_found) in self.words.iter().zip(&mut is_word_found) {
+                let is_in_field = has_word(&text, word);
+                *is_found |= is_in_field;
+                has_any_word |= is_in_field;
             }
             if identifies_firm
                 || self.identifiers.iter().any(|it| has_identifier(&text, it))
                 || (may_match_name && has_phrase(&text, &phrase))
             {
-                places.push(pointer.to_owned());
-            } else if has_any {
+                pointers.push(pointer.to_owned());
+            } else if has_any_word {
                 word_matches.push(pointer.to_owned());
             }
         });
-        if may_match_name && found.iter().all(|it| *it) {
-            places.extend(word_matches);
+        if may_match_name && is_word_found.iter().all(|it| *it) {
+            pointers.extend(word_matches);
         }
-        places
+        pointers
     }
 }
 
 /// Returns an identifier and its equivalent TIN or tax number, normalized for [`has_identifier`].
-fn folded(identifier: &(Scheme, String)) -> Vec<String> {
+fn searchable_spellings(identifier: &(Scheme, String)) -> Vec<String> {
     let equivalent = equivalent_identifier(identifier.0, &identifier.1);
     [identifier].into_iter().chain(&equivalent).map(|it| fold(&it.1).replace(' ', "")).collect()
 }
@@ -163,7 +165,7 @@ fn has_word(text: &str, word: &str) -> bool {
 /// Whether consecutive words of a normalized text form `phrase` when joined. For example,
 /// `sba 1234` matches `sba1234`.
 fn has_phrase(text: &str, phrase: &str) -> bool {
-    let spells = |start: usize| {
+    let phrase_starts_at = |start: usize| {
         let mut rest = Some(phrase);
         text[start..].split(' ').any(|word| {
             rest = rest.and_then(|it| it.strip_prefix(word));
@@ -171,7 +173,7 @@ fn has_phrase(text: &str, phrase: &str) -> bool {
         }) && rest.is_some()
     };
     !phrase.is_empty()
-        && [0].into_iter().chain(text.match_indices(' ').map(|it| it.0 + 1)).any(spells)
+        && [0].into_iter().chain(text.match_indices(' ').map(|it| it.0 + 1)).any(phrase_starts_at)
 }
 
 /// Whether a normalized text contains an identifier, ignoring punctuation. A match inside a longer
@@ -182,23 +184,24 @@ fn has_identifier(text: &str, identifier: &str) -> bool {
         return joined == identifier;
     }
     let is_boundary = |index: usize| {
-        let mut ends = text.split(' ').scan(0, |end, word| {
+        let mut word_ends = text.split(' ').scan(0, |end, word| {
             *end += word.len();
             Some(*end)
         });
         let is_digit = |index: usize| joined.as_bytes().get(index).is_some_and(u8::is_ascii_digit);
-        index == 0 || !(is_digit(index - 1) && is_digit(index)) || ends.any(|it| it == index)
+        index == 0 || !(is_digit(index - 1) && is_digit(index)) || word_ends.any(|it| it == index)
     };
     joined
         .match_indices(identifier)
         .any(|(index, it)| is_boundary(index) && is_boundary(index + it.len()))
 }
 
-fn each_text(value: &Value, pointer: &mut String, visit: &mut impl FnMut(&str, &str)) {
+/// Calls `visit` with the JSON pointer and the text of every string in `value`.
+fn visit_strings(value: &Value, pointer: &mut String, visit: &mut impl FnMut(&str, &str)) {
     let mut enter = |name: &str, value: &Value| {
         let length = pointer.len();
         pointer.extend(["/", name]);
-        each_text(value, pointer, visit);
+        visit_strings(value, pointer, visit);
         pointer.truncate(length);
     };
     match value {

@@ -64,9 +64,9 @@ impl OperatorDetails {
         id: RecordId,
         document: &Value,
     ) -> Option<OperatorDetails> {
-        let identifier = |written: &Value| {
-            let scheme: Scheme = written["scheme"].as_str()?.parse().ok()?;
-            let value = scheme.normalize_stored(written["value"].as_str()?).ok()?;
+        let identifier = |entry: &Value| {
+            let scheme: Scheme = entry["scheme"].as_str()?.parse().ok()?;
+            let value = scheme.normalize_stored(entry["value"].as_str()?).ok()?;
             Some(PublicIdentifier { scheme: scheme.name().into(), value })
         };
         let identifiers = document["identifiers"].as_array().into_iter().flatten();
@@ -104,6 +104,7 @@ impl Name {
     fn keys(&self) -> Vec<u64> {
         let OperatorDetails { member, number, identifiers, .. } = &*self.record;
         let mut keys = vec![digest(&*self.spelling.core)];
+        // The `true` gives a record's additional names a different key from its first name.
         keys.extend((!self.is_first).then(|| digest((member, number, true))));
         if self.is_first {
             keys.push(authorization_key(member, number));
@@ -116,7 +117,9 @@ impl Name {
     fn word_prefixes(&self) -> impl Iterator<Item = u64> {
         let words = self.spelling.folded.split(' ').chain(self.spelling.core.split(' '));
         words.flat_map(|word| {
-            let starts = word.char_indices().filter(|it| it.0 == 0 || is_searched_within(it.1));
+            let starts = word
+                .char_indices()
+                .filter(|&(offset, letter)| offset == 0 || is_searched_within(letter));
             starts.map(|(offset, _)| word_prefix(&word[offset..], 0))
         })
     }
@@ -131,11 +134,11 @@ pub struct NameIndex {
     sketches: Vec<Sketch>,
     /// The [`sort_prefix`] of each record's primary name, by [`authorization_key`]. A key is
     /// removed if it collides with another.
-    prefixes: HashMap<u64, u128>,
+    sort_prefixes: HashMap<u64, u128>,
     free_slots: Vec<u32>,
-    /// See [`Name::word_prefixes`].
+    /// Pairs of a word prefix ([`Name::word_prefixes`]) and the slot of a name that has the word.
     words: BTreeSet<(u64, u32)>,
-    /// See [`Name::keys`].
+    /// The slots of the names under each digest that [`Name::keys`] returns.
     keys: HashMap<u64, Vec<u32>>,
     revision: u64,
 }
@@ -173,8 +176,8 @@ impl NameIndex {
             if name.is_first {
                 let key = authorization_key(member, number);
                 match self.keys.contains_key(&key) {
-                    true => self.prefixes.remove(&key),
-                    false => self.prefixes.insert(key, sort_prefix(&name.spelling.folded)),
+                    true => self.sort_prefixes.remove(&key),
+                    false => self.sort_prefixes.insert(key, sort_prefix(&name.spelling.folded)),
                 };
             }
             name.keys().into_iter().for_each(|key| self.keys.entry(key).or_default().push(slot));
@@ -200,7 +203,7 @@ impl NameIndex {
                     self.keys.remove(&key);
                 }
             }
-            self.prefixes.remove(&authorization_key(&name.record.member, &name.record.number));
+            self.sort_prefixes.remove(&authorization_key(&name.record.member, &name.record.number));
             self.sketches[slot as usize] = Sketch::default();
             self.free_slots.push(slot);
         }
@@ -219,7 +222,7 @@ impl NameIndex {
     /// Returns the [`sort_prefix`] of an authorization's name, with far fewer memory reads than
     /// [`NameIndex::sort_key`]. May return `None` even if the authorization has a name.
     pub(crate) fn known_prefix(&self, authorization_key: u64) -> Option<u128> {
-        self.prefixes.get(&authorization_key).copied()
+        self.sort_prefixes.get(&authorization_key).copied()
     }
 
     fn primary_name(&self, member: &str, number: &str) -> Option<&Name> {
@@ -232,8 +235,9 @@ impl NameIndex {
     pub(crate) fn confirms(&self, query: &NameQuery, record: &OperatorDetails) -> bool {
         let member = &record.member;
         let number = &record.number;
+        // The key with `true` finds the record's additional names (see `Name::keys`).
         let mut names = self.lookup((member, number)).chain(self.lookup((member, number, true)));
-        names.any(|it| *it.record == *record && query.confirms(&it.spelling))
+        names.any(|name| *name.record == *record && query.confirms(&name.spelling))
     }
 
     /// Returns the records that list an identifier.
@@ -250,7 +254,9 @@ impl NameIndex {
         query: &NameQuery,
     ) -> impl Iterator<Item = (&OperatorDetails, Grade)> {
         let names = self.lookup(&*query.spelling.core);
-        names.filter_map(|it| Some((&*it.record, query.grade_words(&it.spelling, it.is_legal)?)))
+        names.filter_map(|name| {
+            Some((&*name.record, query.grade_words(&name.spelling, name.is_legal)?))
+        })
     }
 
     /// Returns the matching records, each once, with the grade of the first name that matched.
@@ -261,19 +267,19 @@ impl NameIndex {
         query: &'a NameQuery,
     ) -> impl Iterator<Item = (&'a OperatorDetails, Grade)> {
         let mut full_matches: Vec<_> = self.with_core(query).collect();
-        full_matches.sort_by_key(|it| it.1);
+        full_matches.sort_by_key(|(_, grade)| *grade);
         let entries = |word: &str| self.with_prefix(word);
         // `core` joins initials and `folded` does not, so each spelling has its own rarest word.
         let Spelling { folded, core, .. } = &query.spelling;
         let spellings =
             [core, folded].into_iter().take(if folded.starts_with(&**core) { 1 } else { 2 });
-        let rarest = spellings.filter_map(move |spelling| {
+        let rarest_words = spellings.filter_map(move |spelling| {
             spelling
                 .split_whitespace()
                 .take(MAX_WORDS)
                 .min_by_key(|word| entries(word).take(MAX_COUNTED_ENTRIES).count())
         });
-        let by_words = rarest.flat_map(entries).filter_map(move |(_, slot)| {
+        let by_words = rarest_words.flat_map(entries).filter_map(move |(_, slot)| {
             let name = self.names[*slot as usize].as_ref()?;
             Some((&*name.record, query.grade_words(&name.spelling, name.is_legal)?))
         });
@@ -281,13 +287,14 @@ impl NameIndex {
         let max_errors = query.typing_errors() as u32;
         let sketches = self.sketches.iter().enumerate();
         let misspelt = sketches
-            .filter(move |it| query_sketch.may_be_within(it.1, max_errors))
+            .filter(move |(_, sketch)| query_sketch.may_be_within(sketch, max_errors))
             .filter_map(|(slot, _)| {
                 let name = self.names[slot].as_ref()?;
-                let is_misspelt = || query.is_misspelt(&name.spelling).then_some(Grade::Similar);
+                let grade_if_misspelt =
+                    || query.is_misspelt(&name.spelling).then_some(Grade::Similar);
                 Some((
                     &*name.record,
-                    query.grade_words(&name.spelling, name.is_legal).or_else(is_misspelt)?,
+                    query.grade_words(&name.spelling, name.is_legal).or_else(grade_if_misspelt)?,
                 ))
             });
         let mut seen = BTreeSet::new();
@@ -296,7 +303,7 @@ impl NameIndex {
             .chain(by_words)
             .chain(misspelt)
             .chain(std::iter::once(query).flat_map(|it| self.overlapping(it)))
-            .filter(move |(it, _)| seen.insert((&it.member, it.id)))
+            .filter(move |(record, _)| seen.insert((&record.member, record.id)))
     }
 
     /// Returns the index entries for words that start with `word`. Only the first eight bytes are
@@ -315,7 +322,7 @@ impl NameIndex {
             words.iter().copied().chain([&*joined, &first[..first.floor_char_boundary(STEM_BYTES)]])
         {
             if self.with_prefix(word).nth(MAX_CANDIDATES).is_none() {
-                slots.extend(self.with_prefix(word).map(|it| it.1));
+                slots.extend(self.with_prefix(word).map(|(_, slot)| *slot));
             }
         }
         // Also look up the query's leading words as a complete name. This finds names that consist
@@ -330,10 +337,10 @@ impl NameIndex {
             );
         }
         let names = slots.into_iter().filter_map(|slot| self.names[slot as usize].as_ref());
-        let mut found: Vec<_> =
+        let mut scored_names: Vec<_> =
             names.filter_map(|it| Some((overlap(&query.spelling, &it.spelling)?, it))).collect();
-        found.sort_by_key(|it| std::cmp::Reverse(it.0));
-        found.into_iter().map(|it| (&*it.1.record, Grade::Similar)).collect()
+        scored_names.sort_by_key(|(score, _)| std::cmp::Reverse(*score));
+        scored_names.into_iter().map(|(_, name)| (&*name.record, Grade::Similar)).collect()
     }
 
     fn lookup<K: Hash>(&self, key: K) -> impl Iterator<Item = &Name> + use<'_, K> {

@@ -53,21 +53,23 @@ pub(super) fn overlap(typed: &Spelling, name: &Spelling) -> Option<usize> {
     let typed: Vec<&str> = typed.core.split(' ').take(MAX_WORDS).collect();
     let name: Vec<&str> = name.core.split(' ').take(MAX_WORDS).collect();
     (0..typed.len()).find_map(|start| {
-        let (used, matched) = match_first_word(&typed[start..], &name)?;
-        let rest = &typed[start + used..];
-        let words = &name[matched..];
+        let (typed_words_used, name_words_used) = match_first_word(&typed[start..], &name)?;
+        let typed_rest = &typed[start + typed_words_used..];
+        let name_rest = &name[name_words_used..];
         let is_abbreviation = |short: &str, long: &str| {
             short.len() >= MIN_ABBREVIATION_LENGTH && long.starts_with(short)
         };
         let appears_in_text = |index: usize| {
-            (0..rest.len()).any(|from| match_first_word(&rest[from..], &words[index..]).is_some())
-                || rest.iter().any(|it| {
-                    is_abbreviation(it, words[index])
-                        || is_abbreviation(words[index], it)
-                        || (index > 0 && it.ends_with(words[index]))
+            (0..typed_rest.len())
+                .any(|from| match_first_word(&typed_rest[from..], &name_rest[index..]).is_some())
+                || typed_rest.iter().any(|typed_word| {
+                    is_abbreviation(typed_word, name_rest[index])
+                        || is_abbreviation(name_rest[index], typed_word)
+                        || (index > 0 && typed_word.ends_with(name_rest[index]))
                 })
         };
-        let word_matches = (0..words.len()).filter(|index| !CONNECTORS.contains(&words[*index]));
+        let word_matches =
+            (0..name_rest.len()).filter(|index| !CONNECTORS.contains(&name_rest[*index]));
         let word_matches: Vec<bool> = word_matches.map(appears_in_text).collect();
         let word_count = word_matches.len();
         let shared_count = word_matches.iter().filter(|it| **it).count();
@@ -76,8 +78,9 @@ pub(super) fn overlap(typed: &Spelling, name: &Spelling) -> Option<usize> {
                 word_matches.first() != Some(&false)
                     && (shared_count * 2 >= word_count || shared_count >= 2)
             }
-            _ => shared_count == word_count && matched + word_count >= 2,
+            _ => shared_count == word_count && name_words_used + word_count >= 2,
         };
-        is_match.then(|| 2 * (matched + shared_count) + usize::from(shared_count == word_count))
+        is_match
+            .then(|| 2 * (name_words_used + shared_count) + usize::from(shared_count == word_count))
     })
 }

@@ -59,7 +59,7 @@ impl NameQuery {
         };
         let has_other_form = form.is_some() && name.form.is_some() && *form != name.form;
         (!has_other_form && (self.grade_words(name, true).is_some() || self.is_misspelt(name)))
-            || folded.match_indices(' ').take(2 * MAX_WORDS).any(|it| name_ends_at(it.0))
+            || folded.match_indices(' ').take(2 * MAX_WORDS).any(|(offset, _)| name_ends_at(offset))
     }
 
     /// Grades the match by whole words and their prefixes, without allowing for typing errors.
@@ -82,11 +82,11 @@ impl NameQuery {
 
     pub(super) fn is_misspelt(&self, name: &Spelling) -> bool {
         let letters = name.letters();
-        let allowed = self.typing_errors();
+        let max_errors = self.typing_errors();
         let text = |letters: &[char]| letters.iter().collect::<String>();
         !self.letters.is_empty()
-            && letters.len().abs_diff(self.letters.len()) <= allowed
-            && strsim::osa_distance(&text(&letters), &text(&self.letters)) <= allowed
+            && letters.len().abs_diff(self.letters.len()) <= max_errors
+            && strsim::osa_distance(&text(&letters), &text(&self.letters)) <= max_errors
     }
 
     /// Returns the number of typing errors that a similar name may have.

@@ -21,22 +21,26 @@ impl Sketch {
         let mut sorted = letters.to_vec();
         sorted.sort_unstable();
         for run in sorted.chunk_by(|one, next| one == next) {
-            (0..).zip(run).for_each(|(earlier, it)| sketch.letters |= bit(*it, earlier));
+            (0..)
+                .zip(run)
+                .for_each(|(occurrence, letter)| sketch.letters |= bit(*letter, occurrence));
         }
-        letters.windows(2).for_each(|it| sketch.pairs |= bit(it[0], it[1].into()));
+        letters.windows(2).for_each(|pair| sketch.pairs |= bit(pair[0], pair[1].into()));
         sketch
     }
 
     /// Returns `false` only if the two names differ by more than this many typing errors.
-    pub(super) fn may_be_within(&self, other: &Sketch, errors: u32) -> bool {
+    pub(super) fn may_be_within(&self, other: &Sketch, max_errors: u32) -> bool {
         let is_near = |a: u128, b: u128, limit| {
             (a & !b).count_ones() <= limit && (b & !a).count_ones() <= limit
         };
-        is_near(self.letters, other.letters, errors)
-            && is_near(self.pairs, other.pairs, PAIRS_PER_ERROR * errors)
+        is_near(self.letters, other.letters, max_errors)
+            && is_near(self.pairs, other.pairs, PAIRS_PER_ERROR * max_errors)
     }
 }
 
-fn bit(letter: char, other: u32) -> u128 {
-    1 << ((u32::from(letter).wrapping_mul(0x9e37_79b1) ^ other).wrapping_mul(0x85eb_ca6b) >> 25)
+/// Hashes an item to one bit of a filter. `qualifier` is the number of the occurrence of `letter`,
+/// or the letter that follows it.
+fn bit(letter: char, qualifier: u32) -> u128 {
+    1 << ((u32::from(letter).wrapping_mul(0x9e37_79b1) ^ qualifier).wrapping_mul(0x85eb_ca6b) >> 25)
 }

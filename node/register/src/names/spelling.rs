@@ -3,7 +3,7 @@
 
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 
-/// Legal forms, folded and without spaces. Each entry lists the spellings of one form.
+/// Legal forms after [`fold`], without spaces. Each entry lists the spellings of one form.
 const LEGAL_FORMS: &[&str] = &[
     "sa sociedadanonima sociedadeanonima societeanonyme",
     "sadecv sociedadanonimadecapitalvariable",
@@ -78,7 +78,8 @@ pub(super) struct Spelling {
 impl Spelling {
     pub(super) fn of(name: &str) -> Spelling {
         let folded = fold(name);
-        let (rest, form) = without_form(&folded).map_or((&*folded, None), |it| (it.0, Some(it.1)));
+        let (rest, form) =
+            split_legal_form(&folded).map_or((&*folded, None), |(rest, form)| (rest, Some(form)));
         let mut core = String::new();
         let mut after_initial = false;
         for word in rest.split_whitespace() {
@@ -104,23 +105,29 @@ impl Spelling {
 
 /// Returns the word that an abbreviation stands for, or else the word itself.
 pub(super) fn written_out(word: &str) -> &str {
-    ABBREVIATIONS.iter().find(|it| it.0 == word).map_or(word, |it| it.1)
+    ABBREVIATIONS
+        .iter()
+        .find(|(abbreviation, _)| *abbreviation == word)
+        .map_or(word, |&(_, full_word)| full_word)
 }
 
 /// Strips the longest matching legal form from the end of a folded name. Returns the rest of the
 /// name and the form's index in [`LEGAL_FORMS`].
-fn without_form(folded: &str) -> Option<(&str, usize)> {
-    let spaces = folded.rmatch_indices(' ').take(MAX_FORM_WORDS).map(|it| it.0);
+fn split_legal_form(folded: &str) -> Option<(&str, usize)> {
+    let spaces = folded.rmatch_indices(' ').take(MAX_FORM_WORDS).map(|(offset, _)| offset);
     // Also try to split between letters, because Chinese and Japanese have no space before the
     // legal form.
-    let unspaced =
-        folded.char_indices().rev().take(MAX_FORM_WORDS).filter(|it| it.0 > 0 && is_unspaced(it.1));
-    let candidates = spaces.chain(unspaced.map(|it| it.0)).filter_map(|offset| {
+    let unspaced = folded
+        .char_indices()
+        .rev()
+        .take(MAX_FORM_WORDS)
+        .filter(|&(offset, letter)| offset > 0 && is_unspaced(letter));
+    let candidates = spaces.chain(unspaced.map(|(offset, _)| offset)).filter_map(|offset| {
         let suffix = || folded[offset..].chars().filter(|it| *it != ' ');
         let is_form = |spellings: &&str| spellings.split(' ').any(|it| it.chars().eq(suffix()));
         Some((folded[..offset].trim_end(), LEGAL_FORMS.iter().position(is_form)?))
     });
-    candidates.min_by_key(|it| it.0.len())
+    candidates.min_by_key(|(rest, _)| rest.len())
 }
 
 /// Whether a letter is of a script that has no spaces between words: Thai, Japanese or Chinese.
@@ -136,10 +143,10 @@ pub(super) fn is_searched_within(letter: char) -> bool {
 
 /// Whether a text has more characters than `limit`, as written or with its ligatures written out.
 pub(crate) fn is_longer(text: &str, limit: usize) -> bool {
-    let written_out =
+    let letter_past_limit =
         || ComposingNormalizerBorrowed::new_nfkc().normalize_iter(text.chars()).nth(limit);
     (text.len() > limit && text.chars().nth(limit).is_some())
-        || (!text.is_ascii() && written_out().is_some())
+        || (!text.is_ascii() && letter_past_limit().is_some())
 }
 
 /// Returns a text in lower case and without accents, with one space for each run of punctuation.
