@@ -43,16 +43,16 @@ impl RequiredRecords<'_> {
         Ok(report)
     }
 
-    /// Waits until the missing records have arrived. If `incomplete` is true, prints a notice
-    /// instead of waiting. Lost records only cause a notice.
+    /// Waits until the missing records have arrived. If `allow_incomplete` is true, prints a
+    /// notice instead of waiting. Lost records only cause a notice.
     ///
     /// # Errors
     /// With the code `incomplete`, if records are missing and none has arrived for a while.
-    pub async fn wait(self, client: &Client, incomplete: bool) -> anyhow::Result<Coverage> {
-        let report = self.await_missing(client, incomplete).await?;
-        for (owner, count_missing) in &report.lost {
+    pub async fn wait(self, client: &Client, allow_incomplete: bool) -> anyhow::Result<Coverage> {
+        let report = self.await_missing(client, allow_incomplete).await?;
+        for (owner, lost_count) in &report.lost {
             output::notice(format_args!(
-                "Records that {owner} has lost: {count_missing}; continuing without them"
+                "Records that {owner} has lost: {lost_count}; continuing without them"
             ));
         }
         Ok(report.coverage)
@@ -61,22 +61,22 @@ impl RequiredRecords<'_> {
     async fn await_missing(
         self,
         client: &Client,
-        incomplete: bool,
+        allow_incomplete: bool,
     ) -> anyhow::Result<CoverageReport> {
         let count_missing = |report: &CoverageReport| {
             report.coverage.sources.iter().map(|it| it.missing).sum::<u64>()
         };
         let mut report = self.report(client).await?;
-        let Some(missing) = describe_missing(&report.coverage) else { return Ok(report) };
-        let action = if incomplete { "continuing without them" } else { "waiting" };
-        output::notice(format_args!("{missing}; {action}"));
+        let Some(message) = describe_missing(&report.coverage) else { return Ok(report) };
+        let action = if allow_incomplete { "continuing without them" } else { "waiting" };
+        output::notice(format_args!("{message}; {action}"));
         let mut fewest_missing = count_missing(&report);
         let mut last_arrival = Instant::now();
         let mut progress = Progress::new("Receiving", Some(fewest_missing as usize), true);
-        while let Some(missing) = describe_missing(&report.coverage).filter(|_| !incomplete) {
+        while let Some(message) = describe_missing(&report.coverage).filter(|_| !allow_incomplete) {
             if last_arrival.elapsed() > STALLED_AFTER {
                 let hint = "check `precinto exchange status` and try again, or pass --incomplete";
-                return Err(Failure::retry("incomplete", missing, hint).into());
+                return Err(Failure::retry("incomplete", message, hint).into());
             }
             sleep(POLL_INTERVAL).await;
             report = self.report(client).await?;

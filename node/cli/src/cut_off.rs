@@ -25,7 +25,7 @@ static LAST_STATUS: Mutex<Option<CutOff>> = Mutex::new(None);
 static HAS_MAX_AGE: AtomicBool = AtomicBool::new(false);
 
 /// Whether the command's output says that the node is cut off.
-static IS_PRINTED: AtomicBool = AtomicBool::new(false);
+static IS_WARNING_PRINTED: AtomicBool = AtomicBool::new(false);
 
 fn last_status() -> Option<CutOff> {
     *LAST_STATUS.lock()
@@ -45,7 +45,9 @@ pub(crate) async fn run_and_warn(
     HAS_MAX_AGE.store(has_max_age, Ordering::Relaxed);
     let result = observed(command).await;
     let has_result = result.as_ref().err().is_none_or(|it| it.is::<ConditionNotMet>());
-    if let Some(notice) = notice().filter(|_| has_result && !IS_PRINTED.load(Ordering::Relaxed)) {
+    if let Some(notice) =
+        notice().filter(|_| has_result && !IS_WARNING_PRINTED.load(Ordering::Relaxed))
+    {
         output::notice(format_args!("warning: {notice}, so the result may lack later changes"));
     }
     result
@@ -55,7 +57,7 @@ pub(crate) async fn run_and_warn(
 pub(crate) fn print() {
     if let Some(notice) = notice() {
         output::line(format_args!("NOT CONFIRMED: {notice}, so this may lack later changes"));
-        IS_PRINTED.store(true, Ordering::Relaxed);
+        IS_WARNING_PRINTED.store(true, Ordering::Relaxed);
     }
 }
 
@@ -92,10 +94,10 @@ fn rfc_3339(time_ms: u64) -> String {
 
 /// Returns the result of a command that has the option `--check`. A stale response fails the check,
 /// unless `--max-age` accepts it.
-pub(crate) fn verdict(check: bool, is_met: bool) -> anyhow::Result<()> {
+pub(crate) fn verdict(has_check_option: bool, is_condition_met: bool) -> anyhow::Result<()> {
     match notice() {
-        _ if !check => Ok(()),
-        _ if !is_met => Err(ConditionNotMet.into()),
+        _ if !has_check_option => Ok(()),
+        _ if !is_condition_met => Err(ConditionNotMet.into()),
         Some(notice)
             if last_status().is_some_and(|it| it.stale) && !HAS_MAX_AGE.load(Ordering::Relaxed) =>
         {

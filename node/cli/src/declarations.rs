@@ -69,9 +69,9 @@ impl TableOptions {
         if *self == TableOptions::default() {
             match json_documents(&bytes) {
                 Err(error) if error.code == "is-a-table" => {}
-                found => {
-                    let found = found.map_err(|it| reading::failure(file, it))?;
-                    let documents = documents::with_positions(file, found)?;
+                parsed_json => {
+                    let parsed_json = parsed_json.map_err(|it| reading::failure(file, it))?;
+                    let documents = documents::with_positions(file, parsed_json)?;
                     return Ok(Declarations { documents, refused: Vec::new() });
                 }
             }
@@ -80,11 +80,12 @@ impl TableOptions {
             .map_err(|error| {
                 // Detect a table in an unsupported format, such as Parquet.
                 match json_documents(&bytes) {
-                    Err(other)
-                        if error.code == "unsupported-file" && other.code == "is-a-table" =>
+                    Err(json_error)
+                        if error.code == "unsupported-file" && json_error.code == "is-a-table" =>
                     {
                         let message = format!("{}: {error}", file.display());
-                        Failure::failed(other.code, message, "save the table as CSV or XLSX").into()
+                        Failure::failed(json_error.code, message, "save the table as CSV or XLSX")
+                            .into()
                     }
                     _ => reading::failure(file, error),
                 }
@@ -106,8 +107,10 @@ impl TableOptions {
             match declaration {
                 Ok(it) => result.documents.push(Document { place: it.place, text: it.text }),
                 Err(invalid) => {
-                    let faults =
-                        invalid.errors.into_iter().map(|error| fault(invalid.place, error));
+                    let faults = invalid
+                        .errors
+                        .into_iter()
+                        .map(|error| to_validation_error(invalid.place, error));
                     result.refused.push(InvalidDeclaration {
                         reference: invalid.reference,
                         place: invalid.place,
@@ -148,7 +151,7 @@ impl TableOptions {
 
 /// Converts a row error into a [`Fault`] of the declaration that starts at `first_row`. The fault's
 /// `pointer` holds the column's name instead of a JSON pointer.
-fn fault(first_row: Place, error: RowError) -> Fault {
+fn to_validation_error(first_row: Place, error: RowError) -> Fault {
     let row = (error.place() != first_row).then(|| format!("on line {}:", error.place()));
     let RowError { field, value, reason, hint, remedy, .. } = error;
     let hint = crate::remedy::with_flags(&hint, remedy.as_deref());

@@ -19,7 +19,7 @@ static CONTRACTS: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/contrac
 /// If this file exists in the working directory, it is used instead of the template `dev`.
 const LOCAL_CONFIG: &str = "network-configs/dev.toml";
 
-const DEV: &str = include_str!("../../../network-configs/dev.toml");
+const DEV_TEMPLATE: &str = include_str!("../../../network-configs/dev.toml");
 
 /// A template of a network configuration file.
 pub(crate) struct Template {
@@ -37,7 +37,7 @@ pub(crate) const TEMPLATES: [Template; 4] = [
     Template {
         name: "dev",
         description: "Four members on this machine; explains every field",
-        text: DEV,
+        text: DEV_TEMPLATE,
     },
     Template {
         name: "bconnect",
@@ -54,9 +54,9 @@ pub(crate) const TEMPLATES: [Template; 4] = [
 /// Prints the template `name`, or the list of templates.
 pub(crate) fn print_template(name: Option<&str>, json: bool) -> anyhow::Result<()> {
     if let Some(name) = name {
-        let found = TEMPLATES.iter().find(|it| it.name == name);
+        let template = TEMPLATES.iter().find(|it| it.name == name);
         let Template { text, .. } =
-            found.with_context(|| format!("there is no template {name}"))?;
+            template.with_context(|| format!("there is no template {name}"))?;
         let document = json!({ "name": name, "template": text });
         output::result(json, &document, format_args!("{}", text.trim_end()));
     } else if json {
@@ -149,7 +149,7 @@ fn extract() -> std::io::Result<Temporary> {
     // to replace them.
     let dir = Temporary::directory_in(&std::env::temp_dir())?;
     let contracts = dir.path().join("contracts");
-    fs::write(dir.path().join("dev.toml"), DEV)?;
+    fs::write(dir.path().join("dev.toml"), DEV_TEMPLATE)?;
     fs::create_dir(&contracts)?;
     for (name, content) in CONTRACTS {
         fs::write(contracts.join(name), content)?;

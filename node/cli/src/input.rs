@@ -17,13 +17,13 @@ pub fn day(text: &str) -> Result<Date, String> {
     Date::parse(text).ok_or_else(|| "expected a date as YYYY-MM-DD".into())
 }
 
-/// Reads the first `limit` bytes of `file`, or of standard input if `file` is `-`.
+/// Reads the first `max_bytes` bytes of `file`, or of standard input if `file` is `-`.
 ///
 /// # Errors
 /// If the input cannot be read.
-pub fn read(file: &Path, limit: usize) -> anyhow::Result<Vec<u8>> {
+pub fn read(file: &Path, max_bytes: usize) -> anyhow::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    let read = open(file)?.take(limit as u64).read_to_end(&mut bytes);
+    let read = open(file)?.take(max_bytes as u64).read_to_end(&mut bytes);
     read.with_context(|| format!("cannot read {}", file.display()))?;
     Ok(bytes)
 }
@@ -38,26 +38,32 @@ fn open(file: &Path) -> anyhow::Result<Box<dyn Read>> {
 /// Reads all of `file`, or of standard input if `file` is `-`.
 ///
 /// # Errors
-/// If the input cannot be read, or has more than `limit` bytes.
-pub fn read_all(file: &Path, limit: usize) -> anyhow::Result<Vec<u8>> {
-    lines(file, limit, limit)
+/// If the input cannot be read, or has more than `max_bytes` bytes.
+pub fn read_all(file: &Path, max_bytes: usize) -> anyhow::Result<Vec<u8>> {
+    lines(file, max_bytes, max_bytes)
 }
 
 /// Reads all of `file`, or of standard input if `file` is `-`. Fails as soon as a line is too long.
 ///
 /// # Errors
-/// If the input cannot be read, has more than `limit` bytes, or has a line of more than
-/// `line_limit` bytes.
-pub fn lines(file: &Path, limit: usize, line_limit: usize) -> anyhow::Result<Vec<u8>> {
+/// If the input cannot be read, has more than `max_bytes` bytes, or has a line of more than
+/// `max_line_bytes` bytes.
+pub fn lines(file: &Path, max_bytes: usize, max_line_bytes: usize) -> anyhow::Result<Vec<u8>> {
     let name = file.display();
     let mut source = BufReader::new(open(file)?);
     let size = file.metadata().map_or(0, |it| it.len());
     let mut bytes = Vec::new();
     for line in 1_u64.. {
-        let length = source.by_ref().take(line_limit as u64 + 1).read_until(b'\n', &mut bytes);
+        let length = source.by_ref().take(max_line_bytes as u64 + 1).read_until(b'\n', &mut bytes);
         let length = length.with_context(|| format!("cannot read {name}"))?;
-        ensure!(size.max(bytes.len() as u64) <= limit as u64, "{name} has more than {limit} bytes");
-        ensure!(length <= line_limit, "line {line} of {name} has more than {line_limit} bytes");
+        ensure!(
+            size.max(bytes.len() as u64) <= max_bytes as u64,
+            "{name} has more than {max_bytes} bytes"
+        );
+        ensure!(
+            length <= max_line_bytes,
+            "line {line} of {name} has more than {max_line_bytes} bytes"
+        );
         if length == 0 {
             break;
         }

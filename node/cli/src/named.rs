@@ -21,8 +21,8 @@ impl<T: 'static> EnumParser<T> {
     where
         T: Copy,
     {
-        let name = self.1;
-        self.0.iter().map(move |value| name(*value))
+        let EnumParser(values, name_of) = *self;
+        values.iter().map(move |value| name_of(*value))
     }
 }
 
@@ -70,7 +70,7 @@ mod tests {
         let arg = Arg::new("SCHEME").value_parser(EnumParser(Scheme::ALL, Scheme::name));
         let matches = Command::new("test").arg(arg).try_get_matches_from(["test", word]);
         let matches = matches.map_err(|error| error.to_string())?;
-        Ok(*matches.get_one("SCHEME").expect("it was given"))
+        Ok(*matches.get_one("SCHEME").expect("the command line has the argument"))
     }
 
     #[test]
@@ -78,6 +78,6 @@ mod tests {
         assert_eq!(parse("uy-rut"), Ok(Scheme::UyRut));
         let error = parse("rut").unwrap_err();
         assert!(error.contains("'cl-rut' or 'uy-rut'"), "{error}");
-        assert!(error.contains("br-cnpj"), "the others are listed: {error}");
+        assert!(error.contains("br-cnpj"), "the error must list all allowed values: {error}");
     }
 }

@@ -66,12 +66,15 @@ pub fn table(table: &Table) {
 pub fn json<T: serde::Serialize>(value: &T) {
     // Streamed, because the report of an import may list a million rows.
     let mut out = io::BufWriter::new(io::stdout().lock());
-    let written = match crate::cut_off::with_cut_off_column(value) {
-        Some(marked) => serde_json::to_writer_pretty(&mut out, &marked),
+    let write_result = match crate::cut_off::with_cut_off_column(value) {
+        Some(with_cut_off) => serde_json::to_writer_pretty(&mut out, &with_cut_off),
         None => serde_json::to_writer_pretty(&mut out, value),
     };
-    assert!(written.as_ref().err().is_none_or(|it| it.is_io()), "our own types serialize");
-    if written.is_err() || writeln!(out).and_then(|()| out.flush()).is_err() {
+    assert!(
+        write_result.as_ref().err().is_none_or(|it| it.is_io()),
+        "command results are always serializable"
+    );
+    if write_result.is_err() || writeln!(out).and_then(|()| out.flush()).is_err() {
         std::process::exit(0);
     }
 }
@@ -85,7 +88,7 @@ pub fn result<T: serde::Serialize>(as_json: bool, value: &T, text: fmt::Argument
 pub fn json_line<T: serde::Serialize>(value: &T) {
     let text = crate::cut_off::with_cut_off_column(value)
         .map_or_else(|| serde_json::to_string(value), |it| Ok(it.to_string()));
-    line(format_args!("{}", text.expect("our own types serialize")));
+    line(format_args!("{}", text.expect("command results are always serializable")));
 }
 
 /// Replaces control characters and bidirectional formatting characters with spaces. Text from

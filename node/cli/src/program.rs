@@ -1,8 +1,8 @@
 //! The body of `main`.
 //!
-//! An optimized build compiles an `async fn` in the crate that polls it. This function is not
-//! `async`, so the commands are compiled in the library, and a new commit recompiles only the few
-//! lines of the binary.
+//! An optimized build compiles an `async fn` in the crate that polls it. [`run`] is not `async`,
+//! so the commands are compiled in this library. That saves build time, because the binary crate
+//! contains the commit id and is therefore recompiled after every commit.
 
 use std::process::ExitCode;
 
@@ -35,7 +35,7 @@ pub fn run(version: &'static str) -> ExitCode {
         .worker_threads(WORKER_THREADS)
         .enable_all()
         .build()
-        .expect("a system that cannot start a thread cannot run anything");
+        .expect("the system can start the runtime's worker threads");
     let result = runtime.block_on(cli.run());
     // Dropping the runtime ends a node's tasks, which release its storage. The node's threads can
     // then exit.

@@ -7,7 +7,7 @@ use clap::{Arg, Command, CommandFactory};
 use super::{Cli, exit, help};
 use crate::commands::aeo::import;
 
-const HEAD: &str = "\
+const INTRODUCTION: &str = "\
 # Command line
 
 This page is generated from the help text (`UPDATE_CLI=1 cargo test --workspace --lib reference`). To change it, edit
@@ -27,9 +27,9 @@ fn the_cli_reference_is_up_to_date() {
     if std::env::var_os("UPDATE_CLI").is_some() {
         fs::write(&page, &expected).unwrap();
     }
-    let written = fs::read_to_string(&page).unwrap_or_default();
+    let actual = fs::read_to_string(&page).unwrap_or_default();
     assert!(
-        written == expected,
+        actual == expected,
         "docs/using/CLI.md is out of date: regenerate it with UPDATE_CLI=1 cargo test --workspace --lib reference"
     );
 }
@@ -38,7 +38,7 @@ fn the_cli_reference_is_up_to_date() {
 fn markdown() -> String {
     let mut root = Cli::command();
     root.build();
-    let mut page = String::from(HEAD);
+    let mut page = String::from(INTRODUCTION);
     let _ = write!(page, "\n```text\n{}\n```\n", exit::HELP);
     page += "\n## Options of every command\n\n";
     append_arguments(&mut page, root.get_arguments().filter(|arg| !is_help(arg)));

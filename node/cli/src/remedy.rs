@@ -18,7 +18,7 @@ pub fn flags(remedy: &Remedy) -> String {
         "encoding" => ("encoding", " NAME"),
         "heading_row" => ("heading-row", " LINE"),
         "parts" => ("part", " PART=COLUMN"),
-"statuses" => ("statuses", " REASON"),
+        "statuses" => ("statuses", " REASON"),
         "zone" => ("zone", " ZONE"),
         other => (other, ""),
     };

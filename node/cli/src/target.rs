@@ -70,7 +70,7 @@ impl TargetArgs {
             let hint = "complete the node with `precinto network join`, or specify a node with --dir or --url";
             return Err(Failure::usage("no-network", message, hint).into());
         };
-        self.at.as_ref().map_or(Ok(first.id), |at| node_named(&nodes, at))
+        self.at.as_ref().map_or(Ok(first.id), |at| resolve_node(&nodes, at))
     }
 
     /// Returns the local paths of the channel's genesis file, and of a node's key directory for the
@@ -224,16 +224,16 @@ fn no_network(dir: &Path) -> anyhow::Error {
 }
 
 /// Resolves `--at`: a node's number, or a member's id, which selects that member's first node.
-fn node_named(nodes: &[Node], at: &str) -> anyhow::Result<NodeId> {
+fn resolve_node(nodes: &[Node], at: &str) -> anyhow::Result<NodeId> {
     let is_match = |node: &&Node| node.member == at || node.id.to_string() == at;
     if let Some(node) = nodes.iter().find(is_match) {
         return Ok(node.id);
     }
-    let mut known: Vec<String> = nodes.iter().map(|node| node.member.clone()).collect();
-    known.dedup();
-    known.extend(nodes.iter().map(|node| node.id.to_string()));
-    let known: Vec<&str> = known.iter().map(String::as_str).collect();
-    let hint = suggest::hint(at, &known);
+    let mut known_names: Vec<String> = nodes.iter().map(|node| node.member.clone()).collect();
+    known_names.dedup();
+    known_names.extend(nodes.iter().map(|node| node.id.to_string()));
+    let known_names: Vec<&str> = known_names.iter().map(String::as_str).collect();
+    let hint = suggest::hint(at, &known_names);
     let message = format!("{at:?} matches no member or node number in the network directory");
     Err(Failure::usage("unknown-node", message, hint).into())
 }
@@ -243,10 +243,10 @@ fn node_named(nodes: &[Node], at: &str) -> anyhow::Result<NodeId> {
 fn unknown_account(token_file: &Path, account: &str, node: NodeId) -> anyhow::Error {
     let files = token_file.parent().and_then(|tokens| tokens.read_dir().ok()).into_iter().flatten();
     let names = files.filter_map(|file| file.ok()?.file_name().into_string().ok());
-    let mut known: Vec<String> = names.collect();
-    known.sort_unstable();
-    let known: Vec<&str> = known.iter().map(String::as_str).collect();
-    let hint = suggest::hint(account, &known);
+    let mut known_names: Vec<String> = names.collect();
+    known_names.sort_unstable();
+    let known_names: Vec<&str> = known_names.iter().map(String::as_str).collect();
+    let hint = suggest::hint(account, &known_names);
     let message = format!("no token file found for account {account:?} of node {node}");
     Failure::usage("unknown-account", message, hint).into()
 }
@@ -259,7 +259,7 @@ mod tests {
     use crate::exit::report;
 
     #[test]
-    fn a_missing_session_is_a_denial_and_a_missing_token_file_a_failure() {
+    fn a_missing_session_exits_with_code_4_and_a_missing_token_file_with_code_1() {
         let url = "http://127.0.0.1:1/without-session";
         for (token_file, message, exit) in [
             (session_file(url).unwrap(), "not logged in at", 4),

@@ -1,5 +1,5 @@
-//! The text of `precinto --version`. It is part of the binary, so that a new commit does not
-//! recompile the library.
+//! The text of `precinto --version`. The text contains the commit id. This module belongs to the
+//! binary crate, so that a new commit does not cause the library crate to be recompiled.
 
 use std::sync::LazyLock;
 

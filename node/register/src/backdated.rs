@@ -36,21 +36,23 @@ impl<'a> View<'a> {
         let withholdings = self.removals.withholdings();
         let logs =
             withholdings.implied_for(&operator).chain([withholdings.log(&operator, self.party)]);
-        let mut points = self.shared_points();
-        points.extend(entry.change_points());
-        points.extend(logs.flatten().map(|it| it.decision.effective_ms));
-        let points = Vec::from_iter(points.range(..=changed_ms).copied());
-        let loss = |pair: &[u64]| {
+        let mut change_times = self.shared_points();
+        change_times.extend(entry.change_points());
+        change_times.extend(logs.flatten().map(|it| it.decision.effective_ms));
+        let change_times = Vec::from_iter(change_times.range(..=changed_ms).copied());
+        let loss = |interval: &[u64]| {
             let benefits_known_at =
-                |recorded_ms| self.benefits(entry, AsOf { effective_ms: pair[0], recorded_ms });
+                |recorded_ms| self.benefits(entry, AsOf { effective_ms: interval[0], recorded_ms });
             let before = benefits_known_at(changed_ms - 1);
-            let present = benefits_known_at(self.now.recorded_ms);
-            let is_lost = has_lost(present.as_ref(), before.as_ref())
+            let current_benefits = benefits_known_at(self.now.recorded_ms);
+            let is_lost = has_lost(current_benefits.as_ref(), before.as_ref())
                 && has_lost(benefits_known_at(changed_ms).as_ref(), before.as_ref());
-            is_lost
-                .then(|| PastLoss { period_ms: pair[0]..pair[1], stays_valid: present.is_some() })
+            is_lost.then(|| PastLoss {
+                period_ms: interval[0]..interval[1],
+                stays_valid: current_benefits.is_some(),
+            })
         };
-        points.windows(2).filter_map(loss).collect()
+        change_times.windows(2).filter_map(loss).collect()
     }
 
     /// Returns the authorizations with a past loss that was recorded after both `after_ms` and
@@ -80,8 +82,8 @@ impl<'a> View<'a> {
         let times =
             backdating_times(entry, after_ms).into_iter().filter(|it| *it <= change.changed_ms);
         let mut losses = Vec::from_iter(times.flat_map(|it| self.losses_caused_at(entry, it)));
-        let stated_ms = self.register.backdated_ms(change).unwrap_or(u64::MAX);
-        losses.retain(|it| it.period_ms.start < stated_ms);
+        let reported_from_ms = self.register.backdated_ms(change).unwrap_or(u64::MAX);
+        losses.retain(|it| it.period_ms.start < reported_from_ms);
         losses.sort_by_key(|it| it.period_ms.start);
         let mut merged: Vec<PastLoss> = Vec::new();
         for loss in losses {

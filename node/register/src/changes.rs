@@ -56,40 +56,40 @@ pub struct Change<'a> {
 
 impl Entry {
     /// Returns the status at `time_ms`, as it was known at that time.
-    fn status(&self, time_ms: u64) -> Option<Standing> {
+    fn status_at(&self, time_ms: u64) -> Option<Standing> {
         Some(self.at(AsOf { effective_ms: time_ms, recorded_ms: time_ms })?.standing)
     }
 
     /// If the authorization had lost its validity at `time_ms`, returns when that uninterrupted
     /// loss began, as known at `time_ms`. Returns `None` if it was valid then, or not yet valid.
-    /// `points` comes from [`Entry::change_points`].
-    fn lost_since_ms(&self, points: &[u64], time_ms: u64) -> Option<u64> {
+    /// `change_times` comes from [`Entry::change_points`].
+    fn lost_since_ms(&self, change_times: &[u64], time_ms: u64) -> Option<u64> {
         let is_lost = |effective_ms: &u64| {
-            let found = self.at(AsOf { effective_ms: *effective_ms, recorded_ms: time_ms });
-            found.is_some_and(|it| !matches!(it.standing, Standing::Valid | Standing::NotYetValid))
+            let state = self.at(AsOf { effective_ms: *effective_ms, recorded_ms: time_ms });
+            state.is_some_and(|it| !matches!(it.standing, Standing::Valid | Standing::NotYetValid))
         };
-        points.iter().copied().filter(|it| *it <= time_ms).rev().take_while(is_lost).last()
+        change_times.iter().copied().filter(|it| *it <= time_ms).rev().take_while(is_lost).last()
     }
 
     /// Whether a change recorded at `time_ms` made a loss of validity start earlier than was known
     /// at `before_ms`.
-    fn widens_loss(&self, points: &[u64], before_ms: u64, time_ms: u64) -> bool {
+    fn widens_loss(&self, change_times: &[u64], before_ms: u64, time_ms: u64) -> bool {
         let is_backdated =
             self.moments.iter().any(|it| it.recorded_ms == time_ms && it.effective_ms < time_ms);
-        let since_ms = |at_ms: u64| self.lost_since_ms(points, at_ms);
+        let since_ms = |at_ms: u64| self.lost_since_ms(change_times, at_ms);
         is_backdated
             && since_ms(time_ms).zip(since_ms(before_ms)).is_some_and(|(new, old)| new < old)
     }
 
-    /// Returns the last of `points` at which validity was lost or regained, or a loss was backdated
-    /// further. Reaching the first day of validity does not count.
-    pub(crate) fn last_change(&self, points: &[u64]) -> Option<u64> {
-        let is_valid = self.status(*points.last()?)? == Standing::Valid;
-        for pair in points.windows(2).rev() {
-            match self.status(pair[0])? {
+    /// Returns the last of `change_times` at which validity was lost or regained, or a loss was
+    /// backdated further. Reaching the first day of validity does not count.
+    pub(crate) fn last_change(&self, change_times: &[u64]) -> Option<u64> {
+        let is_valid = self.status_at(*change_times.last()?)? == Standing::Valid;
+        for pair in change_times.windows(2).rev() {
+            match self.status_at(pair[0])? {
                 Standing::NotYetValid => return None,
                 earlier if (earlier == Standing::Valid) != is_valid => return Some(pair[1]),
-                _ if self.widens_loss(points, pair[0], pair[1]) => return Some(pair[1]),
+                _ if self.widens_loss(change_times, pair[0], pair[1]) => return Some(pair[1]),
                 _ => {}
             }
         }
@@ -111,13 +111,13 @@ impl Register {
             let (lost, changed_ms) =
                 match removals.removed_ms(&authorization.authorization.member, now_ms) {
                     None => (authorization.standing != Standing::Valid, entry.changed_ms?),
-                    Some(removed_ms) if entry.status(removed_ms) == Some(Standing::Valid) => {
+                    Some(removed_ms) if entry.status_at(removed_ms) == Some(Standing::Valid) => {
                         (true, removed_ms)
                     }
                     Some(removed_ms) => {
-                        let mut points = entry.change_points();
-                        points.retain(|it| *it <= removed_ms);
-                        (true, entry.last_change(&points)?)
+                        let mut change_times = entry.change_points();
+                        change_times.retain(|it| *it <= removed_ms);
+                        (true, entry.last_change(&change_times)?)
                     }
                 };
             (changed_ms > after_ms).then_some(Change {
@@ -149,15 +149,17 @@ impl Register {
         removals: &'a Removals,
     ) -> impl Iterator<Item = Change<'a>> {
         self.entries.iter().filter_map(move |entry| {
-            let status = |effective_ms| Some(entry.at(AsOf { effective_ms, ..now })?.standing);
+            let status_at = |effective_ms| Some(entry.at(AsOf { effective_ms, ..now })?.standing);
             let future_moments =
                 entry.moments.iter().filter(|it| it.effective_ms > now.effective_ms);
             let losses =
-                future_moments.filter(|it| status(it.effective_ms - 1) == Some(Standing::Valid));
+                future_moments.filter(|it| status_at(it.effective_ms - 1) == Some(Standing::Valid));
             let (next, standing) = losses
-                .filter_map(|it| Some((it, status(it.effective_ms)?)))
-                .filter(|it| !matches!(it.1, Standing::Valid | Standing::Expired))
-                .min_by_key(|it| (it.0.effective_ms, std::cmp::Reverse(it.0.recorded_ms)))?;
+                .filter_map(|it| Some((it, status_at(it.effective_ms)?)))
+                .filter(|(_, standing)| !matches!(standing, Standing::Valid | Standing::Expired))
+                .min_by_key(|(moment, _)| {
+                    (moment.effective_ms, std::cmp::Reverse(moment.recorded_ms))
+                })?;
             let issuer_has_left = removals.removed_ms(entry.key().0, now.recorded_ms).is_some();
             (next.recorded_ms > after_ms && !issuer_has_left).then_some(Change {
                 authorization: &entry.present,

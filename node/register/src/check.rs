@@ -36,12 +36,13 @@ const MAX_ENTRY_CHARS: usize = 600;
 pub(crate) struct Hit {
     matched: Match,
     part: Part,
+    /// See [`CheckedEntry::subjects`].
     subjects: Vec<(Hash, Option<(Scheme, String)>)>,
     /// The authorizations that the verdict considers.
     authorizations: Vec<StandingAuthorization>,
     /// Whether a check digit was added to find this hit. The original digits may be a complete
     /// identifier in another scheme.
-    is_completed: bool,
+    has_added_check_digit: bool,
     /// See [`CheckedEntry::revealing`].
     revealing: Vec<(Scheme, String)>,
 }
@@ -68,9 +69,9 @@ struct Parts<'a> {
     /// One list of hits for each identifier or authorization number that matched.
     codes: Vec<Vec<Hit>>,
     /// The first cell that matches no known identifier or number.
-    unknown: Option<(&'a str, Readings)>,
-    /// The part that `unknown` belongs to; `None` if that cell may be a name.
-    unknown_part: Option<Part>,
+    unmatched_cell: Option<(&'a str, Readings)>,
+    /// The part that `unmatched_cell` belongs to; `None` if that cell may be a name.
+    unmatched_part: Option<Part>,
     name: Option<NameQuery>,
     /// The operators whose legal name matches `name`.
     name_hits: Vec<Hit>,
@@ -120,12 +121,12 @@ impl Checker<'_> {
         if !cells[..3].iter().any(|it| is_filled(it)) {
             return invalid("empty", "the entry has no letter or digit".into());
         }
-        let parts = self.read(entry, scheme, inquiry);
+        let parts = self.lookup_parts(entry, scheme, inquiry);
         let country = parts.country;
         let is_only_name = parts.name.is_some()
             && parts.codes.is_empty()
-            && parts.unknown_part.is_none()
-            && parts.unknown.as_ref().is_none_or(|it| it.1.root.is_none());
+            && parts.unmatched_part.is_none()
+            && parts.unmatched_cell.as_ref().is_none_or(|(_, readings)| readings.root.is_none());
         let mut checked = self.resolve(parts, scheme, inquiry);
         checked.unreadable_country = country == Country::Unrecognized;
         let is_unresolved = matches!(checked.matched, Match::Similar | Match::Ambiguous);
@@ -161,21 +162,25 @@ impl Checker<'_> {
         scheme: Option<Scheme>,
         inquiry: &Inquiry,
     ) -> CheckedEntry {
-        let by_name = parts.codes.is_empty();
-        let mut hits = if by_name { parts.name_hits.clone() } else { parts.codes.remove(0) };
+        let is_matched_by_name = parts.codes.is_empty();
+        let mut hits =
+            if is_matched_by_name { parts.name_hits.clone() } else { parts.codes.remove(0) };
         if hits.is_empty() {
             return self.without_hit(parts, scheme, inquiry);
         }
         let needs_narrowing = !parts.codes.is_empty()
             || parts.name.is_some()
             || parts.country != Country::Absent
-            || parts.unknown_part.is_some()
-            || hits.iter().any(|it| it.is_completed);
+            || parts.unmatched_part.is_some()
+            || hits.iter().any(|it| it.has_added_check_digit);
         let original_hits = if needs_narrowing { hits.clone() } else { Vec::new() };
-        match self.narrow(&mut hits, &parts, by_name) {
-            Ok(evidence) => {
-                self.decide(hits, evidence, parts.name.as_ref().filter(|_| by_name), inquiry)
-            }
+        match self.narrow(&mut hits, &parts, is_matched_by_name) {
+            Ok(evidence) => self.decide(
+                hits,
+                evidence,
+                parts.name.as_ref().filter(|_| is_matched_by_name),
+                inquiry,
+            ),
             Err(differs) => {
                 let all_hits = original_hits
                     .into_iter()
@@ -191,18 +196,24 @@ impl Checker<'_> {
     }
 
     /// Looks up each part of an entry.
-    fn read<'a>(&self, entry: Entry<'a>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Parts<'a> {
+    fn lookup_parts<'a>(
+        &self,
+        entry: Entry<'a>,
+        scheme: Option<Scheme>,
+        inquiry: &Inquiry,
+    ) -> Parts<'a> {
         let cells = [
             (Part::Identifier, entry.identifier),
             (Part::Number, entry.number),
             (Part::Name, entry.name),
         ];
-        let is_single = cells.iter().filter(|it| is_filled(it.1)).count() == 1;
+        let is_single_cell = cells.iter().filter(|(_, text)| is_filled(text)).count() == 1;
         let country = Country::read(entry.country, self.country);
         let mut parts = Parts { country, ..Parts::default() };
         let mut name = entry.name;
-        for (part, text) in
-            cells.into_iter().filter(|it| is_filled(it.1) && (is_single || it.0 != Part::Name))
+        for (part, text) in cells
+            .into_iter()
+            .filter(|(part, text)| is_filled(text) && (is_single_cell || *part != Part::Name))
         {
             let scheme = scheme.filter(|_| part == Part::Identifier);
             let readings = scheme.map_or_else(
@@ -212,16 +223,16 @@ impl Checker<'_> {
             let hits = self.lookup_completed(&readings, inquiry);
             if !hits.is_empty() {
                 parts.codes.push(hits);
-                name = if is_single { "" } else { name };
-            } else if is_single {
+                name = if is_single_cell { "" } else { name };
+            } else if is_single_cell {
                 name =
                     if scheme.is_none() && text.contains(char::is_alphabetic) { text } else { "" };
-                parts.unknown = Some((text, readings));
-            } else if has_digit(text) && parts.unknown.is_none() {
+                parts.unmatched_cell = Some((text, readings));
+            } else if has_digit(text) && parts.unmatched_cell.is_none() {
                 // Require a digit: when other cells are filled, a text without one is a placeholder
                 // such as `N/A`.
-                parts.unknown = Some((text, readings));
-                parts.unknown_part = Some(part);
+                parts.unmatched_cell = Some((text, readings));
+                parts.unmatched_part = Some(part);
             }
         }
         if !is_filled(name) || self.read_name(name, &mut parts, inquiry) {
@@ -264,8 +275,9 @@ impl Checker<'_> {
             .zip(parts.name.as_ref())
             .into_iter()
             .flat_map(|(names, it)| names.with_core(it));
-        let same = records.filter(|it| it.1 == Grade::Same).map(|it| it.0);
-        parts.name_hits = self.of_records((Match::Name, Part::Name), same, inquiry);
+        let same_name_records =
+            records.filter(|(_, grade)| *grade == Grade::Same).map(|(record, _)| record);
+        parts.name_hits = self.of_records((Match::Name, Part::Name), same_name_records, inquiry);
         !parts.name_hits.is_empty()
     }
 
@@ -278,26 +290,26 @@ impl Checker<'_> {
         &self,
         hits: &mut Vec<Hit>,
         parts: &Parts<'_>,
-        by_name: bool,
+        is_matched_by_name: bool,
     ) -> Result<Vec<Part>, Option<Part>> {
         let mut evidence = Vec::new();
-        let mut keep = |hits: &mut Vec<Hit>, part: Part, fits: &dyn Fn(&Hit) -> bool| {
+        let mut retain_fitting = |hits: &mut Vec<Hit>, part: Part, fits: &dyn Fn(&Hit) -> bool| {
             hits.retain(fits);
             evidence.push(part);
             if hits.is_empty() { Err(Some(part)) } else { Ok(()) }
         };
-        if parts.unknown_part.is_some() {
-            return Err(parts.unknown_part);
+        if parts.unmatched_part.is_some() {
+            return Err(parts.unmatched_part);
         }
         for other in &parts.codes {
-            keep(hits, other[0].part, &|it| it.is_among(other))?;
+            retain_fitting(hits, other[0].part, &|it| it.is_among(other))?;
         }
-        if let Some(query) = parts.name.as_ref().filter(|_| !by_name) {
+        if let Some(query) = parts.name.as_ref().filter(|_| !is_matched_by_name) {
             let has_name = |hit: &Hit| self.details(hit).next().is_some();
             if !parts.name_hits.is_empty() {
-                keep(hits, Part::Name, &|it| it.is_among(&parts.name_hits))?;
+                retain_fitting(hits, Part::Name, &|it| it.is_among(&parts.name_hits))?;
             } else if let Some(names) = self.names.filter(|_| hits.iter().all(has_name)) {
-                keep(hits, Part::Name, &|hit| {
+                retain_fitting(hits, Part::Name, &|hit| {
                     self.details(hit).any(|it| names.confirms(query, it))
                 })?;
             } else if parts.name_is_leftover {
@@ -305,11 +317,13 @@ impl Checker<'_> {
             }
         }
         match parts.country {
-            Country::Code(country) => keep(hits, Part::Country, &|it| self.is_in(it, country))?,
-            Country::Unrecognized if by_name => return Err(Some(Part::Country)),
+            Country::Code(country) => {
+                retain_fitting(hits, Part::Country, &|it| self.is_in(it, country))?
+            }
+            Country::Unrecognized if is_matched_by_name => return Err(Some(Part::Country)),
             _ => {}
         }
-        if evidence.is_empty() && hits.iter().all(|it| it.is_completed) {
+        if evidence.is_empty() && hits.iter().all(|it| it.has_added_check_digit) {
             return Err(None);
         }
         Ok(evidence)
@@ -342,7 +356,7 @@ impl Checker<'_> {
         scheme: Option<Scheme>,
         inquiry: &Inquiry,
     ) -> CheckedEntry {
-        let (text, readings) = parts.unknown.unwrap_or_default();
+        let (text, readings) = parts.unmatched_cell.unwrap_or_default();
         let root = readings.root.iter().map(|it| (self.tag)(Scheme::BrCnpj, it));
         let mut candidates: Vec<_> =
             root.flat_map(|it| self.register.reach(it, &inquiry.party, inquiry.as_of)).collect();
@@ -352,7 +366,8 @@ impl Checker<'_> {
         let is_initials = text.split(|it: char| !it.is_alphanumeric()).all(|it| it.len() < 2)
             && text.len() < 5
             && !text.is_empty();
-        if parts.unknown_part.is_some() || !(is_code || is_initials || readings.likely.is_some()) {
+        if parts.unmatched_part.is_some() || !(is_code || is_initials || readings.likely.is_some())
+        {
             let similar = self
                 .names
                 .zip(parts.name.as_ref())
@@ -371,7 +386,10 @@ impl Checker<'_> {
         let matched =
             if readings.flaw.is_some() && !may_be_valid { Match::Invalid } else { Match::None };
         // To show that a branch has no authorization, the result must also cover its head office.
-        let head = readings.likely.as_ref().and_then(|it| Some((it.0, head_office(it.0, &it.1)?)));
+        let head = readings
+            .likely
+            .as_ref()
+            .and_then(|(scheme, value)| Some((*scheme, head_office(*scheme, value)?)));
         let subjects = readings
             .likely
             .into_iter()
@@ -385,12 +403,13 @@ impl Checker<'_> {
         }
     }
 
-    /// Like [`Checker::lookup`], and also finds a NIT that lacks its check digit.
+    /// Like [`Checker::lookup`], and also finds a Colombian tax number (NIT) that lacks its check
+    /// digit.
     fn lookup_completed(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
         let mut hits = self.lookup(readings, inquiry);
         if let Some(nit) = &readings.completed {
             let completed = self.lookup(&Readings::in_scheme(nit, Scheme::CoNit), inquiry);
-            hits.extend(completed.into_iter().map(|it| Hit { is_completed: true, ..it }));
+            hits.extend(completed.into_iter().map(|it| Hit { has_added_check_digit: true, ..it }));
         }
         hits
     }
@@ -402,8 +421,9 @@ impl Checker<'_> {
         for group in &readings.identifiers {
             let (direct_hit, mut revealing) =
                 self.lookup_identifiers(Part::Identifier, group.iter().cloned(), inquiry);
-            let head_offices =
-                group.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?)));
+            let head_offices = group
+                .iter()
+                .filter_map(|(scheme, value)| Some((*scheme, head_office(*scheme, value)?)));
             if revealing.len() == 1 && head_offices.clone().next().is_none() {
                 revealing.clear();
             }
@@ -417,14 +437,14 @@ impl Checker<'_> {
             };
             hits.extend(hit.map(|it| Hit { revealing, ..it }));
         }
-        let numbered =
+        let with_number =
             readings.number.iter().flat_map(|it| self.register.find_by_number(it, inquiry.as_of));
-        hits.extend(numbered.map(|it| Hit {
+        hits.extend(with_number.map(|it| Hit {
             matched: Match::Number,
             part: Part::Number,
             subjects: vec![(it.authorization.operator, None)],
             authorizations: vec![it],
-            is_completed: false,
+            has_added_check_digit: false,
             revealing: Vec::new(),
         }));
         if !hits.is_empty() {
@@ -460,13 +480,13 @@ impl Checker<'_> {
         identifiers: impl Iterator<Item = (Scheme, String)>,
         Inquiry { party, as_of, .. }: &Inquiry,
     ) -> (Option<Hit>, Vec<(Scheme, String)>) {
-        let mut known = Vec::new();
+        let mut known_identifiers = Vec::new();
         let mut hit = Hit {
             matched: Match::Identifier,
             part,
             subjects: Vec::new(),
             authorizations: Vec::new(),
-            is_completed: false,
+            has_added_check_digit: false,
             revealing: Vec::new(),
         };
         for identifier in identifiers {
@@ -474,14 +494,14 @@ impl Checker<'_> {
             if !self.register.knows(&tag) {
                 continue;
             }
-            known.push(identifier.clone());
-            let reached = self.register.reach(tag, party, *as_of);
-            if !reached.is_empty() {
+            known_identifiers.push(identifier.clone());
+            let authorizations = self.register.reach(tag, party, *as_of);
+            if !authorizations.is_empty() {
                 hit.subjects.push((tag, Some(identifier)));
-                hit.authorizations.extend(reached);
+                hit.authorizations.extend(authorizations);
             }
         }
-        (Some(hit).filter(|it| !it.subjects.is_empty()), known)
+        (Some(hit).filter(|it| !it.subjects.is_empty()), known_identifiers)
     }
 
     /// Returns a hit for each operator that has one of the records.
@@ -493,17 +513,17 @@ impl Checker<'_> {
     ) -> Vec<Hit> {
         let authorization_for =
             |it: &OperatorDetails| self.register.authorization(&it.member, &it.number, *as_of);
-        let found: Vec<_> = records.filter_map(authorization_for).collect();
+        let authorizations: Vec<_> = records.filter_map(authorization_for).collect();
         // Drop annulled authorizations that have a successor. After a mistyped identifier is
         // corrected, both records have the same name.
-        let current = found.iter().filter(|it| !has_successor(it, &found));
+        let current = authorizations.iter().filter(|it| !has_successor(it, &authorizations));
         let operators: BTreeSet<Hash> = current.map(|it| it.authorization.operator).collect();
         let hit = |tag| Hit {
             matched,
             part,
             subjects: vec![(tag, None)],
             authorizations: self.register.reach(tag, party, *as_of),
-            is_completed: false,
+            has_added_check_digit: false,
             revealing: Vec::new(),
         };
         // Return all operators without a limit, because another part of the entry may select any of
@@ -533,11 +553,12 @@ impl Checker<'_> {
         let tags = Vec::from_iter(subjects.iter().map(|it| it.0));
         let verdict =
             inquiry.verdict_for(&tags, &authorizations, self.register.mras(), self.removals);
-        let mut others = match matched {
+        let mut other_authorizations = match matched {
             Match::Number => self.register.reach(subjects[0].0, &inquiry.party, inquiry.as_of),
             _ => authorizations,
         };
-        others.retain(|it| verdict.as_ref().is_none_or(|verdict| verdict.authorization != *it));
+        other_authorizations
+            .retain(|it| verdict.as_ref().is_none_or(|verdict| verdict.authorization != *it));
         // Give no verdict if the deciding authorization has a different name. The entry may have
         // matched an ended authorization, whose holder now uses another name.
         if let (Some((names, query)), Some(deciding)) =
@@ -546,8 +567,8 @@ impl Checker<'_> {
                 names.details(&deciding.authorization.member, &deciding.authorization.number)
             && !names.with_core(query).any(|it| it == (details, Grade::Same))
         {
-            others.insert(0, deciding.clone());
-            return CheckedEntry::without_verdict(Match::Similar, others);
+            other_authorizations.insert(0, deciding.clone());
+            return CheckedEntry::without_verdict(Match::Similar, other_authorizations);
         }
         evidence.push(part);
         evidence.sort();
@@ -557,7 +578,7 @@ impl Checker<'_> {
             subjects,
             evidence,
             revealing,
-            ..CheckedEntry::without_verdict(matched, others)
+            ..CheckedEntry::without_verdict(matched, other_authorizations)
         }
     }
 }

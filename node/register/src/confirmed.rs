@@ -26,8 +26,8 @@ impl Checker<'_> {
             Country::Unrecognized => return None,
             Country::Code(code) => Some(code),
         };
-        let plain = text.to_lowercase().replace(['.', '\''], "");
-        let words = plain.split(|it: char| it.is_whitespace() || it.is_ascii_punctuation());
+        let normalized = text.to_lowercase().replace(['.', '\''], "");
+        let words = normalized.split(|it: char| it.is_whitespace() || it.is_ascii_punctuation());
         let words = Vec::from_iter(words.filter(|it| !it.is_empty())).join(" ");
         let spelling =
             self.keyed_hash(&format!("spelling\n{}\n{words}", country.unwrap_or_default()));

@@ -29,7 +29,7 @@ pub struct View<'a> {
     pub removals: &'a Removals,
     /// The member that grants the benefits.
     pub party: &'a str,
-    /// The present.
+    /// The current effective and recorded times.
     pub now: AsOf,
 }
 
@@ -57,7 +57,7 @@ pub struct Rows {
     stamps: Vec<Stamp>,
     /// A fingerprint of the inputs that all rows share, such as arrangements and withholdings. When
     /// it changes, every row is recomputed.
-    context: Option<Fingerprint>,
+    shared_fingerprint: Option<Fingerprint>,
 }
 
 impl Rows {
@@ -73,7 +73,7 @@ impl Rows {
         let aliases = view.register.aliases_set;
         let decisions = view.removals.withholdings().recorded();
         let decision_count = decisions.partition_point(|it| *it <= view.now.recorded_ms);
-        let former = view.removals.former();
+        let former_members = view.removals.former();
         // Include the grounds of each decision in the fingerprint, because a supervisor can erase
         // them without a transaction.
         let entries = view.removals.withholdings().logs().flatten();
@@ -82,21 +82,22 @@ impl Rows {
         let implied =
             implied.map(|it| (it.decision.operator, it.decision.effective_ms, it.recorded_ms));
         let withholdings = (decision_count, grounds, Vec::from_iter(implied));
-        let context = Some(fingerprint(&(
+        let shared_fingerprint = Some(fingerprint(&(
             view.register.mras(),
-            former,
+            former_members,
             elapsed_points,
             aliases,
             withholdings,
         )));
-        if std::mem::replace(&mut self.context, context) != context {
+        if std::mem::replace(&mut self.shared_fingerprint, shared_fingerprint) != shared_fingerprint
+        {
             self.stamps.clear();
         }
         let entries = &view.register.entries;
         self.stamps.resize(entries.len(), Stamp::default());
         for (index, (entry, stamp)) in entries.iter().zip(&mut self.stamps).enumerate() {
             if std::mem::replace(stamp, entry.stamp()) != entry.stamp() {
-                let row = view.verdict(entry, view.now).map(|it| view.content(&it, entry));
+                let row = view.verdict(entry, view.now).map(|it| view.row_fingerprint(&it, entry));
                 self.journal.set(index, row);
             }
         }
@@ -128,7 +129,7 @@ impl<'a> View<'a> {
         inquiry.verdict(std::slice::from_ref(&standing), self.register.mras(), self.removals)
     }
 
-    fn content(&self, verdict: &Verdict, entry: &Entry) -> Fingerprint {
+    fn row_fingerprint(&self, verdict: &Verdict, entry: &Entry) -> Fingerprint {
         let results = verdict.arrangements.iter();
         let results = results
             .map(|it| (&it.query.mra, it.answer.reason, it.answer.since_ms, &it.types, &it.roles));
@@ -180,7 +181,7 @@ impl<'a> View<'a> {
 
     /// If a change at `time_ms` removed all benefits, returns the reason. It is taken from the
     /// first arrangement that granted benefits until then.
-    fn refusal(&self, entry: &Entry, time_ms: u64) -> Option<&'static str> {
+    fn refusal_reason(&self, entry: &Entry, time_ms: u64) -> Option<&'static str> {
         let after = self.verdict(entry, known_at(time_ms)).filter(|it| !it.is_due())?;
         let before = self.verdict(entry, known_at(time_ms - 1))?.arrangements;
         let granting = before.iter().find(|it| it.answer.reason == BenefitReason::Due)?;
@@ -209,13 +210,13 @@ impl<'a> View<'a> {
             }
             let Some(present) = self.benefits(entry, self.now) else { continue };
             let entry_points = entry.change_points();
-            let mut points =
+            let mut change_times =
                 BTreeSet::from_iter(entry_points.iter().chain(&shared_points).copied());
-            points.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
+            change_times.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
             // The changes to report that have not been reversed. Maps each benefit to whether it
             // was lost (or gained), and when.
             let mut unreversed = BTreeMap::new();
-            for time_ms in points {
+            for time_ms in change_times {
                 let is_entry_change = entry_points.contains(&time_ms);
                 if !is_entry_change && !is_watched && unreversed.is_empty() {
                     continue;
@@ -232,10 +233,13 @@ impl<'a> View<'a> {
             }
             unreversed.retain(|benefit, (lost, _)| *lost != present.contains(benefit));
             for lost in [true, false] {
-                let matching = unreversed.iter().filter(|it| it.1.0 == lost);
-                let Some(changed_ms) = matching.clone().map(|it| it.1.1).max() else { continue };
-                let benefits = matching.map(|it| *it.0).collect();
-                let cause = Cause::Eligibility(benefits, self.refusal(entry, changed_ms));
+                let matching = unreversed.iter().filter(|(_, (is_loss, _))| *is_loss == lost);
+                let Some(changed_ms) = matching.clone().map(|(_, (_, time_ms))| *time_ms).max()
+                else {
+                    continue;
+                };
+                let benefits = matching.map(|(benefit, _)| *benefit).collect();
+                let cause = Cause::Eligibility(benefits, self.refusal_reason(entry, changed_ms));
                 changes.push(Change { authorization: &entry.present, lost, changed_ms, cause });
             }
         }
@@ -245,16 +249,18 @@ impl<'a> View<'a> {
     /// Returns the arrangements that began or ended after `after_ms`, for each partner whose
     /// authorizations they cover.
     pub fn arrangement_changes(&self, after_ms: u64) -> Vec<ArrangementChange> {
-        let mut points = self.shared_points();
-        points.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
+        let mut change_times = self.shared_points();
+        change_times.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
         let change = |mra: &Mra, partner: &String| {
+            // Test the arrangement with an operator that does not exist. The result is
+            // `UnknownOperator` only if the arrangement itself applies between the two members.
             let applies = |time_ms| {
                 let question = Question::new(Hash::ZERO, known_at(time_ms));
                 let result =
                     question.evaluate_with(mra, (self.party, partner), None, self.removals);
                 result.is_some_and(|it| it.answer.reason == BenefitReason::UnknownOperator)
             };
-            let changed_ms = *points.iter().rfind(|it| applies(**it - 1) != applies(**it))?;
+            let changed_ms = *change_times.iter().rfind(|it| applies(**it - 1) != applies(**it))?;
             let is_covered = |entry: &&Entry| {
                 entry.key().0 == partner
                     && entry.present.standing == Standing::Valid

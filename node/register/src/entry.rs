@@ -9,7 +9,7 @@ use crate::readings::is_label;
 const MIN_EMBEDDED_DIGITS: usize = 7;
 
 /// Maximum number of lookups of identifiers or numbers within one line.
-const MAX_EMBEDDED: usize = 16;
+const MAX_LOOKUPS_PER_LINE: usize = 16;
 
 /// Characters that divide the parts of a line.
 const SEPARATORS: &str = ",;|()\t\n";
@@ -39,8 +39,8 @@ impl<'a> Entry<'a> {
     /// number if it contains a digit, otherwise the name.
     pub fn text(&self) -> &'a str {
         let codes = [self.identifier, self.number];
-        let filled = [self.name].into_iter().chain(codes).find(|it| !it.is_empty());
-        codes.into_iter().find(|it| has_digit(it)).or(filled).unwrap_or_default()
+        let first_filled_cell = [self.name].into_iter().chain(codes).find(|it| !it.is_empty());
+        codes.into_iter().find(|it| has_digit(it)).or(first_filled_cell).unwrap_or_default()
     }
 }
 
@@ -82,10 +82,9 @@ pub(crate) fn has_digit(text: &str) -> bool {
 /// without those codes and their labels.
 pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Vec<T>, String) {
     let mut words: Vec<Range<usize>> = Vec::new();
-    for (index, character) in line
-        .char_indices()
-        .filter(|it| !it.1.is_whitespace() && it.1 != ':' && !SEPARATORS.contains(it.1))
-    {
+    for (index, character) in line.char_indices().filter(|&(_, character)| {
+        !character.is_whitespace() && character != ':' && !SEPARATORS.contains(character)
+    }) {
         match words.last_mut() {
             Some(word) if word.end == index => word.end += character.len_utf8(),
             _ => words.push(index..index + character.len_utf8()),
@@ -93,12 +92,12 @@ pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Ve
     }
     let text = |span: &Range<usize>| &line[words[span.start].start..words[span.end - 1].end];
     let is_numeric = |index: usize| has_digit(&line[words[index].clone()]);
-    let mut found = Vec::new();
+    let mut results = Vec::new();
     let mut rest = String::new();
     let mut consumed_end = 0;
-    let mut tries = 0;
+    let mut lookup_count = 0;
     let mut index = 0;
-    while index < words.len() && tries < MAX_EMBEDDED {
+    while index < words.len() && lookup_count < MAX_LOOKUPS_PER_LINE {
         // Try the whole run of words with digits, because an identifier may be written in groups.
         // Then try the first word alone, which may be an authorization number.
         let run = index..index + (index..words.len()).take_while(|it| is_numeric(*it)).count();
@@ -110,7 +109,8 @@ pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Ve
         };
         let spans =
             [run.clone(), index..index + 1].into_iter().take(run.len().min(2)).filter(is_code);
-        let hit = spans.inspect(|_| tries += 1).find_map(|span| Some((find(text(&span))?, span)));
+        let hit =
+            spans.inspect(|_| lookup_count += 1).find_map(|span| Some((find(text(&span))?, span)));
         index = match hit {
             None => index + 1,
             Some((result, span)) => {
@@ -120,12 +120,12 @@ pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Ve
                     .take_while(|it| it.start >= consumed_end && is_label(&line[(*it).clone()]));
                 rest += &line[consumed_end..labels.last().unwrap_or(&words[index]).start];
                 consumed_end = words[span.end - 1].end;
-                found.push(result);
+                results.push(result);
                 span.end
             }
         };
     }
-    (found, rest + &line[consumed_end..])
+    (results, rest + &line[consumed_end..])
 }
 
 /// Splits a line at its last separator. The last part may be a country.

@@ -6,6 +6,9 @@
 //! Queries use the implied periods immediately. The node also records each of them on the ledger as
 //! an *extension*, so that proofs and other nodes include it, and so that it remains if the link is
 //! removed.
+//!
+//! The operator that was originally withheld is the *source* of the extension. A *release* ends the
+//! period for one linked operator, while the source stays withheld.
 
 mod keys;
 mod missing;
@@ -69,7 +72,7 @@ struct CachedResult {
 #[derive(Default)]
 pub struct Extensions {
     spellings: Spellings,
-    last: Option<CachedResult>,
+    cached: Option<CachedResult>,
 }
 
 impl Extensions {
@@ -80,10 +83,10 @@ impl Extensions {
         names: Option<&NameIndex>,
         recorded: &Arc<Withholdings>,
     ) -> Option<Arc<Extended>> {
-        let last = self.last.as_ref()?;
-        let is_current =
-            last.revisions == revisions(register, names) && Arc::ptr_eq(&last.recorded, recorded);
-        is_current.then(|| last.extended.clone())
+        let cached = self.cached.as_ref()?;
+        let is_current = cached.revisions == revisions(register, names)
+            && Arc::ptr_eq(&cached.recorded, recorded);
+        is_current.then(|| cached.extended.clone())
     }
 
     /// Learns links from the identifiers in the results of a check. The ledger may have these
@@ -94,12 +97,12 @@ impl Extensions {
         checker: &Checker<'_>,
         results: impl Iterator<Item = &'a CheckedEntry>,
     ) -> bool {
-        let mut is_new = false;
+        let mut has_new_link = false;
         for identifier in results.flat_map(|it| &it.revealing) {
-            is_new |= self.spellings.learn(checker, identifier);
+            has_new_link |= self.spellings.learn(checker, identifier);
         }
-        self.last.take_if(|_| is_new);
-        is_new
+        self.cached.take_if(|_| has_new_link);
+        has_new_link
     }
 
     /// Computes the extensions of the recorded withholdings of `party`. The checker must have the
@@ -138,7 +141,7 @@ impl Extensions {
         let missing = missing::calls(&withholdings, register, party);
         let extended =
             Arc::new(Extended { withholdings: Arc::new(withholdings), missing, dependent });
-        self.last = Some(CachedResult {
+        self.cached = Some(CachedResult {
             revisions: revisions(register, checker.names),
             recorded: recorded.clone(),
             extended: extended.clone(),

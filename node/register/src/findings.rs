@@ -42,7 +42,7 @@ pub struct Shipment {
     subheadings: BTreeSet<String>,
 }
 
-fn entries<'a>(document: &'a Value, list: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
+fn array_items<'a>(document: &'a Value, list: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
     document[list].as_array().into_iter().flatten()
 }
 
@@ -62,9 +62,9 @@ impl Shipment {
         };
         let subheading = |it: &Value| Some(it["hs"].as_str()?.get(..6)?.into());
         Shipment {
-            operators: entries(document, "operators").filter_map(operator).collect(),
-            containers: entries(document, "identifiers").filter_map(container).collect(),
-            subheadings: entries(document, "lines").filter_map(subheading).collect(),
+            operators: array_items(document, "operators").filter_map(operator).collect(),
+            containers: array_items(document, "identifiers").filter_map(container).collect(),
+            subheadings: array_items(document, "lines").filter_map(subheading).collect(),
         }
     }
 }
@@ -107,7 +107,8 @@ impl Finding {
         let first_of_month = || Date::parse(&format!("{}-01", facts.month));
         let month_start_ms = || first_of_month().map(Date::start_ms);
         let route = &document["route"];
-        let countries = entries(route, "via").chain([&route["departure"], &route["destination"]]);
+        let countries =
+            array_items(route, "via").chain([&route["departure"], &route["destination"]]);
         Some(Finding {
             key: (version.member.clone(), version.id),
             version: version.number,
@@ -121,7 +122,8 @@ impl Finding {
                 .and_then(|it| Date::parse(it.get(..10)?))
                 .or_else(first_of_month)?,
             is_month_only: !document["controlled"].is_string(),
-            is_serious: entries(document, "irregularities").any(|it| it["severity"] == "serious"),
+            is_serious: array_items(document, "irregularities")
+                .any(|it| it["severity"] == "serious"),
             categories: facts.categories.clone(),
             prompted_by: prompted_by(document),
             has_document: !document.is_null(),

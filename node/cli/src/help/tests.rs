@@ -7,27 +7,27 @@ use super::*;
 /// Parses a line as a shell would: quoted text is one word, and a redirection is no argument.
 fn parse(line: &str) -> Cli {
     let call = line.split(['<', '>']).next().unwrap();
-    let words = call.split('"').enumerate().flat_map(|(place, part)| {
-        if place % 2 == 1 { vec![part] } else { part.split_whitespace().collect() }
+    let words = call.split('"').enumerate().flat_map(|(position, part)| {
+        if position % 2 == 1 { vec![part] } else { part.split_whitespace().collect() }
     });
     let matches = command().try_get_matches_from(words).unwrap_or_else(|it| panic!("{line}: {it}"));
     Cli::from_arg_matches(&matches).unwrap()
 }
 
 /// Returns every command below the top level, by its full name.
-fn all() -> BTreeMap<String, Command> {
+fn all_subcommands() -> BTreeMap<String, Command> {
     let mut root = command();
     root.build();
-    let mut found = BTreeMap::new();
-    let mut waiting = vec![("precinto".to_owned(), root)];
-    while let Some((parents, parent)) = waiting.pop() {
+    let mut commands = BTreeMap::new();
+    let mut unvisited = vec![("precinto".to_owned(), root)];
+    while let Some((parents, parent)) = unvisited.pop() {
         for command in parent.get_subcommands().filter(|it| it.get_name() != "help") {
             let name = format!("{parents} {}", command.get_name());
-            found.insert(name.clone(), command.clone());
-            waiting.push((name, command.clone()));
+            commands.insert(name.clone(), command.clone());
+            unvisited.push((name, command.clone()));
         }
     }
-    found
+    commands
 }
 
 #[test]
@@ -42,38 +42,41 @@ fn every_command_is_in_one_group() {
 
 #[test]
 fn every_example_parses_and_is_in_the_help_of_its_command() {
-    let mut shown = Vec::new();
-    for (name, mut command) in all() {
-        let own = examples(&command, &name);
+    let mut lines_in_help = Vec::new();
+    for (name, mut command) in all_subcommands() {
+        let command_examples = examples(&command, &name);
         let page = command.render_long_help().to_string();
-        assert!(own.len() <= 3, "{name} has more than three examples");
-        for example in own {
+        assert!(command_examples.len() <= 3, "{name} has more than three examples");
+        for example in command_examples {
             let (comment, line) = example.split_once('\n').unwrap();
             assert!(comment.starts_with("# ") && page.contains(line), "{example}");
             parse(line);
-            shown.push(line);
+            lines_in_help.push(line);
         }
     }
     let calls = EXAMPLES.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
-    assert_eq!(calls.filter(|line| !shown.contains(line)).collect::<Vec<_>>(), [""; 0]);
+    assert_eq!(calls.filter(|line| !lines_in_help.contains(line)).collect::<Vec<_>>(), [""; 0]);
 }
 
 #[test]
 fn only_the_top_level_lists_the_global_options() {
-    const LISTED: &str = "--ca-file <FILE>";
-    assert!(command().render_long_help().to_string().contains(LISTED));
-    for (name, mut command) in all() {
+    const SAMPLE_GLOBAL_OPTION: &str = "--ca-file <FILE>";
+    assert!(command().render_long_help().to_string().contains(SAMPLE_GLOBAL_OPTION));
+    for (name, mut command) in all_subcommands() {
         for page in [command.render_help().to_string(), command.render_long_help().to_string()] {
-            assert!(!page.contains(LISTED) && page.contains(GLOBAL_OPTIONS), "{name}:\n{page}");
+            assert!(
+                !page.contains(SAMPLE_GLOBAL_OPTION) && page.contains(GLOBAL_OPTIONS),
+                "{name}:\n{page}"
+            );
         }
     }
 }
 
 #[test]
 fn global_options_work_at_every_position() {
-    for place in 1..=4 {
+    for position in 1..=4 {
         let mut words = vec!["precinto", "aeo", "mra", "list"];
-        words.insert(place, "--at br-rfb --channel drugs --json");
+        words.insert(position, "--at br-rfb --channel drugs --json");
         let Cli { target, json, .. } = parse(&words.join(" "));
         assert_eq!((target.at.as_deref(), &*target.channel, json), (Some("br-rfb"), "drugs", true));
     }
@@ -81,19 +84,24 @@ fn global_options_work_at_every_position() {
 
 #[test]
 fn older_spellings_remain_visible_only_where_they_mean_something_else() {
-    let older = ["to", "out", "date", "day", "preview", "standing"];
+    let older_spellings = ["to", "out", "date", "day", "preview", "standing"];
     let mut visible = Vec::new();
-    for (name, command) in all() {
-        let longs = command.get_arguments().filter_map(Arg::get_long_and_visible_aliases).flatten();
-        visible.extend(longs.filter(|it| older.contains(it)).map(|it| format!("{name} --{it}")));
+    for (name, command) in all_subcommands() {
+        let long_options =
+            command.get_arguments().filter_map(Arg::get_long_and_visible_aliases).flatten();
+        visible.extend(
+            long_options
+                .filter(|it| older_spellings.contains(it))
+                .map(|it| format!("{name} --{it}")),
+        );
     }
-    let different = [
+    let with_another_meaning = [
         "precinto aeo export --to",
         "precinto document move --day",
         "precinto document offer --to",
         "precinto table correlate --to",
     ];
-    assert_eq!(visible, different);
+    assert_eq!(visible, with_another_meaning);
 }
 
 #[test]
@@ -118,7 +126,7 @@ fn deprecated_options_work_but_are_not_in_the_help() {
     ] {
         parse(&format!("{name} {options}"));
         let flag = options.split(' ').find(|it| it.starts_with("--")).unwrap();
-        let page = all().get_mut(name).unwrap().render_long_help().to_string();
+        let page = all_subcommands().get_mut(name).unwrap().render_long_help().to_string();
         assert!(!page.contains(flag), "{page}");
     }
 }

@@ -32,32 +32,36 @@ impl ErrorFile {
         if is_json {
             return Ok(ErrorFile::JsonLines(BufWriter::new(file)));
         }
-        let width = COLUMNS.len() - usize::from(!has_positions);
-        let columns =
-            COLUMNS.into_iter().take(width).map(|it| (it, matches!(it, "line" | "position")));
-        Ok(ErrorFile::Table(TableWriter::new(file, is_xlsx(path), columns)?, width))
+        let column_count = COLUMNS.len() - usize::from(!has_positions);
+        let columns = COLUMNS
+            .into_iter()
+            .take(column_count)
+            .map(|it| (it, matches!(it, "line" | "position")));
+        Ok(ErrorFile::Table(TableWriter::new(file, is_xlsx(path), columns)?, column_count))
     }
 
     pub(crate) fn add(&mut self, error: &RowError) -> anyhow::Result<()> {
         let RowError { line, position, field, value, reason, hint, remedy, .. } = error;
         let hint = &crate::remedy::with_flags(hint, remedy.as_deref());
-        let written = match self {
+        let write_result = match self {
             ErrorFile::JsonLines(out) => {
                 writeln!(out, "{}", serde_json::to_string(error)?).map_err(Into::into)
             }
-            ErrorFile::Table(table, width) => {
+            ErrorFile::Table(table, column_count) => {
                 let position = position.map(|it| it.to_string()).unwrap_or_default();
-                table.row(&[&line.to_string(), field, value, reason, hint, &position][..*width])
+                table.row(
+                    &[&line.to_string(), field, value, reason, hint, &position][..*column_count],
+                )
             }
         };
-        written.context("cannot write the errors")
+        write_result.context("cannot write the errors")
     }
 
     pub(crate) fn finish(self) -> anyhow::Result<()> {
-        let finished = match self {
+        let flush_result = match self {
             ErrorFile::JsonLines(mut out) => out.flush().map_err(Into::into),
             ErrorFile::Table(table, _) => table.finish(),
         };
-        finished.context("cannot write the errors")
+        flush_result.context("cannot write the errors")
     }
 }

@@ -44,7 +44,7 @@ impl Index {
     ) -> T {
         tokio::select! {
             outcome = work => outcome,
-            never = self.show(client) => match never {},
+            never = self.show_progress_forever(client) => match never {},
         }
     }
 
@@ -77,7 +77,7 @@ impl Index {
                 let should_retry = matches!(code, Some("rates-loading" | "evaluation-running"))
                     || ((matches!(code, Some("overloaded" | "request-timeout"))
                         || outcome.as_ref().is_ok_and(&is_partial))
-                        && (self.progress(client).await.is_some()
+                        && (self.fetch_progress(client).await.is_some()
                             || std::mem::take(&mut has_extra_retry)));
                 if !should_retry || start.elapsed() > LOAD_TIMEOUT {
                     return outcome;
@@ -90,21 +90,21 @@ impl Index {
 
     /// Returns the bar's label, the number of loaded records and their total. Errors are ignored,
     /// because the command's own request reports an unreachable node.
-    async fn progress(self, client: &Client) -> Option<(&'static str, u64, u64)> {
+    async fn fetch_progress(self, client: &Client) -> Option<(&'static str, u64, u64)> {
         let loading = client.loading().await.ok()?;
         self.0.iter().find_map(|(name, label)| {
             loading.iter().find(|it| it.index == *name).map(|it| (*label, it.done, it.total))
         })
     }
 
-    async fn show(self, client: &Client) -> Infallible {
+    async fn show_progress_forever(self, client: &Client) -> Infallible {
         let mut bar: Option<Progress> = None;
         if !stderr().is_terminal() {
             sleep(NOTICE_AFTER).await;
         }
         loop {
             sleep(POLL_INTERVAL).await;
-            let Some((label, done, total)) = self.progress(client).await else { continue };
+            let Some((label, done, total)) = self.fetch_progress(client).await else { continue };
             if bar.is_none() && !stderr().is_terminal() {
                 output::notice(format_args!("{label} at the node ({done} of {total}); waiting"));
             }
@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     /// Starts a mock node that reports that it is loading `index`, and returns a client for it.
-    async fn loading(index: &str) -> Client {
+    async fn mock_loading_node(index: &str) -> Client {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let status = json!({ "loading": [{ "index": index, "done": 1, "total": 9 }] });
@@ -145,7 +145,7 @@ mod tests {
     /// Serves `responses` in order to a repeated request, and returns the final result. An `Err`
     /// holds an error code.
     async fn final_result(index: &str, responses: &[Result<&'static str, &str>]) -> String {
-        let client = loading(index).await;
+        let client = mock_loading_node(index).await;
         let responses = RefCell::new(responses.iter());
         let request = || {
             std::future::ready(responses.borrow_mut().next().unwrap().map_err(|code| {

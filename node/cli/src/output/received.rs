@@ -102,19 +102,22 @@ impl<T: Serialize> Serialize for Received<T> {
     }
 }
 
-/// Recursively copies into `typed` the fields that only `sent` has.
-fn add_missing_fields(typed: &mut Value, sent: &Value) {
-    match (typed, sent) {
-        (Value::Object(typed), Value::Object(sent)) => {
-            for (name, sent) in sent {
+/// Recursively copies into `typed` the fields that only `original` has.
+fn add_missing_fields(typed: &mut Value, original: &Value) {
+    match (typed, original) {
+        (Value::Object(typed), Value::Object(original)) => {
+            for (name, original) in original {
                 typed
                     .entry(name)
-                    .and_modify(|it| add_missing_fields(it, sent))
-                    .or_insert_with(|| sent.clone());
+                    .and_modify(|it| add_missing_fields(it, original))
+                    .or_insert_with(|| original.clone());
             }
         }
-        (Value::Array(typed), Value::Array(sent)) if typed.len() == sent.len() => {
-            typed.iter_mut().zip(sent).for_each(|(typed, sent)| add_missing_fields(typed, sent));
+        (Value::Array(typed), Value::Array(original)) if typed.len() == original.len() => {
+            typed
+                .iter_mut()
+                .zip(original)
+                .for_each(|(typed, original)| add_missing_fields(typed, original));
         }
         _ => {}
     }
@@ -144,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn a_response_has_the_fields_of_the_node_and_the_nulls_of_its_type() {
+    fn serialization_keeps_unknown_fields_and_prints_absent_optional_fields_as_null() {
         let received = page(json!({ "items": [{ "id": 1, "sso": true }], "total": 1 }));
         let printed = json!({ "items": [{ "id": 1, "sso": true }], "total": 1, "next": null });
         assert_eq!(json!(received), printed);

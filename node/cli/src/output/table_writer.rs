@@ -17,7 +17,7 @@ use crate::{cut_off, exit::Failure, output::csv_writer::CsvWriter};
 const MAX_ROWS: u32 = 1_048_575;
 const MAX_COLUMNS: usize = 16_384;
 /// Maximum length of a cell, in UTF-16 code units.
-const MAX_CELL: usize = 32_767;
+const MAX_CELL_LENGTH: usize = 32_767;
 
 /// Whether the file name ends in `.xlsx`.
 pub(crate) fn is_xlsx(file: &Path) -> bool {
@@ -97,8 +97,10 @@ impl<W: Write + Send> TableWriter<W> {
         xlsx: bool,
         columns: impl IntoIterator<Item = (&'a str, bool)>,
     ) -> anyhow::Result<TableWriter<W>> {
-        let mut columns: Vec<_> =
-            columns.into_iter().map(|(name, it)| (name.to_owned(), it)).collect();
+        let mut columns: Vec<_> = columns
+            .into_iter()
+            .map(|(heading, is_number)| (heading.to_owned(), is_number))
+            .collect();
         let cut_off = cut_off::since();
         columns.extend(cut_off.as_ref().map(|_| (cut_off::COLUMN.to_owned(), false)));
         if xlsx {
@@ -108,7 +110,7 @@ impl<W: Write + Send> TableWriter<W> {
             });
         }
         let mut encoder = Encoder::Csv(Box::new(CsvWriter::new(out)));
-        encoder.row(columns.iter().map(|it| &it.0))?;
+        encoder.row(columns.iter().map(|(heading, _)| heading))?;
         Ok(TableWriter { encoder, cut_off })
     }
 
@@ -175,9 +177,10 @@ impl<W: Write + Send> Encoder<W> {
 /// disappears when the process ends.
 pub(crate) struct Sheet {
     book: Workbook,
+    /// Each column's heading, and whether its cells are numbers.
     columns: Vec<(String, bool)>,
-    text: Format,
-    rows: u32,
+    text_format: Format,
+    row_count: u32,
 }
 
 fn too_large(message: String) -> Failure {
@@ -191,42 +194,47 @@ impl Sheet {
             too_large(format!("a sheet holds at most {MAX_COLUMNS} columns"))
         );
         let mut book = Workbook::new();
-        let text = Format::new().set_num_format("@");
+        let text_format = Format::new().set_num_format("@");
         let sheet = book.add_worksheet_with_constant_memory()?;
-        let bold = text.clone().set_bold();
+        let bold = text_format.clone().set_bold();
         sheet.set_freeze_panes(1, 0)?;
         for (column, (heading, is_number)) in (0..).zip(&columns) {
             sheet.set_column_width(column, (heading.len() + 2).clamp(18, 60) as f64)?;
             if !is_number {
                 // Format the whole column as text, so that codes which a user adds later keep their
                 // leading zeros.
-                sheet.set_column_format(column, &text)?;
+                sheet.set_column_format(column, &text_format)?;
             }
             sheet.write_string_with_format(0, column, heading, &bold)?;
         }
-        Ok(Sheet { book, columns, text, rows: 0 })
+        Ok(Sheet { book, columns, text_format, row_count: 0 })
     }
 
     fn row(&mut self, cells: impl IntoIterator<Item = impl AsRef<str>>) -> anyhow::Result<()> {
         ensure!(
-            self.rows < MAX_ROWS,
+            self.row_count < MAX_ROWS,
             too_large(format!("a sheet holds at most {MAX_ROWS} rows below its headings"))
         );
-        self.rows += 1;
+        self.row_count += 1;
         let sheet = self.book.worksheet_from_index(0)?;
         for ((column, (heading, is_number)), cell) in (0..).zip(&self.columns).zip(cells) {
             let cell = cell.as_ref();
-            let line = self.rows + 1;
+            let line = self.row_count + 1;
             ensure!(
-                cell.len() <= MAX_CELL || cell.encode_utf16().count() <= MAX_CELL,
+                cell.len() <= MAX_CELL_LENGTH || cell.encode_utf16().count() <= MAX_CELL_LENGTH,
                 too_large(format!(
-                    "row {line}, {heading}: a cell holds at most {MAX_CELL} characters"
+                    "row {line}, {heading}: a cell holds at most {MAX_CELL_LENGTH} characters"
                 ))
             );
             match is_number {
                 _ if cell.is_empty() => continue,
-                true => sheet.write_number(self.rows, column, cell.parse::<f64>()?)?,
-                false => sheet.write_string_with_format(self.rows, column, cell, &self.text)?,
+                true => sheet.write_number(self.row_count, column, cell.parse::<f64>()?)?,
+                false => sheet.write_string_with_format(
+                    self.row_count,
+                    column,
+                    cell,
+                    &self.text_format,
+                )?,
             };
         }
         Ok(())
@@ -267,10 +275,10 @@ mod tests {
     #[test]
     fn a_workbook_is_never_truncated() {
         let mut sheet = Sheet::new(vec![("note".into(), false)]).unwrap();
-        sheet.row(["é".repeat(MAX_CELL)]).unwrap();
-        let error = sheet.row(["\u{1f34c}".repeat(MAX_CELL / 2 + 1)]).unwrap_err();
+        sheet.row(["é".repeat(MAX_CELL_LENGTH)]).unwrap();
+        let error = sheet.row(["\u{1f34c}".repeat(MAX_CELL_LENGTH / 2 + 1)]).unwrap_err();
         assert!(error.to_string().contains("row 3, note"), "{error}");
-        sheet.rows = MAX_ROWS;
+        sheet.row_count = MAX_ROWS;
         assert!(sheet.row(["a"]).unwrap_err().to_string().contains("1048575 rows"));
     }
 

@@ -49,7 +49,7 @@ struct Key {
     /// applies.
     until_ms: u64,
     /// Whether the key is the operator's own identifier, as a tax number or as a TIN.
-    is_own: bool,
+    is_own_identifier: bool,
 }
 
 /// Returns the tags of an identifier's spellings, starting with the identifier's own tag. Each tag
@@ -61,7 +61,7 @@ fn spellings(checker: &Checker<'_>, identifier: &(Scheme, String)) -> Vec<(Hash,
         .tags_of(identifier)
         .into_iter()
         .enumerate()
-        .map(|(index, it)| (it, index < equivalent_count))
+        .map(|(index, tag)| (tag, index < equivalent_count))
         .collect()
 }
 
@@ -70,16 +70,16 @@ fn spellings(checker: &Checker<'_>, identifier: &(Scheme, String)) -> Vec<(Hash,
 #[derive(Default)]
 pub(super) struct Spellings {
     /// For each entry of the register, a digest of the identifiers that are indexed.
-    indexed: Vec<u64>,
+    indexed_digests: Vec<u64>,
     /// The index. Each pair holds the first eight bytes of a spelling's tag, then the position of
     /// an entry in the register.
     entries: BTreeSet<(u64, usize)>,
     /// Spellings learned from queries. Maps a tag to the other tags of the same identifier, in both
     /// directions. The flag is false for a link between a branch and its head office.
-    taught: BTreeMap<Hash, BTreeMap<Hash, bool>>,
+    learned: BTreeMap<Hash, BTreeMap<Hash, bool>>,
 }
 
-fn prefix(tag: &Hash) -> u64 {
+fn tag_prefix(tag: &Hash) -> u64 {
     u64::from_be_bytes(std::array::from_fn(|index| tag.0[index]))
 }
 
@@ -90,9 +90,10 @@ impl Spellings {
         let tags = spellings(checker, identifier);
         let queried_tag = tags[0].0;
         let mut is_new = false;
-        for (tag, is_same) in &tags[1..] {
-            is_new |= self.taught.entry(queried_tag).or_default().insert(*tag, *is_same).is_none();
-            self.taught.entry(*tag).or_default().insert(queried_tag, *is_same);
+        for (tag, is_equivalent) in &tags[1..] {
+            is_new |=
+                self.learned.entry(queried_tag).or_default().insert(*tag, *is_equivalent).is_none();
+            self.learned.entry(*tag).or_default().insert(queried_tag, *is_equivalent);
         }
         is_new
     }
@@ -100,7 +101,7 @@ impl Spellings {
     /// Indexes the identifiers that are new.
     pub(super) fn follow(&mut self, checker: &Checker<'_>) {
         let register = checker.register;
-        self.indexed.resize(register.entries.len(), 0);
+        self.indexed_digests.resize(register.entries.len(), 0);
         for (index, entry) in register.entries.iter().enumerate() {
             let operator = entry.present.authorization.operator;
             let identifiers = || {
@@ -114,10 +115,12 @@ impl Spellings {
             let mut digest = DefaultHasher::new();
             entry.name_key.hash(&mut digest);
             identifiers().for_each(|it| (&it.scheme, &it.value).hash(&mut digest));
-            if std::mem::replace(&mut self.indexed[index], digest.finish()) != digest.finish() {
+            if std::mem::replace(&mut self.indexed_digests[index], digest.finish())
+                != digest.finish()
+            {
                 let tags = identifiers().filter_map(read).flat_map(|it| checker.tags_of(&it));
                 self.entries
-                    .extend(tags.filter(|it| *it != operator).map(|it| (prefix(&it), index)));
+                    .extend(tags.filter(|it| *it != operator).map(|it| (tag_prefix(&it), index)));
             }
         }
     }
@@ -150,14 +153,19 @@ impl<'a> Keys<'a> {
 
     /// Returns the keys that an operator has had at any time after `since_ms`.
     pub(super) fn of(&mut self, operator: Hash, since_ms: u64) -> Vec<Link> {
-        self.all(operator).iter().filter(|it| it.until_ms > since_ms).map(|it| it.link).collect()
+        self.cached_keys(operator)
+            .iter()
+            .filter(|it| it.until_ms > since_ms)
+            .map(|it| it.link)
+            .collect()
     }
 
     /// Returns the operators that have had `key` at any time after `since_ms`.
     pub(super) fn holders(&mut self, key: Hash, since_ms: u64) -> Vec<Link> {
         let register = self.checker.register;
-        let indexed = self.spellings.entries.range((prefix(&key), 0)..=(prefix(&key), usize::MAX));
-        let indexed = indexed.filter_map(|it| register.entries.get(it.1));
+        let indexed =
+            self.spellings.entries.range((tag_prefix(&key), 0)..=(tag_prefix(&key), usize::MAX));
+        let indexed = indexed.filter_map(|(_, position)| register.entries.get(*position));
         let mut candidates = BTreeSet::from_iter(register.meanings(&key).chain([key]));
         candidates.extend(indexed.map(|it| it.present.authorization.operator));
         let mut holders = Vec::new();
@@ -170,23 +178,26 @@ impl<'a> Keys<'a> {
 
     /// Returns the keys that queries have shown to be spellings of `key`.
     pub(super) fn taught(&self, key: Hash) -> Vec<Link> {
-        let others = self.spellings.taught.get(&key).into_iter().flat_map(BTreeMap::keys);
-        others.map(|it| Link::direct(*it, 0)).collect()
+        let linked_tags = self.spellings.learned.get(&key).into_iter().flat_map(BTreeMap::keys);
+        linked_tags.map(|it| Link::direct(*it, 0)).collect()
     }
 
     /// Returns the tags of an operator's own identifier, as a tax number and as a TIN.
     pub(super) fn same_identifier(&mut self, operator: Hash) -> BTreeSet<Hash> {
-        let taught = self.spellings.taught.get(&operator).into_iter().flatten();
-        let mut tags = BTreeSet::from_iter(taught.filter(|it| *it.1).map(|it| *it.0));
+        let learned = self.spellings.learned.get(&operator).into_iter().flatten();
+        let mut tags = BTreeSet::from_iter(
+            learned.filter(|(_, is_equivalent)| **is_equivalent).map(|(tag, _)| *tag),
+        );
         for holder in self.holders(operator, 0) {
-            let keys = self.all(holder.to);
-            let own_tags = Vec::from_iter(keys.iter().filter(|it| it.is_own).map(|it| it.link.to));
+            let keys = self.cached_keys(holder.to);
+            let own_tags =
+                Vec::from_iter(keys.iter().filter(|it| it.is_own_identifier).map(|it| it.link.to));
             tags.extend(own_tags.iter().filter(|_| own_tags.contains(&operator)));
         }
         tags
     }
 
-    fn all(&mut self, operator: Hash) -> Rc<[Key]> {
+    fn cached_keys(&mut self, operator: Hash) -> Rc<[Key]> {
         let keys = self.by_operator.get(&operator).cloned();
         let keys = keys.unwrap_or_else(|| self.compute(operator).into());
         self.by_operator.insert(operator, keys.clone());
@@ -202,10 +213,10 @@ impl<'a> Keys<'a> {
         let mut keys = Vec::new();
         let mut add = |tags: &[(Hash, bool)], from_ms: u64, until_ms: u64| {
             let identifier = tags.first().map(|it| it.0);
-            keys.extend(tags.iter().map(|(to, is_same)| Key {
+            keys.extend(tags.iter().map(|(to, is_equivalent)| Key {
                 link: Link { to: *to, known_ms: from_ms.max(granted_ms), identifier },
                 until_ms,
-                is_own: *is_same && identifier == Some(operator),
+                is_own_identifier: *is_equivalent && identifier == Some(operator),
             }));
         };
         let spelling_tags = |public| read(public).map(|it| spellings(self.checker, &it));
@@ -214,9 +225,10 @@ impl<'a> Keys<'a> {
             for (identifier, recorded_ms) in entry.published() {
                 add(&spelling_tags(identifier).unwrap_or_default(), recorded_ms, u64::MAX);
             }
-            let listed = private_identifiers(self.checker, entry).iter().filter_map(read);
-            for identifier in
-                listed.filter(|it| self.checker.resolves_to_firm(it, operator, &self.links))
+            let record_identifiers =
+                private_identifiers(self.checker, entry).iter().filter_map(read);
+            for identifier in record_identifiers
+                .filter(|it| self.checker.resolves_to_firm(it, operator, &self.links))
             {
                 add(&spellings(self.checker, &identifier), entry.first_recorded_ms(), u64::MAX);
             }

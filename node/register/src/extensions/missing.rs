@@ -1,4 +1,8 @@
 //! Computes the contract calls that record a party's implied withholding periods on the ledger.
+//!
+//! Withholding benefits from one operator, the *source*, implies the same period for each linked
+//! operator. Once recorded, an implied period is an *extension*. An operator's *log* is the list of
+//! the party's decisions about that operator.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -30,7 +34,8 @@ pub(super) fn calls(
     party: &str,
 ) -> Vec<ExtendWithholding> {
     let party_logs = withholdings.logs().filter(|log| log[0].decision.party == party);
-    let unrecorded = withholdings.implied().filter_map(|period| unrecorded(withholdings, period));
+    let unrecorded =
+        withholdings.implied().filter_map(|period| unrecorded_period(withholdings, period));
     let overdue = party_logs.filter_map(|log| overdue_lifting(withholdings, log));
     let mut corrections = Vec::from_iter(unrecorded.chain(overdue));
     // Record open periods first, so that an operator does not become eligible between two calls.
@@ -41,15 +46,18 @@ pub(super) fn calls(
     }
     let call = |Correction { operator, source, since_ms, until_ms }| {
         let mra = arrangement(register, party, &operator)?.into();
-        let follows = withholdings.log(&operator, party).len().try_into().ok()?;
+        let log_length = withholdings.log(&operator, party).len().try_into().ok()?;
         let ended = (until_ms < u64::MAX).then_some(EndedPeriod { since_ms, until_ms });
-        Some(ExtendWithholding { operator, source, mra, follows, ended })
+        Some(ExtendWithholding { operator, source, mra, follows: log_length, ended })
     };
     first_by_operator.into_values().filter_map(call).collect()
 }
 
 /// Returns an implied period if its operator's log lacks it.
-fn unrecorded(withholdings: &Withholdings, period: &[RecordedWithholding]) -> Option<Correction> {
+fn unrecorded_period(
+    withholdings: &Withholdings,
+    period: &[RecordedWithholding],
+) -> Option<Correction> {
     let start = &period[0].decision;
     let operator = start.operator;
     let source = start.source().filter(|source| *source != operator)?;

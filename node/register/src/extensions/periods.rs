@@ -1,4 +1,7 @@
 //! Converts a party's log of decisions about one operator into periods of withholding.
+//!
+//! A *lifting* is a decision that ends a withholding. An *extension* is a withholding that the node
+//! recorded automatically, because the operator is linked to a withheld operator, the *source*.
 
 use precinto_protocol::{
     aeo::withholding::{RecordedWithholding, Withholding, Withholdings},
@@ -51,8 +54,9 @@ pub fn without_repetitions(
 /// recorded before the extension was.
 fn decided_ms(source_log: &[RecordedWithholding], start: &RecordedWithholding) -> u64 {
     let decisions = without_repetitions(source_log).filter(|it| is_decided(it));
-    let earlier = decisions.filter(|it| it.recorded_ms <= start.recorded_ms);
-    let decision = earlier.max_by_key(|it| it.decision.effective_ms == start.decision.effective_ms);
+    let earlier_decisions = decisions.filter(|it| it.recorded_ms <= start.recorded_ms);
+    let decision =
+        earlier_decisions.max_by_key(|it| it.decision.effective_ms == start.decision.effective_ms);
     decision.map_or(0, |it| it.recorded_ms)
 }
 
@@ -61,8 +65,8 @@ pub(super) fn withholding_at(
     log: &[RecordedWithholding],
     effective_ms: u64,
 ) -> Option<&RecordedWithholding> {
-    let deciding = log.iter().rfind(|it| it.decision.effective_ms <= effective_ms);
-    deciding.filter(|it| it.decision.is_withheld)
+    let last_decision = log.iter().rfind(|it| it.decision.effective_ms <= effective_ms);
+    last_decision.filter(|it| it.decision.is_withheld)
 }
 
 /// Returns the earliest effective time of a lifting in `entries`, or `u64::MAX` if there is none.
@@ -78,7 +82,8 @@ impl<'a> Period<'a> {
         withholdings: &'a Withholdings,
     ) -> Vec<Period<'a>> {
         let mut periods = Vec::new();
-        for (index, start) in log.iter().enumerate().filter(|it| it.1.decision.is_withheld) {
+        for (index, start) in log.iter().enumerate().filter(|(_, entry)| entry.decision.is_withheld)
+        {
             let source = start.decision.source().unwrap_or(start.decision.operator);
             let source_log = withholdings.log(&source, &start.decision.party);
             let mut later_entries = Vec::from_iter(&log[index + 1..]);

@@ -38,12 +38,12 @@ pub(super) struct Reached<'a> {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Node {
+enum Vertex {
     Operator(Hash),
     Key(Hash),
 }
 
-/// A path to a node of the graph. A path compares greater if its withholding ends later or, in a
+/// A path to a vertex of the graph. A path compares greater if its withholding ends later or, in a
 /// tie, if it became known earlier.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Path {
@@ -51,9 +51,9 @@ struct Path {
     until_ms: u64,
     /// The ledger time since which every link on the path is known.
     known_ms: Reverse<u64>,
-    node: Node,
+    vertex: Vertex,
     /// The tag of the operator whose release sets `until_ms`.
-    released: Option<Hash>,
+    released_tag: Option<Hash>,
 }
 
 /// A link between two operators that comes from a recorded extension.
@@ -72,7 +72,7 @@ pub(super) struct Search<'a> {
     /// The releases, grouped by the operator that was originally withheld.
     releases: BTreeMap<Hash, Vec<&'a RecordedWithholding>>,
     /// The links from recorded extensions, indexed by the operators at both ends.
-    recorded: BTreeMap<Hash, Vec<RecordedLink>>,
+    recorded_links: BTreeMap<Hash, Vec<RecordedLink>>,
 }
 
 impl<'a> Search<'a> {
@@ -83,7 +83,7 @@ impl<'a> Search<'a> {
         withholdings: &'a Withholdings,
     ) -> Search<'a> {
         let mut search =
-            Search { register, keys, releases: BTreeMap::new(), recorded: BTreeMap::new() };
+            Search { register, keys, releases: BTreeMap::new(), recorded_links: BTreeMap::new() };
         for period in periods.iter().filter(|it| it.start.decision.is_automatic()) {
             let Period { start, source, .. } = *period;
             let operator = start.decision.operator;
@@ -97,8 +97,8 @@ impl<'a> Search<'a> {
             {
                 for (from, to) in [(operator, source), (source, operator)] {
                     let link = Link::direct(to, start.recorded_ms);
-                    let recorded = RecordedLink { link, source, until_ms: period.lifted_ms() };
-                    search.recorded.entry(from).or_default().push(recorded);
+                    let recorded_link = RecordedLink { link, source, until_ms: period.lifted_ms() };
+                    search.recorded_links.entry(from).or_default().push(recorded_link);
                 }
             }
         }
@@ -108,71 +108,80 @@ impl<'a> Search<'a> {
     /// Returns the other operators that a period reaches.
     pub(super) fn reached(&mut self, period: &Period<'_>) -> Vec<Reached<'a>> {
         let start = &period.start.decision;
-        let released = self.released(period);
-        let extend_path = |path: Path, node: fn(Hash) -> Node, link: Link| {
+        let releases_by_tag = self.releases_by_tag(period);
+        let extend_path = |path: Path, vertex: fn(Hash) -> Vertex, link: Link| {
             let known_ms = Reverse(path.known_ms.0.max(link.known_ms));
-            let mut next = Path { node: node(link.to), known_ms, ..path };
-            let entered = (next.node == Node::Operator(link.to)).then_some(link.to);
-            for tag in link.identifier.into_iter().chain(entered) {
-                let until_ms = end_ms(released.get(&tag).into_iter().flatten().copied());
+            let mut next = Path { vertex: vertex(link.to), known_ms, ..path };
+            let entered_operator = (next.vertex == Vertex::Operator(link.to)).then_some(link.to);
+            for tag in link.identifier.into_iter().chain(entered_operator) {
+                let until_ms = end_ms(releases_by_tag.get(&tag).into_iter().flatten().copied());
                 if until_ms < next.until_ms {
-                    next = Path { until_ms, released: Some(tag), ..next };
+                    next = Path { until_ms, released_tag: Some(tag), ..next };
                 }
             }
             next
         };
-        let node = Node::Operator(start.operator);
-        let first = Path { until_ms: u64::MAX, known_ms: Reverse(0), node, released: None };
+        let vertex = Vertex::Operator(start.operator);
+        let first = Path { until_ms: u64::MAX, known_ms: Reverse(0), vertex, released_tag: None };
         let mut frontier = BinaryHeap::from([first]);
         let mut seen = BTreeSet::new();
         let mut reached = Vec::new();
         while let Some(path) = frontier.pop() {
-            if !seen.insert(path.node) {
+            if !seen.insert(path.vertex) {
                 continue;
             }
-            let (keys, operators) = match path.node {
-                Node::Key(key) => {
+            let (keys, operators) = match path.vertex {
+                Vertex::Key(key) => {
                     (self.keys.taught(key), self.keys.holders(key, start.effective_ms))
                 }
-                Node::Operator(operator) => {
+                Vertex::Operator(operator) => {
                     if operator != start.operator {
-                        let releases =
-                            path.released.map_or_else(Vec::new, |tag| released[&tag].clone());
+                        let releases = path
+                            .released_tag
+                            .map_or_else(Vec::new, |tag| releases_by_tag[&tag].clone());
                         reached.push(Reached { operator, known_ms: path.known_ms.0, releases });
                     }
                     (self.keys.of(operator, start.effective_ms), self.neighbours(operator, period))
                 }
             };
-            frontier.extend(keys.into_iter().map(|it| extend_path(path, Node::Key, it)));
-            frontier.extend(operators.into_iter().map(|it| extend_path(path, Node::Operator, it)));
+            frontier.extend(keys.into_iter().map(|it| extend_path(path, Vertex::Key, it)));
+            frontier
+                .extend(operators.into_iter().map(|it| extend_path(path, Vertex::Operator, it)));
         }
         reached
     }
 
     /// Returns the tags that are released from a period's decision, each with its releases.
-    fn released(&mut self, period: &Period<'_>) -> BTreeMap<Hash, Vec<&'a RecordedWithholding>> {
+    fn releases_by_tag(
+        &mut self,
+        period: &Period<'_>,
+    ) -> BTreeMap<Hash, Vec<&'a RecordedWithholding>> {
         let releases = self.releases.get(&period.source).into_iter().flatten().copied();
-        let mut released = BTreeMap::<_, Vec<_>>::new();
+        let mut releases_by_tag = BTreeMap::<_, Vec<_>>::new();
         for release in releases.filter(|it| it.recorded_ms > period.decided_ms) {
-            released.entry(release.decision.operator).or_default().push(release);
+            releases_by_tag.entry(release.decision.operator).or_default().push(release);
         }
-        for (operator, releases) in released.clone() {
+        for (operator, releases) in releases_by_tag.clone() {
             let equivalent_tags = self.keys.same_identifier(operator);
             for tag in equivalent_tags.iter().filter(|_| !equivalent_tags.contains(&period.source))
             {
-                released.entry(*tag).or_insert_with(|| releases.clone());
+                releases_by_tag.entry(*tag).or_insert_with(|| releases.clone());
             }
         }
-        released
+        releases_by_tag
     }
 
     /// Returns links to an operator's successors, and the links from extensions of other sources
     /// that had not been lifted when `period` began.
     fn neighbours(&self, operator: Hash, period: &Period<'_>) -> Vec<Link> {
         let successors = self.register.successors(&operator).into_iter();
-        let recorded = self.recorded.get(&operator).into_iter().flatten().filter(|it| {
-            it.source != period.source && it.until_ms > period.start.decision.effective_ms
-        });
-        successors.map(|it| Link::direct(it.0, it.1)).chain(recorded.map(|it| it.link)).collect()
+        let recorded_links =
+            self.recorded_links.get(&operator).into_iter().flatten().filter(|it| {
+                it.source != period.source && it.until_ms > period.start.decision.effective_ms
+            });
+        successors
+            .map(|(successor, known_ms)| Link::direct(successor, known_ms))
+            .chain(recorded_links.map(|it| it.link))
+            .collect()
     }
 }

@@ -23,7 +23,7 @@ const FIRM_WINDOW_MS: u64 = 90 * DAY_MS;
 const CONTAINER_WINDOW_MS: u64 = 30 * DAY_MS;
 
 /// The roles in which a firm is responsible for the goods.
-const TRADERS: [&str; 2] = ["exporter", "importer"];
+const TRADER_ROLES: [&str; 2] = ["exporter", "importer"];
 
 /// An authorization whose holder is mentioned in a finding.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -63,13 +63,13 @@ impl LinkedFinding {
     /// Whether the finding is serious, and its exporter or importer has one of the tags.
     fn implicates(&self, tags: &BTreeSet<Hash>) -> bool {
         let operators = self.finding.shipment.operators.iter().zip(&self.firms);
-        let mut traders = operators.filter(|(it, _)| TRADERS.contains(&it.0.as_str()));
+        let mut traders = operators.filter(|((role, ..), _)| TRADER_ROLES.contains(&role.as_str()));
         self.finding.is_serious && traders.any(|(_, firm)| firm.iter().any(|it| tags.contains(it)))
     }
 
     /// Whether a control result of `party` prompted this finding's control.
     pub(super) fn was_prompted_by(&self, party: &str) -> bool {
-        self.finding.prompted_by.as_ref().is_some_and(|it| it.0 == party)
+        self.finding.prompted_by.as_ref().is_some_and(|(owner, _)| owner == party)
     }
 
     /// Whether the finding may be announced to `party` even if no account watches its firms.
@@ -84,7 +84,10 @@ impl Shipment {
     /// Whether any operator in the shipment belongs to the same firm as `operator`.
     pub fn names(&self, operator: Hash, checker: &Checker<'_>, party: &str) -> bool {
         let firm = checker.firm_of(operator, party).tags;
-        let mut named = self.operators.iter().map(|it| checker.firm(it.1, &it.2, party).tags);
+        let mut named = self
+            .operators
+            .iter()
+            .map(|(_, scheme, value)| checker.firm(*scheme, value, party).tags);
         named.any(|it| !it.is_disjoint(&firm))
     }
 }
@@ -120,7 +123,7 @@ pub struct FindingLinks {
     /// The changes of the partners' findings and revisions.
     journal: Journal<FindingKey>,
     /// The sequence number of the last change in [`Findings`] that this index includes.
-    followed: u64,
+    applied_sequence: u64,
     /// The revisions of the register and of the name index from which the links were computed.
     identities: ((u64, u64), u64),
 }
@@ -133,13 +136,17 @@ impl FindingLinks {
             (checker.register.identities(), checker.names.map_or(0, |it| it.revision()));
         let identities_unchanged =
             std::mem::replace(&mut self.identities, identities) == identities;
-        for (_, key) in findings.journal.after(if identities_unchanged { self.followed } else { 0 })
+        for (_, key) in
+            findings.journal.after(if identities_unchanged { self.applied_sequence } else { 0 })
         {
             self.remove(key);
-            let linked = findings.all.get(key).map(|it| link(it, checker, party));
+            let linked = findings.all.get(key).map(|it| link_finding(it, checker, party));
             let revised = findings.revisions.get(key).map(|revision| {
-                let earlier =
-                    revision.earlier.iter().map(|it| link(&it.0, checker, party)).collect();
+                let earlier = revision
+                    .earlier
+                    .iter()
+                    .map(|(finding, _)| link_finding(finding, checker, party))
+                    .collect();
                 LinkedRevision { revision: revision.clone(), earlier }
             });
             let is_partner_result = key.0 != party && (linked.is_some() || revised.is_some());
@@ -148,7 +155,7 @@ impl FindingLinks {
             self.revised.extend(revised.map(|it| (key.clone(), it)));
             linked.into_iter().for_each(|it| self.insert(it, party));
         }
-        self.followed = findings.journal.newest();
+        self.applied_sequence = findings.journal.newest();
     }
 
     fn insert(&mut self, linked: LinkedFinding, party: &str) {
@@ -191,9 +198,9 @@ impl FindingLinks {
     /// Whether a result's replaced findings are erased: an agreement shared at least one for
     /// alerts, but the node has none of their documents.
     pub fn is_erased(&self, key: &FindingKey) -> bool {
-        let is_unread =
+        let has_no_documents =
             |revised: &LinkedRevision| revised.earlier.iter().all(|it| !it.finding.has_document);
-        self.revised.get(key).is_some_and(|it| it.revision.was_shared && is_unread(it))
+        self.revised.get(key).is_some_and(|it| it.revision.was_shared && has_no_documents(it))
     }
 
     /// Returns the partners' results that changed after `sequence`, each with its current finding,
@@ -220,11 +227,12 @@ impl FindingLinks {
             let authorizations =
                 Vec::from_iter(view.register.authorization(&named.member, &named.number, view.now));
             let verdict = inquiry.verdict(&authorizations, view.register.mras(), view.removals);
-            TRADERS.contains(&named.role.as_str())
+            TRADER_ROLES.contains(&named.role.as_str())
                 && last_decision.is_none_or(|it| it.recorded_ms < finding.recorded_ms)
                 && verdict.is_some_and(|it| it.is_due())
         };
-        let recent = self.own_serious.iter().rev().take_while(|it| it.0 >= from_ms);
+        let recent =
+            self.own_serious.iter().rev().take_while(|(recorded_ms, _)| *recorded_ms >= from_ms);
         let pending = recent.filter_map(|(_, key)| {
             let LinkedFinding { finding, named, .. } = &self.all[key];
             let named =
@@ -238,7 +246,7 @@ impl FindingLinks {
     pub fn of_firm(&self, tags: &BTreeSet<Hash>, now_ms: u64) -> Vec<&Arc<Finding>> {
         let keys = tags.iter().flat_map(|it| indexed_keys(&self.by_firm, it));
         let keys: BTreeSet<_> = keys.filter(|it| self.all[*it].implicates(tags)).collect();
-        self.since(keys, now_ms.saturating_sub(FIRM_WINDOW_MS))
+        self.controlled_since(keys, now_ms.saturating_sub(FIRM_WINDOW_MS))
     }
 
     /// Extends `firm` with the identifiers that findings use for it. Findings may be the only
@@ -249,12 +257,14 @@ impl FindingLinks {
         };
         let operators =
             self.all.values().filter(mentions_firm).flat_map(|it| &it.finding.shipment.operators);
-        let firm_operators = operators.filter(|it| firm.has(it.1, &it.2, checker.tag));
-        let identifiers: BTreeSet<_> = firm_operators.map(|it| (it.1, it.2.clone())).collect();
+        let firm_operators =
+            operators.filter(|(_, scheme, value)| firm.has(*scheme, value, checker.tag));
+        let identifiers: BTreeSet<_> =
+            firm_operators.map(|(_, scheme, value)| (*scheme, value.clone())).collect();
         identifiers.iter().for_each(|it| firm.add(it, checker.tag));
     }
 
-    fn since<'a>(
+    fn controlled_since<'a>(
         &self,
         keys: impl IntoIterator<Item = &'a FindingKey>,
         from_ms: u64,
@@ -274,7 +284,7 @@ impl FindingLinks {
     ) -> Vec<FindingMatch> {
         let mut matches = BTreeMap::<&FindingKey, FindingMatch>::new();
         let traders = declared.operators.iter().filter_map(|(role, scheme, identifier)| {
-            let role = TRADERS.into_iter().find(|it| it == role)?;
+            let role = TRADER_ROLES.into_iter().find(|it| it == role)?;
             Some((
                 role,
                 self.of_firm(&checker.firm(*scheme, identifier, party).tags, now.effective_ms),
@@ -282,8 +292,9 @@ impl FindingLinks {
         });
         let from_ms = now.effective_ms.saturating_sub(CONTAINER_WINDOW_MS);
         let containers = declared.containers.iter();
-        let containers = containers
-            .map(|it| ("container", self.since(indexed_keys(&self.by_container, it), from_ms)));
+        let containers = containers.map(|it| {
+            ("container", self.controlled_since(indexed_keys(&self.by_container, it), from_ms))
+        });
         for (part, findings) in traders.chain(containers) {
             for finding in findings {
                 let new_match =
@@ -312,7 +323,7 @@ pub(super) fn indexed_keys<'a, T: Ord + Clone>(
     index.range(first..).take_while(move |it| it.0 == value).map(|it| &it.1)
 }
 
-fn link(finding: &Arc<Finding>, checker: &Checker<'_>, party: &str) -> LinkedFinding {
+fn link_finding(finding: &Arc<Finding>, checker: &Checker<'_>, party: &str) -> LinkedFinding {
     let mut named = BTreeSet::new();
     let mut firms = Vec::new();
     for (role, scheme, identifier) in &finding.shipment.operators {

@@ -158,7 +158,7 @@ impl Notice<'_> {
 
     /// Returns the kind of change that the notice reports.
     pub fn change(&self) -> ResultChange {
-        let is_gone =
+        let is_missing_from =
             |firm: &Vec<Hash>, current: &LinkedFinding| !current.tags().any(|it| firm.contains(it));
         let mut firms = self.earlier.iter().flat_map(|it| &it.firms);
         if self.earlier.is_empty() {
@@ -168,7 +168,7 @@ impl Notice<'_> {
         } else if self.newest.categories.is_empty() {
             ResultChange::Cleared
         } else if self.usable_finding.is_some_and(|current| {
-            !current.firms.is_empty() && firms.any(|it| is_gone(it, current))
+            !current.firms.is_empty() && firms.any(|it| is_missing_from(it, current))
         }) {
             ResultChange::Moved
         } else {
@@ -215,12 +215,14 @@ impl Notice<'_> {
         let holder = |named: &NamedAuthorization| {
             let since_ms =
                 self.revision.filter(|_| is_among(named, self.earlier)).map(|it| it.first_ms);
-            let is_later = |time_ms: &u64| since_ms.is_some_and(|it| it <= *time_ms);
+            let is_after_finding = |time_ms: &u64| since_ms.is_some_and(|it| it <= *time_ms);
             Holder {
                 named: named.clone(),
                 is_former: knows_firms && !is_among(named, current),
-                suspended_ms: view.suspended_ms(&named.member, &named.number).filter(is_later),
-                withheld_ms: view.withheld_ms(&named.operator).filter(is_later),
+                suspended_ms: view
+                    .suspended_ms(&named.member, &named.number)
+                    .filter(is_after_finding),
+                withheld_ms: view.withheld_ms(&named.operator).filter(is_after_finding),
             }
         };
         authorizations.map(holder).collect()
@@ -259,10 +261,10 @@ impl View<'_> {
     /// Whether the member issued the authorization, and it has not ended. An issuer does not
     /// monitor former holders.
     pub fn monitors(&self, named: &NamedAuthorization) -> bool {
-        let is_open =
+        let has_not_ended =
             |it| matches!(it, Standing::Valid | Standing::Suspended | Standing::NotYetValid);
-        let found = || self.register.authorization(&named.member, &named.number, self.now);
-        named.member == self.party && found().is_some_and(|it| is_open(it.standing))
+        let authorization = || self.register.authorization(&named.member, &named.number, self.now);
+        named.member == self.party && authorization().is_some_and(|it| has_not_ended(it.standing))
     }
 
     /// Returns the time at which the member recorded the last status of its authorization, if that
@@ -282,8 +284,8 @@ impl View<'_> {
     /// Returns the time at which the member recorded its current withholding of an operator's
     /// benefits.
     fn withheld_ms(&self, operator: &Hash) -> Option<u64> {
-        let deciding = self.removals.withholdings().deciding(operator, self.party, self.now);
-        deciding.filter(|it| it.decision.is_withheld).map(|it| it.recorded_ms)
+        let last_decision = self.removals.withholdings().deciding(operator, self.party, self.now);
+        last_decision.filter(|it| it.decision.is_withheld).map(|it| it.recorded_ms)
     }
 
     /// Returns all of the member's measures in force, the oldest first.
@@ -307,7 +309,7 @@ impl FindingLinks {
     pub fn notices<'a>(&'a self, view: &View<'_>, audience: &Audience) -> Vec<Notice<'a>> {
         let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
         let first = (from_ms, (String::new(), RecordId([0; 16])));
-        let general = self.general.range(first..).map(|it| &it.1);
+        let general = self.general.range(first..).map(|(_, key)| key);
         let watched = audience.watched.iter().flat_map(|it| indexed_keys(&self.by_firm, it));
         let watched =
             watched.filter(|it| it.0 != view.party && !self.all[*it].is_general(view.party));
@@ -336,7 +338,7 @@ impl FindingLinks {
         view: &View<'_>,
         audience: &Audience,
     ) -> Option<Notice<'a>> {
-        let dismissed = audience.dismissed.get(key).copied();
+        let dismissal_stamp = audience.dismissed.get(key).copied();
         let usable_finding = self.all.get(key);
         let revised = self.revised.get(key);
         let revision = revised.map(|it| &*it.revision);
@@ -345,18 +347,18 @@ impl FindingLinks {
         // took any measure while the finding was current, all accounts are notified of its
         // replacement.
         let may_have_measure = |revision: &Revision| {
-            let last_ms = revision.earlier.last().map(|it| it.1);
+            let last_replaced_ms = revision.earlier.last().map(|(_, replaced_ms)| *replaced_ms);
             let first_measure = audience.measures_since(revision.first_ms, view).first();
-            first_measure.is_some_and(|it| Some(it.recorded_ms) <= last_ms)
+            first_measure.is_some_and(|it| Some(it.recorded_ms) <= last_replaced_ms)
         };
-        let was_notified = dismissed.is_some()
+        let was_notified = dismissal_stamp.is_some()
             || audience.notified.contains(key)
             || (self.is_erased(key) && revision.is_some_and(may_have_measure));
         let earlier = revised.map_or(&[][..], |linked| {
             let dismissed_count = linked
                 .revision
                 .earlier
-                .partition_point(|(_, ended_ms)| Some(*ended_ms) <= dismissed);
+                .partition_point(|(_, ended_ms)| Some(*ended_ms) <= dismissal_stamp);
             &linked.earlier[dismissed_count..]
         });
         // Ignore replaced findings that the member could never read, because they were never
@@ -365,7 +367,7 @@ impl FindingLinks {
         let earlier = if is_known { earlier } else { &[] };
         let notice = Notice { newest, usable_finding, earlier, revision };
         let is_pending = newest.recorded_ms + ANNOUNCED_MS >= view.now.recorded_ms
-            && dismissed < Some(Notice::stamp(newest.recorded_ms, notice.is_awaited()));
+            && dismissal_stamp < Some(Notice::stamp(newest.recorded_ms, notice.is_awaited()));
         let is_announced = || {
             (was_notified && !earlier.is_empty())
                 || notice.findings().any(|it| it.finding.is_serious)

@@ -35,11 +35,13 @@ pub(super) struct Query {
 }
 
 pub(super) enum QueryKind {
+    /// The question that a proof file stores.
     Stored(Question),
     /// All claims of a proof that stores no question, except claims about records.
     Claims,
     /// Whether this version of a record is current.
     Version(ShownVersion),
+    /// The eligibility of one entry of a list proof.
     Row(Inquiry, ListRow),
 }
 
@@ -48,15 +50,20 @@ pub(super) struct AnsweredQuery {
     query: Query,
     answer: String,
     /// The digests of the listings that gave the answer.
-    inputs: Vec<Hash>,
+    input_digests: Vec<Hash>,
 }
 
-/// The digest of a listing's records, and the name of the file that contains the listing.
-type Input = (Hash, Rc<str>);
+/// A listing from which an answer was computed.
+struct AnswerInput {
+    /// The digest of the listing's records.
+    digest: Hash,
+    /// The name of the file that contains the listing.
+    file: Rc<str>,
+}
 
 /// The records of a listing, and the name of the file that contains it.
 struct FileListing {
-    rank: (u32, u64),
+    recency: (u32, u64),
     file: Rc<str>,
     records: Vec<Record>,
 }
@@ -72,7 +79,8 @@ pub(super) struct NewestData {
     head: Option<(Head, Proven)>,
 }
 
-fn rank(head: &Head) -> (u32, u64) {
+/// Returns a head's epoch and height. The pair of a newer head compares greater.
+fn recency(head: &Head) -> (u32, u64) {
     (head.block.epoch, head.block.height)
 }
 
@@ -89,8 +97,8 @@ pub(super) fn cut_off_warning(mut parts: Vec<Part>, ctx: &VerifyContext<'_>) -> 
     });
     let mut file_data = NewestData::default();
     let queries = Vec::from_iter(parts.into_iter().flat_map(|it| file_data.add("", it, ctx)));
-    let count = queries.iter().filter_map(|it| file_data.change(it, ctx)).count();
-    (count > 0).then(|| format!("without its cut-off, the file's own data changes {count} of its answers; --report shows them"))
+    let changed_count = queries.iter().filter_map(|it| file_data.change(it, ctx)).count();
+    (changed_count > 0).then(|| format!("without its cut-off, the file's own data changes {changed_count} of its answers; --report shows them"))
 }
 
 impl NewestData {
@@ -109,7 +117,7 @@ impl NewestData {
             Some(AnsweredQuery {
                 query,
                 answer,
-                inputs: inputs.into_iter().map(|it| it.0).collect(),
+                input_digests: inputs.into_iter().map(|it| it.digest).collect(),
             })
         };
         part.queries.into_iter().filter_map(answer_query).collect()
@@ -122,10 +130,10 @@ impl NewestData {
         ctx: &VerifyContext<'_>,
     ) -> Option<String> {
         let (answer, inputs) = self.answer(&original.query, u64::MAX, ctx)?;
-        let newer = inputs.iter().filter(|it| !original.inputs.contains(&it.0));
-        let files = Vec::from_iter(BTreeSet::from_iter(newer.map(|it| &*it.1)));
+        let newer_inputs = inputs.iter().filter(|it| !original.input_digests.contains(&it.digest));
+        let files = Vec::from_iter(BTreeSet::from_iter(newer_inputs.map(|it| &*it.file)));
         (answer != original.answer).then(|| match files.join(", ") {
-            none if none.is_empty() => {
+            files if files.is_empty() => {
                 format!("Without the cut-off, this file's own data gives the answer: {answer}.")
             }
             files => format!("With the newer data in {files}, the answer is: {answer}."),
@@ -134,17 +142,18 @@ impl NewestData {
 
     fn insert(&mut self, file: &str, Part { bundle, proven, .. }: &Part) {
         let file = Rc::from(file);
-        let file_rank = rank(&bundle.head);
+        let file_recency = recency(&bundle.head);
         for listing in bundle.listings() {
             self.removals.extend(Removals::read_listing(listing).map(|_| listing.prefix.clone()));
-            if self.listings.get(&listing.prefix).is_none_or(|it| it.rank < file_rank) {
+            if self.listings.get(&listing.prefix).is_none_or(|it| it.recency < file_recency) {
                 let records = listing.records().to_vec();
-                let file_listing = FileListing { rank: file_rank, file: Rc::clone(&file), records };
+                let file_listing =
+                    FileListing { recency: file_recency, file: Rc::clone(&file), records };
                 self.listings.insert(listing.prefix.clone(), file_listing);
             }
         }
         let (head, merged) = self.head.get_or_insert_with(|| (bundle.head.clone(), proven.clone()));
-        if rank(head) < file_rank {
+        if recency(head) < file_recency {
             *head = bundle.head.clone();
         }
         for signer in &proven.signers.signers {
@@ -167,8 +176,9 @@ impl NewestData {
             return None;
         }
         overlapping
-            .extend(self.listings.range(prefix..).take_while(|it| prefix.is_prefix_of(it.0)));
-        overlapping.sort_by_key(|it| it.1.rank);
+            .extend(self.listings.range(prefix..).take_while(|(key, _)| prefix.is_prefix_of(key)));
+        // Apply the listings from oldest to newest. Each replaces the records under its prefix.
+        overlapping.sort_by_key(|(_, listing)| listing.recency);
         let mut records: Vec<Record> = Vec::new();
         for (listed_prefix, listing) in &overlapping {
             records.retain(|it| !listed_prefix.is_prefix_of(&it.key));
@@ -180,14 +190,14 @@ impl NewestData {
     }
 
     /// If `prefix` lists aliases, returns the history prefix of each operator to which they refer.
-    fn targets(&self, prefix: &StateKey) -> Vec<StateKey> {
+    fn alias_targets(&self, prefix: &StateKey) -> Vec<StateKey> {
         let is_aliases = prefix.components().next().is_some_and(|it| it == aeo::ALIAS);
         let records = is_aliases.then(|| self.records(prefix)).flatten();
         let target = |record: Record| {
             let RecordValue::Plain(value) = record.value else { return None };
             key_of(prefix.contract(), aeo::HISTORY, cbor::decode::<Alias>(&value).ok()?.operator)
         };
-        records.into_iter().flat_map(|it| it.0).filter_map(target).collect()
+        records.into_iter().flat_map(|(records, _)| records).filter_map(target).collect()
     }
 
     /// Answers a query from the data that was recorded by `recorded_ms`. Also returns the non-empty
@@ -197,17 +207,17 @@ impl NewestData {
         query: &Query,
         recorded_ms: u64,
         ctx: &VerifyContext<'_>,
-    ) -> Option<(String, Vec<Input>)> {
+    ) -> Option<(String, Vec<AnswerInput>)> {
         let (head, proven) = self.head.clone()?;
-        let targets = query.prefixes.iter().flat_map(|it| self.targets(it));
+        let alias_targets = query.prefixes.iter().flat_map(|it| self.alias_targets(it));
         let prefixes: BTreeSet<_> =
-            query.prefixes.iter().chain(&self.removals).cloned().chain(targets).collect();
+            query.prefixes.iter().chain(&self.removals).cloned().chain(alias_targets).collect();
         let mut claims = Vec::new();
         let mut inputs = Vec::new();
         for prefix in prefixes {
             let Some((records, file)) = self.records(&prefix) else { continue };
             if !records.is_empty() {
-                inputs.push((sha256(&[&cbor::encode(&records)]), file));
+                inputs.push(AnswerInput { digest: sha256(&[&cbor::encode(&records)]), file });
             }
             let found = Found::All { records, steps: Vec::new() };
             claims.push(Claim::Listing(Listing { prefix, found }));

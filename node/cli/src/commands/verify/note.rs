@@ -25,7 +25,7 @@ const PROOF_HEADER: &str = "c2sp.org/tlog-proof@v1\n";
 /// A note, perhaps with a statement's inclusion proof. Nothing is verified yet.
 pub(super) struct NoteFile {
     pub(super) note: Note,
-    included: Option<InclusionProof>,
+    inclusion_proof: Option<InclusionProof>,
 }
 
 struct InclusionProof {
@@ -66,7 +66,7 @@ impl NoteFile {
             None => return Ok(None),
         };
         let note = Note::parse(text).map_err(|it| malformed(it.to_string()))?;
-        Ok(Some(NoteFile { note, included: inclusion_proof }))
+        Ok(Some(NoteFile { note, inclusion_proof }))
     }
 
     /// Checks the signatures of the members and of all `witnesses`.
@@ -77,26 +77,27 @@ impl NoteFile {
     ) -> Result<Description, Failure> {
         let (checkpoint, attested) = verifier.note(&self.note).map_err(refused_signatures)?;
         let Checkpoint { size, root, .. } = checkpoint;
-        if let Some(InclusionProof { statement, index, path }) = &self.included {
+        if let Some(InclusionProof { statement, index, path }) = &self.inclusion_proof {
             verify_inclusion(&leaf_hash(&statement.encode()), *index, size, path, &root)
                 .map_err(|error| refused(&error.into()))?;
         }
-        let witness_signatures = witnesses.iter().map(|key| self.witnessed(&checkpoint, key));
+        let witness_signatures =
+            witnesses.iter().map(|key| self.verify_cosignature(&checkpoint, key));
         let witness_signatures = witness_signatures.collect::<Result<Vec<_>, _>>()?;
         let node_name_prefix = format!("precinto/{}/", checkpoint.genesis);
         let names = self.note.signatures.iter().map(|line| line.name.as_str());
-        let unchecked: Vec<_> = names
+        let unchecked_witnesses: Vec<_> = names
             .filter(|name| {
                 !name.starts_with(&node_name_prefix) && witnesses.iter().all(|it| it.name != *name)
             })
             .collect();
         let log_summary = format!("{size} entries, with the root {root}");
-        let (mut finding, proves) = match &self.included {
+        let (mut finding, proven_claims) = match &self.inclusion_proof {
             Some(proof) => {
-                let (finding, proves) = committed(&proof.statement);
+                let (finding, claim_json) = committed(&proof.statement);
                 (
                     Finding { notes: vec![format!("The log had {log_summary}.")], ..finding },
-                    vec![proves],
+                    vec![claim_json],
                 )
             }
             None => {
@@ -119,7 +120,7 @@ impl NoteFile {
                 output::time(time_s.saturating_mul(1000))
             )
         }));
-        finding.notes.extend(unchecked.iter().map(|name| {
+        finding.notes.extend(unchecked_witnesses.iter().map(|name| {
             let name = name.escape_debug();
             format!("Not checked: the signature of {name}; specify its key with --witness.")
         }));
@@ -127,14 +128,14 @@ impl NoteFile {
         description.json["log_size"] = size.into();
         description.json["log_root"] = root.to_hex().into();
         description.json["witnesses"] = json!(witness_signatures);
-        description.json["unchecked_witnesses"] = json!(unchecked);
-        description.json["proves"] = proves.into();
+        description.json["unchecked_witnesses"] = json!(unchecked_witnesses);
+        description.json["proves"] = proven_claims.into();
         description.limits = "the status of any authorization or record; that this is the newest log. Witnesses do not see or \
                      check the entries";
         Ok(description)
     }
 
-    fn witnessed<'k>(
+    fn verify_cosignature<'k>(
         &self,
         checkpoint: &Checkpoint,
         key: &'k VerifierKey,
@@ -175,31 +176,38 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_note_needs_the_members_and_every_named_witness() {
+    fn a_note_needs_signatures_from_the_members_and_from_every_specified_witness() {
         let key = |seed| SigningKey::from_seed(&[seed; 32]);
-        let public = |seed| key(seed).public().to_bytes();
-        let signers = vec![Signer { node: 1, member: "uy-dna".into(), key: public(1) }];
+        let public_key = |seed| key(seed).public().to_bytes();
+        let signers = vec![Signer { node: 1, member: "uy-dna".into(), key: public_key(1) }];
         let signers = SignerSet { version: 1, attest_members: None, signers };
         let verifier =
             Verifier::new(Trust { channel: Hash::ZERO, signers, members: None, pin: None });
         let checkpoint = Checkpoint { genesis: Hash::ZERO, epoch: 0, size: 3, root: Hash::ZERO };
-        let line = |seed| {
-            SignedCheckpoint::sign(checkpoint, 1, 9, &key(seed)).note_signature(&public(seed))
+        let node_signature = |seed| {
+            SignedCheckpoint::sign(checkpoint, 1, 9, &key(seed)).note_signature(&public_key(seed))
         };
         let witness =
-            |seed| VerifierKey { name: "w".into(), kind: KeyKind::Cosigner, key: public(seed) };
-        let as_witness =
-            |seed| NoteSignature { name: "w".into(), key_id: witness(2).id(), ..line(seed) };
+            |seed| VerifierKey { name: "w".into(), kind: KeyKind::Cosigner, key: public_key(seed) };
+        let witness_signature = |seed| NoteSignature {
+            name: "w".into(),
+            key_id: witness(2).id(),
+            ..node_signature(seed)
+        };
         let verify = |signatures, witnesses: &[VerifierKey]| {
             let text = Note { text: checkpoint.body(), signatures }.to_string();
             let file = NoteFile::read(text.as_bytes()).unwrap().unwrap();
             file.verify(&verifier, witnesses).map(drop).map_err(|it| it.to_string())
         };
-        assert_eq!(verify(vec![line(1), as_witness(2)], &[witness(2)]), Ok(()));
+        assert_eq!(verify(vec![node_signature(1), witness_signature(2)], &[witness(2)]), Ok(()));
         for (signatures, witnesses, cause) in [
-            (vec![line(1), as_witness(2)], &[witness(2), witness(3)][..], "no cosignature"),
-            (vec![line(1), as_witness(3)], &[witness(2)], "is invalid"),
-            (vec![as_witness(2)], &[witness(2)], "too few members"),
+            (
+                vec![node_signature(1), witness_signature(2)],
+                &[witness(2), witness(3)][..],
+                "no cosignature",
+            ),
+            (vec![node_signature(1), witness_signature(3)], &[witness(2)], "is invalid"),
+            (vec![witness_signature(2)], &[witness(2)], "too few members"),
         ] {
             assert!(verify(signatures, witnesses).unwrap_err().contains(cause), "{cause}");
         }

@@ -20,19 +20,20 @@ const UNPROVEN: &str = "unproven";
 pub(super) struct AnsweredQuestion {
     /// The question's parts. No member signed them.
     question: Value,
-    /// Absent if the proof lacks data on which the answer depends.
+    /// Whether the answer is yes. Absent if the proof lacks data on which the answer depends.
     pub(super) yes: Option<bool>,
     pub(super) reason: String,
     issuer: Option<String>,
     number: Option<String>,
     /// The holder's legal name in the issuer's record.
     name: Option<String>,
+    /// The kind of evidence that links the question's identifier to the authorization.
     tie: Option<&'static str>,
     #[serde(skip)]
     pub(super) asked: Question,
     /// The identifier that the authorization publishes.
     #[serde(skip)]
-    published: Option<String>,
+    published_identifier: Option<String>,
 }
 
 /// Formats an authorization's number and issuer, followed by the holder's name if it is known.
@@ -42,14 +43,14 @@ pub(super) fn holder(issuer: &str, number: &str, name: Option<&str>) -> String {
 
 /// Returns the clause ", according to data recorded by ..." if the question ignores data that was
 /// recorded after some time before the proof. Otherwise returns an empty string.
-pub(super) fn cut_off(AsOf { recorded_ms, .. }: AsOf, proven_ms: u64) -> String {
-    match recorded_ms < proven_ms {
+pub(super) fn cut_off(AsOf { recorded_ms, .. }: AsOf, proof_time_ms: u64) -> String {
+    match recorded_ms < proof_time_ms {
         true => format!(", according to data recorded by {} UTC", output::time(recorded_ms)),
         false => String::new(),
     }
 }
 
-fn identifier(operator: &Named) -> String {
+fn format_identifier(operator: &Named) -> String {
     plain(&format!("{} {}", operator.identifier.scheme, operator.identifier.value))
 }
 
@@ -61,8 +62,8 @@ pub(super) fn operator(subject: &Subject) -> Option<&Named> {
     }
 }
 
-fn parts(Question { as_of, subject, .. }: &Question) -> Value {
-    let mut parts = match subject {
+fn question_json(Question { as_of, subject, .. }: &Question) -> Value {
+    let mut fields = match subject {
         Subject::Operator { party, .. } => json!({ "kind": "operator", "party": party }),
         Subject::Authorization { issuer, number } => {
             json!({ "kind": "authorization", "issuer": issuer, "number": number })
@@ -75,12 +76,12 @@ fn parts(Question { as_of, subject, .. }: &Question) -> Value {
         _ => json!({}),
     };
     if let Some(Named { tag, identifier, .. }) = operator(subject) {
-        parts["tag"] = tag.to_hex().into();
-        parts["identifier"] = json!({ "scheme": identifier.scheme, "value": identifier.value });
+        fields["tag"] = tag.to_hex().into();
+        fields["identifier"] = json!({ "scheme": identifier.scheme, "value": identifier.value });
     }
-    parts["effective_ms"] = as_of.effective_ms.into();
-    parts["known_ms"] = as_of.recorded_ms.into();
-    parts
+    fields["effective_ms"] = as_of.effective_ms.into();
+    fields["known_ms"] = as_of.recorded_ms.into();
+    fields
 }
 
 impl AnsweredQuestion {
@@ -111,7 +112,7 @@ impl AnsweredQuestion {
             .as_ref()
             .map(|StandingAuthorization { authorization, .. }| authorization);
         AnsweredQuestion {
-            question: parts(question),
+            question: question_json(question),
             yes,
             reason,
             issuer: deciding_authorization.map(|it| it.member.clone()),
@@ -119,7 +120,7 @@ impl AnsweredQuestion {
             name: deciding_authorization
                 .and_then(|it| proven.details.holder(&it.member, &it.number)?.name.clone()),
             tie: proven.tie.map(Tie::name),
-            published: deciding_authorization
+            published_identifier: deciding_authorization
                 .and_then(|it| it.terms.identifier.as_ref())
                 .map(|it| format!("{} {}", it.scheme, it.value)),
             asked: question.clone(),
@@ -142,14 +143,14 @@ impl AnsweredQuestion {
     }
 
     /// Formats the question as a sentence.
-    fn sentence(&self, proven_ms: u64) -> String {
+    fn sentence(&self, proof_time_ms: u64) -> String {
         let effective_ms = self.asked.as_of.effective_ms;
         let time_clause = format!("on {} UTC", output::time(effective_ms));
         let sentence = match &self.asked.subject {
             Subject::Operator { operator, party } => {
                 format!(
                     "Does {} have a valid authorization {time_clause}, asked by {party}",
-                    identifier(operator)
+                    format_identifier(operator)
                 )
             }
             Subject::Authorization { issuer, number } => {
@@ -157,7 +158,7 @@ impl AnsweredQuestion {
             }
             Subject::Benefit { operator, party, issuer, mra, aeo_type, role } => format!(
                 "Does {party} owe {} the benefits of {mra} as {role}, with {aeo_type} of {issuer}, {time_clause}",
-                identifier(operator)
+                format_identifier(operator)
             ),
             Subject::Document(_) => format!("Is the document in force {time_clause}"),
             Subject::Table { owner, name } => format!(
@@ -166,26 +167,28 @@ impl AnsweredQuestion {
             ),
             _ => format!("A question that this release cannot show, {time_clause}"),
         };
-        plain(&format!("{sentence}{}?", cut_off(self.asked.as_of, proven_ms)))
+        plain(&format!("{sentence}{}?", cut_off(self.asked.as_of, proof_time_ms)))
     }
 
     fn subject(&self) -> String {
         let deciding_authorization = self.issuer.as_ref().zip(self.number.as_ref());
         match (&self.asked.subject, deciding_authorization) {
-            (_, Some((issuer, number))) => {
-                holder(issuer, number, self.name.as_deref().or(self.published.as_deref()))
-            }
+            (_, Some((issuer, number))) => holder(
+                issuer,
+                number,
+                self.name.as_deref().or(self.published_identifier.as_deref()),
+            ),
             (Subject::Authorization { issuer, number }, _) => holder(issuer, number, None),
             (Subject::Document(digest), _) => format!("document with SHA-256 {digest}"),
             (Subject::Table { owner, name }, _) => plain(&format!("table {owner}/{name}")),
-            (subject, _) => operator(subject).map(identifier).unwrap_or_default(),
+            (subject, _) => operator(subject).map(format_identifier).unwrap_or_default(),
         }
     }
 
     /// Describes the evidence that links the question's identifier to the answer. Without evidence,
     /// states that the link is only the officer's claim.
-    fn link(&self, has_key: bool) -> Option<String> {
-        let identifier = identifier(operator(&self.asked.subject)?);
+    fn identifier_evidence(&self, has_lookup_key: bool) -> Option<String> {
+        let identifier = format_identifier(operator(&self.asked.subject)?);
         let claim = match (self.tie, &self.number) {
             (Some("published"), _) => {
                 return Some("The authorization publishes this identifier.".into());
@@ -193,7 +196,7 @@ impl AnsweredQuestion {
             (Some("issuer-record"), _) => {
                 return Some("The issuer's notarized record lists this identifier.".into());
             }
-            _ if has_key => return Some("The lookup key confirms this identifier.".into()),
+            _ if has_lookup_key => return Some("The lookup key confirms this identifier.".into()),
             (_, Some(_)) => {
                 format!("that {identifier} belongs to the holder of this authorization")
             }
@@ -202,7 +205,7 @@ impl AnsweredQuestion {
         Some(format!("The officer's claim, not proven: {claim}."))
     }
 
-    pub(super) fn finding(&self, proven_ms: u64, has_key: bool) -> Finding {
+    pub(super) fn finding(&self, proof_time_ms: u64, has_lookup_key: bool) -> Finding {
         Finding {
             kind: match self.asked.subject {
                 Subject::Benefit { .. } => "benefit",
@@ -211,9 +214,9 @@ impl AnsweredQuestion {
                 _ => "status",
             },
             subject: self.subject(),
-            question: self.sentence(proven_ms),
+            question: self.sentence(proof_time_ms),
             answer: self.verdict(),
-            notes: Vec::from_iter(self.link(has_key)),
+            notes: Vec::from_iter(self.identifier_evidence(has_lookup_key)),
             ..Finding::default()
         }
     }

@@ -82,31 +82,37 @@ pub(super) fn versions(listing: &Listing, contract: &str) -> Option<Vec<ShownVer
         return None;
     }
     let decode_version = match contract {
-        control::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, control_facts)),
+        control::CONTRACT => {
+            |value: &[u8]| Some(shown_version(cbor::decode(value).ok()?, control_facts))
+        }
         reference::CONTRACT => {
-            |value: &[u8]| Some(version(cbor::decode(value).ok()?, reference_facts))
+            |value: &[u8]| Some(shown_version(cbor::decode(value).ok()?, reference_facts))
         }
-        details::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, detail_facts)),
+        details::CONTRACT => {
+            |value: &[u8]| Some(shown_version(cbor::decode(value).ok()?, detail_facts))
+        }
         document::CONTRACT => {
-            |value: &[u8]| Some(version(cbor::decode(value).ok()?, document_facts))
+            |value: &[u8]| Some(shown_version(cbor::decode(value).ok()?, document_facts))
         }
-        table::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, table_facts)),
+        table::CONTRACT => {
+            |value: &[u8]| Some(shown_version(cbor::decode(value).ok()?, table_facts))
+        }
         model::CONTRACT => |value: &[u8]| Some(model_version(cbor::decode(value).ok()?)),
         _ => return None,
     };
     let decode_with_contract =
         |value| Some(ShownVersion { contract: contract.into(), ..decode_version(value)? });
-    listing.records().iter().flat_map(values).map(decode_with_contract).collect()
+    listing.records().iter().flat_map(encoded_values).map(decode_with_contract).collect()
 }
 
-fn values(record: &Record) -> Vec<&[u8]> {
+fn encoded_values(record: &Record) -> Vec<&[u8]> {
     match &record.value {
         RecordValue::Plain(value) => vec![value],
         RecordValue::Log(entries) => entries.iter().map(|it| it.payload.as_slice()).collect(),
     }
 }
 
-fn version<F>(version: Version<F>, facts: fn(&F) -> Facts) -> ShownVersion {
+fn shown_version<F>(version: Version<F>, facts: fn(&F) -> Facts) -> ShownVersion {
     ShownVersion {
         contract: String::new(),
         facts: facts(&version.facts),
@@ -125,7 +131,7 @@ fn control_facts(facts: &ControlFacts) -> Facts {
         ("month", facts.month.to_string()),
         ("finding", facts.finding.to_string()),
         ("chapter", facts.chapter.to_string()),
-        ("categories", names(&facts.categories)),
+        ("categories", category_names(&facts.categories)),
     ])
 }
 
@@ -134,7 +140,7 @@ fn reference_facts(facts: &ReferenceFacts) -> Facts {
         ("modality", facts.modality.to_string()),
         ("nature", facts.nature.to_string()),
         ("images", facts.images.to_string()),
-        ("categories", names(&facts.categories)),
+        ("categories", category_names(&facts.categories)),
         ("annotation", facts.annotation.to_string()),
         ("licence", facts.licence.to_string()),
     ])
@@ -154,10 +160,10 @@ fn table_facts(facts: &TableFacts) -> Facts {
 
 fn model_version(model: Version<ModelFacts>) -> ShownVersion {
     let facts = BTreeMap::from([("status", model.facts.status.name_in(&model).into())]);
-    ShownVersion { facts, ..version(model, |_| Facts::new()) }
+    ShownVersion { facts, ..shown_version(model, |_| Facts::new()) }
 }
 
-fn names(categories: &[Category]) -> String {
+fn category_names(categories: &[Category]) -> String {
     categories.iter().map(|it| it.name()).collect::<Vec<_>>().join(", ")
 }
 
@@ -166,15 +172,15 @@ pub(super) fn disclosed(bundle: &ProofBundle) -> Option<ShownFields> {
     let Version::<AnyFacts> { member, id, number, .. } = bundle.disclosed().ok()??;
     let disclosure = bundle.disclosure.as_ref()?;
     let record_type = disclosure.record_type;
-    let field =
+    let fields =
         disclosure.fields.iter().map(|it| (it.field.pointer.clone(), json(&it.field.value)));
-    Some(ShownFields { record_type, member, id: id.to_string(), number, fields: field.collect() })
+    Some(ShownFields { record_type, member, id: id.to_string(), number, fields: fields.collect() })
 }
 
 pub(super) fn json(value: &Value) -> serde_json::Value {
     match value {
         Value::Text(text) => text.as_str().into(),
-        Value::Bool(truth) => (*truth).into(),
+        Value::Bool(boolean) => (*boolean).into(),
         Value::Null => serde_json::Value::Null,
         Value::Integer(integer) => (*integer).into(),
         Value::EmptyList => serde_json::json!([]),

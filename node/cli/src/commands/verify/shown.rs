@@ -201,21 +201,24 @@ impl ShownClaim {
             }
         };
         let interpret_claim = |claim: &Claim| match claim {
-            Claim::Transaction(claim) => ShownClaim::Transaction(transaction(claim, bundle)),
+            Claim::Transaction(claim) => {
+                ShownClaim::Transaction(interpret_transaction(claim, bundle))
+            }
             Claim::Listing(listing) => {
-                interpret_listing(listing).unwrap_or_else(|| records(listing))
+                interpret_listing(listing).unwrap_or_else(|| uninterpreted_records(listing))
             }
         };
         let fields = record::disclosed(bundle).map(ShownClaim::Fields);
         // Put the claims about removed members last, so that the other claims keep their indexes.
-        let is_removal =
-            |it: &Claim| matches!(it, Claim::Listing(it) if Removals::read_listing(it).is_some());
-        let former = removals.former().iter().map(|removal| ShownClaim::FormerMember {
+        let is_removal = |claim: &Claim| matches!(claim, Claim::Listing(listing) if Removals::read_listing(listing).is_some());
+        let former_members = removals.former().iter().map(|removal| ShownClaim::FormerMember {
             member: removal.member.id.clone(),
             removed_ms: removal.removed_ms,
         });
-        let unproven = bundle.named_members().into_iter().filter(|it| removals.is_unproven(it));
-        let members = former.chain(unproven.map(|member| ShownClaim::UnprovenMember { member }));
+        let unproven_members =
+            bundle.named_members().into_iter().filter(|it| removals.is_unproven(it));
+        let members = former_members
+            .chain(unproven_members.map(|member| ShownClaim::UnprovenMember { member }));
         bundle
             .claims
             .iter()
@@ -270,7 +273,7 @@ impl ShownClaim {
     }
 }
 
-fn transaction(claim: &TransactionClaim, bundle: &ProofBundle) -> ShownTransaction {
+fn interpret_transaction(claim: &TransactionClaim, bundle: &ProofBundle) -> ShownTransaction {
     let statement = Statement::decode(&claim.statement).expect("a verified statement decodes");
     let (status, code) = match &claim.outcome.outcome {
         Outcome::Committed => ("committed", None),
@@ -290,7 +293,7 @@ fn transaction(claim: &TransactionClaim, bundle: &ProofBundle) -> ShownTransacti
     }
 }
 
-fn records(listing: &Listing) -> ShownClaim {
+fn uninterpreted_records(listing: &Listing) -> ShownClaim {
     let prefix = hex::encode(listing.prefix.as_bytes());
     ShownClaim::Records { prefix, records: listing.records().len() }
 }
@@ -307,7 +310,8 @@ fn interpret_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<
     if is_prefix_of_kind(aeo::HISTORY, 4) {
         let records =
             Vec::from_iter(listing.records().iter().filter(|it| !concerns_withholding(it)));
-        let histories = records.iter().map(|record| history(&record.value, removals, as_of));
+        let histories =
+            records.iter().map(|record| interpret_history(&record.value, removals, as_of));
         let decisions = listing.records().iter().filter_map(read_log).flatten();
         return Some(ShownClaim::Authorizations(ShownAuthorizations {
             operator: hex::encode(&parts[1]),
@@ -324,7 +328,7 @@ fn interpret_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<
     }
     if is_prefix_of_kind(aeo::MRA, 2) {
         let mra = match listing.records().first() {
-            Some(record) => Some(plain(&record.value)?),
+            Some(record) => Some(decode_plain_value(&record.value)?),
             None => None,
         };
         return Some(benefit::interpret(text(1)?, mra, as_of));
@@ -332,7 +336,7 @@ fn interpret_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<
     None
 }
 
-fn plain<T>(value: &RecordValue) -> Option<T>
+fn decode_plain_value<T>(value: &RecordValue) -> Option<T>
 where
     T: for<'b> minicbor::Decode<'b, ()> + minicbor::Encode<()>,
 {
@@ -344,7 +348,7 @@ where
 
 /// Derives an authorization's status at `as_of` from its history. Returns `None` if `value` is not
 /// a history, and `Some(None)` if nothing was recorded by that time.
-fn history(
+fn interpret_history(
     value: &RecordValue,
     removals: &Removals,
     as_of: AsOf,
@@ -429,7 +433,7 @@ pub(super) fn print(shown: &ShownClaim, names: &Names) {
 
 fn print_authorizations(claim: &ShownAuthorizations, operator: &str) {
     if claim.authorizations.is_empty() {
-        let absence = format!("no {}", covered(claim));
+        let absence = format!("no {}", describe_coverage(claim));
         if claim.recorded > 0 {
             let count = claim.recorded;
             return output::line(format_args!(
@@ -438,12 +442,12 @@ fn print_authorizations(claim: &ShownAuthorizations, operator: &str) {
         }
         return output::line(format_args!("{operator} has {absence}"));
     }
-    let by = claim
+    let issuer_clause = claim
         .by
         .as_ref()
         .map(|member| format!(", only those issued by {member}"))
         .unwrap_or_default();
-    output::line(format_args!("Authorizations of {operator}{by}:"));
+    output::line(format_args!("Authorizations of {operator}{issuer_clause}:"));
     let headings = ["ISSUED BY", "AUTHORIZATION NO.", "TYPES", "ROLES", "STATUS", "SINCE (UTC)"];
     let mut table = Table::new(headings);
     for authorization in &claim.authorizations {
@@ -508,7 +512,7 @@ fn print_authorizations(claim: &ShownAuthorizations, operator: &str) {
 
 /// Describes the authorizations that a listing covers, such as `authorization by uy-dna`. A listing
 /// may cover only some of an operator's authorizations, and proves absence only for those.
-fn covered(ShownAuthorizations { by, number, .. }: &ShownAuthorizations) -> String {
+fn describe_coverage(ShownAuthorizations { by, number, .. }: &ShownAuthorizations) -> String {
     let number = number.as_ref().map(|number| format!(" {number}")).unwrap_or_default();
     format!("authorization{number} by {}", by.as_deref().unwrap_or("any member"))
 }
@@ -519,11 +523,11 @@ mod tests {
 
     #[test]
     fn the_coverage_text_names_the_queried_issuer_and_number() {
-        let covered = |by: Option<&str>, number: Option<&str>| {
+        let describe_coverage = |by: Option<&str>, number: Option<&str>| {
             let [by, number] = [by, number].map(|it| it.map(str::to_owned));
             let operator = String::new();
             let authorizations = Vec::new();
-            covered(&ShownAuthorizations {
+            describe_coverage(&ShownAuthorizations {
                 operator,
                 by,
                 number,
@@ -532,8 +536,8 @@ mod tests {
                 withholdings: vec![],
             })
         };
-        assert_eq!(covered(None, None), "authorization by any member");
-        assert_eq!(covered(Some("uy-dna"), None), "authorization by uy-dna");
-        assert_eq!(covered(Some("uy-dna"), Some("UY-1")), "authorization UY-1 by uy-dna");
+        assert_eq!(describe_coverage(None, None), "authorization by any member");
+        assert_eq!(describe_coverage(Some("uy-dna"), None), "authorization by uy-dna");
+        assert_eq!(describe_coverage(Some("uy-dna"), Some("UY-1")), "authorization UY-1 by uy-dna");
     }
 }

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{commands::tx::receipt::ReceiptSigner, exit::Failure, output};
 
-const CURRENT_HINT: &str = "use --trust with a current trust file, which any member writes with `precinto trust --output \
+const CURRENT_TRUST_FILE_HINT: &str = "use --trust with a current trust file, which any member writes with `precinto trust --output \
      FILE` or downloads from the explorer";
 
 /// The point at which a file's signer set was replaced. The height and the time are known only from
@@ -43,12 +43,13 @@ impl SignerReplacement {
     }
 }
 
-/// Describes a finding with its signers, who signed in `epoch`.
+/// Builds the description of a verification result. `members` are the members that signed the
+/// file, using the signer set `signers` in `epoch`.
 fn describe(
     mut finding: Finding,
     members: Vec<String>,
     (signers, epoch): (&SignerSet, u64),
-    replaced: Option<SignerReplacement>,
+    replacement: Option<SignerReplacement>,
 ) -> Description {
     if epoch > 0 {
         finding.notes.push(format!(
@@ -56,7 +57,7 @@ fn describe(
              before a recovery may be missing."
         ));
     }
-    finding.notes.extend(replaced.map(|it| it.sentence(signers)));
+    finding.notes.extend(replacement.map(|it| it.sentence(signers)));
     let count = members.len();
     let total = signers.members();
     let signed = Some(format!("Proven by {count} of {total} members ({})", members.join(", ")));
@@ -75,16 +76,16 @@ pub(super) fn attested(finding: Finding, verifier: &Verifier, attested: &Atteste
         "channel": verifier.trust.channel.to_hex(), "epoch": attested.epoch(),
         "signed_by": receipt_signers, "signer_set": attested.signers.version,
     });
-    let replaced = attested
+    let replacement = attested
         .replaced
         .then(|| SignerReplacement::of(verifier, &attested.signers).unwrap_or_default());
-    if let Some(replaced) = replaced {
-        json["signers_replaced"] = json!(replaced);
+    if let Some(replacement) = replacement {
+        json["signers_replaced"] = json!(replacement);
     }
     let members = attested.members().into_iter().map(Into::into).collect();
     Description {
         json,
-        ..describe(finding, members, (&attested.signers, attested.epoch()), replaced)
+        ..describe(finding, members, (&attested.signers, attested.epoch()), replacement)
     }
 }
 
@@ -112,7 +113,7 @@ pub(super) fn refused_by_chain(error: ChainError) -> Failure {
             return Failure::failed(
                 "proof-refused",
                 format!("NOT VERIFIED: {error}"),
-                CURRENT_HINT,
+                CURRENT_TRUST_FILE_HINT,
             );
         }
         _ => "do not rely on this file: request a new proof",
@@ -127,7 +128,7 @@ pub(super) fn refused_signatures(error: ChainError) -> Failure {
         return refused_by_chain(error);
     }
     let hint = format!(
-        "if the signers have changed, {CURRENT_HINT}; otherwise request the file again when more members are connected"
+        "if the signers have changed, {CURRENT_TRUST_FILE_HINT}; otherwise request the file again when more members are connected"
     );
     Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
 }
@@ -144,22 +145,25 @@ pub(super) fn proven(
     let mut warnings = Vec::new();
     for member in bundle.named_members() {
         let is_signer_in = |set: &SignerSet| set.signers.iter().any(|it| it.member == member);
-        let seals_without_member = verifier.seals.iter().rev().take_while(|it| {
-            it.seal.next.version > proof_signers.version && !is_signer_in(&it.seal.next)
+        let seals_without_member = verifier.seals.iter().rev().take_while(|dated_seal| {
+            dated_seal.seal.next.version > proof_signers.version
+                && !is_signer_in(&dated_seal.seal.next)
         });
-        if let Some(first) = seals_without_member.last().filter(|_| is_signer_in(proof_signers)) {
+        if let Some(removing_seal) =
+            seals_without_member.last().filter(|_| is_signer_in(proof_signers))
+        {
             warnings.push(format!(
                 "{member} has not been a signer since {} UTC, and may have left the network. Request a new proof",
-                output::time(first.time_ms)
+                output::time(removing_seal.time_ms)
             ));
         }
     }
     let BlockLeaf { height, time_ms, .. } = bundle.head.block;
     let finding = Finding { height: Some(height), time_ms: Some(time_ms), ..finding };
     let members = signed_by(bundle, proven).map(|it| it.member.into()).collect();
-    let replaced = SignerReplacement::of(verifier, proof_signers);
+    let replacement = SignerReplacement::of(verifier, proof_signers);
     let mut description =
-        describe(finding, members, (proof_signers, proven.checkpoint.epoch), replaced);
+        describe(finding, members, (proof_signers, proven.checkpoint.epoch), replacement);
     description.signed = description.signed.map(|signed_line| {
         format!("{signed_line}, as of height {height}, {} UTC", output::time(time_ms))
     });

@@ -54,9 +54,13 @@ impl Subject {
         }
     }
 
-    /// Refuses a proof that has no claim about this subject. `has_files` is true if the proof
-    /// reveals the digest of any record's file.
-    pub(super) fn check(&self, shown: &[ShownClaim], has_files: bool) -> Result<(), Failure> {
+    /// Refuses a proof that has no claim about this subject. `has_file_digests` is true if the
+    /// proof reveals the digest of any record's file.
+    pub(super) fn check(
+        &self,
+        shown: &[ShownClaim],
+        has_file_digests: bool,
+    ) -> Result<(), Failure> {
         if shown.iter().any(|it| self.has(it)) {
             return Ok(());
         }
@@ -69,9 +73,9 @@ impl Subject {
                 ),
                 "specify the lookup key of the proof's channel with --lookup-key, or request a proof about this operator",
             ),
-            Subject::Operator { name, head_office: Some(head), .. } => (
+            Subject::Operator { name, head_office: Some(head_office_id), .. } => (
                 "another-operator",
-                format!("{name}, which is a branch of {head}"),
+                format!("{name}, which is a branch of {head_office_id}"),
                 "a branch shares the authorization of its head office: specify that identifier",
             ),
             Subject::Operator { name, .. } => (
@@ -81,7 +85,7 @@ impl Subject {
             ),
             Subject::Document { file, .. } => {
                 let has_document = shown.iter().any(|it| matches!(it, ShownClaim::Document(_)));
-                let hint = if has_files || has_document {
+                let hint = if has_file_digests || has_document {
                     "the file was changed, or the proof is about another document"
                 } else {
                     "the proof has no file's digest, so the file may be genuine: request a proof that covers the file"

@@ -21,7 +21,7 @@ pub(super) fn is_summary(file: &[u8]) -> bool {
     start.split_whitespace().collect::<String>().starts_with("{\"format\":\"precinto/audit/")
 }
 
-fn outcome(summary: &Summary) -> String {
+fn describe_outcome(summary: &Summary) -> String {
     let verdict = match summary.verdict {
         Verdict::Clean => "NO DIFFERENCES",
         Verdict::Unconfirmed => "NO DIFFERENCES, but the newest blocks are not confirmed,",
@@ -32,8 +32,10 @@ fn outcome(summary: &Summary) -> String {
 
 /// Checks the auditor's signature, and that the summary is about the trusted channel.
 pub(super) fn verify(file: &[u8], ctx: &VerifyContext<'_>) -> Result<Description, Failure> {
-    let unsigned = serde_json::from_slice::<Summary>(file).ok();
-    let summary = unsigned
+    // An unsigned summary is plain JSON. Any other file must be a signed note, whose signature
+    // `Summary::check` verifies.
+    let unsigned_summary = serde_json::from_slice::<Summary>(file).ok();
+    let summary = unsigned_summary
         .clone()
         .map_or_else(|| Summary::check(&String::from_utf8_lossy(file)), Ok)
         .map_err(|error| {
@@ -48,9 +50,11 @@ pub(super) fn verify(file: &[u8], ctx: &VerifyContext<'_>) -> Result<Description
             &summary.channel.parse().map_or(ProofError::Damaged, ProofError::WrongChannel),
         ));
     }
-    let Some(key) = summary.auditor_key().filter(|_| unsigned.is_none()) else {
-        let message =
-            format!("nobody signed this audit summary, which states: {}", outcome(&summary));
+    let Some(key) = summary.auditor_key().filter(|_| unsigned_summary.is_none()) else {
+        let message = format!(
+            "nobody signed this audit summary, which states: {}",
+            describe_outcome(&summary)
+        );
         return Err(Failure::failed(
             UNSIGNED,
             message,
@@ -64,7 +68,7 @@ pub(super) fn verify(file: &[u8], ctx: &VerifyContext<'_>) -> Result<Description
     let finding = Finding {
         kind: "audit summary",
         subject: plain(&format!("the ledger from {}", summary.source)),
-        answer: outcome(&summary),
+        answer: describe_outcome(&summary),
         height: Some(summary.height),
         time_ms: Some(summary.time_ms),
         notes: vec![note],

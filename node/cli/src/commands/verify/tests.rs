@@ -38,30 +38,31 @@ fn verify(file: &[u8], trusted: &TrustFile, options: &[&str]) -> anyhow::Result<
     verify.conclude(&mut description, trusted).map(|()| description.finding)
 }
 
-fn bytes(base64: &Value) -> Vec<u8> {
+fn decode_base64(base64: &Value) -> Vec<u8> {
     Base64::decode_vec(base64.as_str().unwrap()).unwrap()
 }
 
 #[test]
-fn a_refusal_never_calls_a_root_key_a_node() {
+fn an_error_message_never_shows_a_root_key_as_a_node_number() {
     let vectors: Value = serde_json::from_str(GOVERNANCE).unwrap();
-    let genesis: Genesis = cbor::decode(&bytes(&vectors["genesis"])).unwrap();
+    let genesis: Genesis = cbor::decode(&decode_base64(&vectors["genesis"])).unwrap();
     let mut trusted = TrustFile::from(&genesis);
     assert_eq!(serde_json::to_value(&trusted.signers).unwrap(), vectors["trust"]["signers"]);
     for vector in vectors["refused"].as_array().unwrap() {
         trusted.pin = serde_json::from_value(vector["pin"].clone()).unwrap();
-        let bundle = ProofBundle::decode(&bytes(&vector["bundle"])).unwrap();
+        let bundle = ProofBundle::decode(&decode_base64(&vector["bundle"])).unwrap();
         let error = trust::parse(&trusted).unwrap().bundle(&bundle).unwrap_err();
         let message = refused_by_chain(error).to_string();
+        // Root keys sign under ids just above 2^48, which start with these digits.
         assert!(!message.contains("2814749767"), "{message}");
     }
 }
 
 #[test]
-fn a_check_that_depends_on_an_unlisted_contract_is_an_error_not_a_no() {
+fn an_unlisted_contract_causes_an_error_instead_of_an_unmet_condition() {
     let vectors: Value = serde_json::from_str(PROOFS).unwrap();
     let revoked = &vectors["accepted"][0];
-    let bundle = ProofBundle::decode(&bytes(&revoked["bundle"])).unwrap();
+    let bundle = ProofBundle::decode(&decode_base64(&revoked["bundle"])).unwrap();
     let mut trusted: TrustFile = serde_json::from_value(revoked["trust"].clone()).unwrap();
     let answer = |trusted: &TrustFile| verify(&bundle.encode(), trusted, &["--check"]).unwrap_err();
     assert!(answer(&trusted).is::<ConditionNotMet>());
@@ -75,19 +76,24 @@ fn a_check_fails_for_an_issuer_that_left_or_is_unproven() {
     let former = &vectors["former"];
     let trusted: TrustFile = serde_json::from_value(former["trust"].clone()).unwrap();
     for proof in former["proofs"].as_array().unwrap() {
-        let mut bundle = ProofBundle::decode(&bytes(&proof["bundle"])).unwrap();
-        let now = &proof["questions"][0];
-        let passes = |bundle: &ProofBundle, more: &[&str]| {
-            let result = verify(&bundle.encode(), &trusted, &[&["--check"], more].concat());
+        let mut bundle = ProofBundle::decode(&decode_base64(&proof["bundle"])).unwrap();
+        let expected = &proof["questions"][0];
+        let passes = |bundle: &ProofBundle, options: &[&str]| {
+            let result = verify(&bundle.encode(), &trusted, &[&["--check"], options].concat());
             result.inspect_err(|it| assert!(it.is::<ConditionNotMet>(), "{it}")).is_ok()
         };
-        assert_eq!(passes(&bundle, &[]), now["reason"] == "due", "{now}");
+        assert_eq!(passes(&bundle, &[]), expected["reason"] == "due", "{expected}");
         let document = ["--document", former["document"].as_str().unwrap()];
-        assert_eq!(passes(&bundle, &document), now["document_standing"] == "valid", "{now}");
-        // Without the document and the arrangement, and then without the aliases.
-        for removed in [2, 1] {
-            bundle.claims.truncate(bundle.claims.len() - removed);
-            assert_eq!(passes(&bundle, &[]), now["standing"] == "valid", "{now}");
+        assert_eq!(
+            passes(&bundle, &document),
+            expected["document_standing"] == "valid",
+            "{expected}"
+        );
+        // Check again without the claims about the document and the arrangement. Then also remove
+        // the claim about the aliases.
+        for removed_count in [2, 1] {
+            bundle.claims.truncate(bundle.claims.len() - removed_count);
+            assert_eq!(passes(&bundle, &[]), expected["standing"] == "valid", "{expected}");
         }
     }
 }
@@ -100,8 +106,9 @@ fn the_check_of_a_list_needs_every_row_and_the_right_key() {
     let key = directory.path().join("lookup.key");
     keyfile::create(&key, &keyfile::parse(vectors["lookup_key"].as_str().unwrap()).unwrap())
         .unwrap();
-    let check = |vector: &Value, more: &[&str]| {
-        verify(&bytes(&vector["file"]), &trusted, &[&["--check"], more].concat()).map(drop)
+    let check = |vector: &Value, options: &[&str]| {
+        verify(&decode_base64(&vector["file"]), &trusted, &[&["--check"], options].concat())
+            .map(drop)
     };
     let with_key = ["--lookup-key", key.to_str().unwrap()];
     for vector in vectors["accepted"].as_array().unwrap() {
@@ -118,7 +125,7 @@ fn the_check_of_a_list_needs_every_row_and_the_right_key() {
 }
 
 #[test]
-fn an_update_of_a_trust_file_only_adds() {
+fn a_trust_file_accepts_only_updates_that_extend_it() {
     let vectors: Value = serde_json::from_str(CHAIN).unwrap();
     let file = |name: &str| -> TrustFile {
         serde_json::from_value(vectors["trusts"][name]["file"].clone()).unwrap()
@@ -135,32 +142,32 @@ fn an_update_of_a_trust_file_only_adds() {
     }
 }
 
-fn questions() -> (Value, TrustFile) {
+fn question_vectors() -> (Value, TrustFile) {
     let vectors: Value = serde_json::from_str(QUESTIONS).unwrap();
     let trusted = serde_json::from_value(vectors["trust"].clone()).unwrap();
     (vectors, trusted)
 }
 
 fn file_named(vectors: &Value, name: &str) -> Vec<u8> {
-    bytes(
+    decode_base64(
         &vectors["accepted"].as_array().unwrap().iter().find(|it| it["name"] == name).unwrap()["file"],
     )
 }
 
 #[test]
 fn check_uses_the_stored_query_and_options_override_its_fields() {
-    let (vectors, trusted) = questions();
-    let passes = |file: &[u8], more: &[&str]| {
-        let result = verify(file, &trusted, &[&["--check"], more].concat());
+    let (vectors, trusted) = question_vectors();
+    let passes = |file: &[u8], options: &[&str]| {
+        let result = verify(file, &trusted, &[&["--check"], options].concat());
         result.inspect_err(|it| assert!(it.is::<ConditionNotMet>(), "{it}")).is_ok()
     };
-    for it in vectors["accepted"].as_array().unwrap() {
-        let file = bytes(&it["file"]);
-        assert_eq!(passes(&file, &[]), it["yes"] == true, "{}", it["name"]);
+    for vector in vectors["accepted"].as_array().unwrap() {
+        let file = decode_base64(&vector["file"]);
+        assert_eq!(passes(&file, &[]), vector["yes"] == true, "{}", vector["name"]);
         let Finding { answer, subject, .. } = verify(&file, &trusted, &[]).unwrap();
-        assert_eq!(answer.starts_with("NOT "), it["yes"] != true, "{answer}");
+        assert_eq!(answer.starts_with("NOT "), vector["yes"] != true, "{answer}");
         assert!(
-            [&it["number"], &it["holder"]]
+            [&vector["number"], &vector["holder"]]
                 .iter()
                 .all(|it| subject.contains(it.as_str().unwrap_or(""))),
             "{subject}"
@@ -175,15 +182,16 @@ fn check_uses_the_stored_query_and_options_override_its_fields() {
 
 #[test]
 fn query_options_do_not_inherit_the_effective_time_of_the_file() {
-    let (vectors, trusted) = questions();
+    let (vectors, trusted) = question_vectors();
     let time =
         |name| ProofFile::decode(&file_named(&vectors, name)).unwrap().question.unwrap().as_of;
     let mut file =
         ProofFile::decode(&file_named(&vectors, "a benefit of a suspended operator")).unwrap();
     let before = time("the same number before its suspension").effective_ms;
     file.question.as_mut().unwrap().as_of.effective_ms = before;
-    let passes =
-        |more: &[&str]| verify(&file.encode(), &trusted, &[&["--check"], more].concat()).is_ok();
+    let passes = |options: &[&str]| {
+        verify(&file.encode(), &trusted, &[&["--check"], options].concat()).is_ok()
+    };
     let role = ["--role", "exporter"];
     let before = before.to_string();
     assert_eq!(
@@ -194,14 +202,15 @@ fn query_options_do_not_inherit_the_effective_time_of_the_file() {
 
 #[test]
 fn query_options_do_not_inherit_the_recorded_time_of_the_file() {
-    let (vectors, trusted) = questions();
+    let (vectors, trusted) = question_vectors();
     let read = |name| ProofFile::decode(&file_named(&vectors, name)).unwrap();
     let before = read("the same number before its suspension").question.unwrap().as_of.effective_ms;
     let mut file = read("a number now");
     let now = file.bundle.head.block.time_ms.to_string();
     file.question.as_mut().unwrap().as_of.recorded_ms = before;
-    let passes =
-        |more: &[&str]| verify(&file.encode(), &trusted, &[&["--check"], more].concat()).is_ok();
+    let passes = |options: &[&str]| {
+        verify(&file.encode(), &trusted, &[&["--check"], options].concat()).is_ok()
+    };
     let effective = ["--effective", &now];
     let before = before.to_string();
     assert_eq!(
@@ -211,30 +220,30 @@ fn query_options_do_not_inherit_the_recorded_time_of_the_file() {
 }
 
 #[test]
-fn a_report_sorts_its_files_and_keeps_their_text_as_text() {
-    let (vectors, trusted) = questions();
+fn a_report_sorts_its_files_by_result_and_escapes_html() {
+    let (vectors, trusted) = question_vectors();
     let directory = tempfile::tempdir().unwrap();
-    let at = |name: &str| directory.path().join(name);
+    let path_of = |name: &str| directory.path().join(name);
     let good = file_named(&vectors, "a status with the issuer's details");
-    let mut other = ProofFile::decode(&good).unwrap();
-    other.bundle.head.block.channel.0[0] ^= 1;
-    let later = [&good[..2], b"precinto/answer/9", &good[19..]].concat();
-    std::fs::create_dir(at("sub")).unwrap();
+    let mut other_network = ProofFile::decode(&good).unwrap();
+    other_network.bundle.head.block.channel.0[0] ^= 1;
+    let future_format = [&good[..2], b"precinto/answer/9", &good[19..]].concat();
+    std::fs::create_dir(path_of("sub")).unwrap();
     for (name, content) in [
         ("sub/<i>good.precinto", &good[..]),
-        ("altered.bin", &bytes(&vectors["refused"][0]["file"])),
+        ("altered.bin", &decode_base64(&vectors["refused"][0]["file"])),
         ("empty.precinto", b""),
-        ("other.precinto", &other.encode()),
-        ("later.precinto", &later),
+        ("other.precinto", &other_network.encode()),
+        ("later.precinto", &future_format),
         ("notes.txt", b"TO DO"),
         ("._other.precinto", b"\0\x05\x16\x07"),
         ("trust.json", &serde_json::to_vec(&trusted).unwrap()),
     ] {
-        std::fs::write(at(name), content).unwrap();
+        std::fs::write(path_of(name), content).unwrap();
     }
     let run = |report: &str| {
-        let [directory, trust, report] =
-            [at(""), at("trust.json"), at(report)].map(|it| it.display().to_string());
+        let [directory, trust, report] = [path_of(""), path_of("trust.json"), path_of(report)]
+            .map(|it| it.display().to_string());
         let Command { verify, target } =
             Command::parse_from(["verify", &directory, "--trust", &trust, "--report", &report]);
         (verify.run(&target, false).is_ok(), std::fs::read(report).unwrap())
@@ -261,7 +270,7 @@ fn a_report_sorts_its_files_and_keeps_their_text_as_text() {
     assert!(!is_clean);
     for name in ["altered.bin", "empty.precinto", "other.precinto", "later.precinto"] {
         assert!(!run("report.json").0, "{name}");
-        std::fs::remove_file(at(name)).unwrap();
+        std::fs::remove_file(path_of(name)).unwrap();
     }
     let (is_clean, page) = run("report.html");
     let page = String::from_utf8(page).unwrap();
@@ -276,7 +285,7 @@ fn a_report_sorts_its_files_and_keeps_their_text_as_text() {
 
 #[test]
 fn an_operator_that_the_issuer_disclosed_needs_no_lookup_key() {
-    let (vectors, trusted) = questions();
+    let (vectors, trusted) = question_vectors();
     let check = |name, rut| {
         verify(&file_named(&vectors, name), &trusted, &["--check", "--operator", "uy-rut", rut])
             .is_ok()
@@ -303,40 +312,44 @@ fn a_report_marks_exactly_the_answers_that_newer_data_changes() {
     let root = tempfile::tempdir().unwrap();
     let trust = root.path().join("trust.json");
     std::fs::write(&trust, vectors["trust"].to_string()).unwrap();
-    for (at, set) in vectors["sets"].as_array().unwrap().iter().enumerate() {
-        let directory = root.path().join(at.to_string());
+    for (set_index, set) in vectors["sets"].as_array().unwrap().iter().enumerate() {
+        let directory = root.path().join(set_index.to_string());
         let files = set.as_array().unwrap();
         std::fs::create_dir(&directory).unwrap();
-        for it in files {
-            std::fs::write(directory.join(it["name"].as_str().unwrap()), bytes(&it["file"]))
-                .unwrap();
+        for file in files {
+            std::fs::write(
+                directory.join(file["name"].as_str().unwrap()),
+                decode_base64(&file["file"]),
+            )
+            .unwrap();
         }
         let report = report_on(&directory, &trust).unwrap();
-        for it in files {
+        for file in files {
             let rows = report["files"].as_array().unwrap();
-            let row = rows.iter().find(|row| row["path"] == it["name"]).unwrap();
+            let row = rows.iter().find(|row| row["path"] == file["name"]).unwrap();
             let marks = match row["entries"].as_array() {
                 Some(entries) => entries.iter().map(|it| it["overtaken"].is_string()).collect(),
                 None => vec![row["overtaken"] == true],
             };
-            assert_eq!(Value::from(marks.clone()), it["overtaken"], "set {at}: {row}");
+            assert_eq!(Value::from(marks.clone()), file["overtaken"], "set {set_index}: {row}");
             assert_eq!(row["overtaken"], marks.contains(&true));
             let has_cut_off = row["question"].as_str().unwrap().contains("recorded by");
-            assert_eq!(has_cut_off, it["cut_off"] == true, "{row}");
+            assert_eq!(has_cut_off, file["cut_off"] == true, "{row}");
         }
     }
 }
 
 #[test]
-fn the_fingerprint_covers_the_keys_and_a_genesis_exposes_other_keys() {
+fn a_replaced_key_changes_the_fingerprint_and_contradicts_the_genesis() {
     let vectors = serde_json::from_str::<Value>(GOVERNANCE).unwrap();
     let root = tempfile::tempdir().unwrap();
-    let genesis = bytes(&vectors["genesis"]);
+    let genesis = decode_base64(&vectors["genesis"]);
     let mut trusted = TrustFile::from(&cbor::decode::<Genesis>(&genesis).unwrap());
     let directory = root.path().join("files");
     let trust = root.path().join("trust.json");
     std::fs::create_dir(&directory).unwrap();
-    std::fs::write(directory.join("a.precinto"), bytes(&vectors["accepted"][0]["bundle"])).unwrap();
+    std::fs::write(directory.join("a.precinto"), decode_base64(&vectors["accepted"][0]["bundle"]))
+        .unwrap();
     let fingerprint =
         |it: &TrustFile| trust::parse(it).unwrap().fingerprint(&it.contracts).to_hex();
     let genuine = fingerprint(&trusted);

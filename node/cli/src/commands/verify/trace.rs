@@ -30,7 +30,7 @@ pub(super) struct TraceResult {
     /// Type of the traced record.
     record_type: &'static str,
     #[serde(skip)]
-    data: DataKind,
+    record_kind: DataKind,
     /// Whether the model's manifest lists the record.
     pub(super) included: bool,
     /// The version that the manifest lists.
@@ -50,26 +50,29 @@ pub(super) fn verify(
     verifier.bundle(&trace.record).map_err(refused_by_chain)?;
     let proven = verifier.bundle(&trace.model).map_err(refused_by_chain)?;
     trust::contract_id(&trusted.contracts, model::CONTRACT)?;
-    let data = data_kind(trace, trusted)?;
+    let record_kind = data_kind(trace, trusted)?;
     let check = || {
         trace.verify_membership()?;
-        let card =
+        let model_card =
             record::disclosed(&trace.model).ok_or(ProofError::Mismatch("no card is disclosed"))?;
-        let name = card.fields.get("/reference").and_then(|it| it.as_str());
+        let name = model_card.fields.get("/reference").and_then(|it| it.as_str());
         let name = name.ok_or(ProofError::Mismatch("the model's name is not disclosed"))?;
         let model_versions =
-            versions(&trace.model, trusted, model::CONTRACT, (&card.member, &card.id))?;
-        let disclosed = trace.model.disclosed()?.map(|it| it.commitment.to_hex());
-        if Some(&model_versions[0].commitment) != disclosed.as_ref() {
+            versions(&trace.model, trusted, model::CONTRACT, (&model_card.member, &model_card.id))?;
+        let disclosed_commitment = trace.model.disclosed()?.map(|it| it.commitment.to_hex());
+        if Some(&model_versions[0].commitment) != disclosed_commitment.as_ref() {
             return Err(ProofError::Mismatch("the disclosed card is not the registered one"));
         }
         let membership = &trace.membership;
         let id = trace.membership.id.to_string();
         let record_versions =
-            versions(&trace.record, trusted, data.contract, (&membership.owner, &id))?;
+            versions(&trace.record, trusted, record_kind.contract, (&membership.owner, &id))?;
         if let Some(leaf) = &membership.leaf {
-            let listed = (leaf.version, leaf.commitment.to_hex());
-            if !record_versions.iter().any(|it| (it.number, it.commitment.clone()) == listed) {
+            let manifest_version = (leaf.version, leaf.commitment.to_hex());
+            if !record_versions
+                .iter()
+                .any(|it| (it.number, it.commitment.clone()) == manifest_version)
+            {
                 return Err(ProofError::Mismatch(
                     "the manifest lists a version that is not on the ledger",
                 ));
@@ -85,8 +88,8 @@ pub(super) fn verify(
                 kind: "training-set",
                 model,
                 model_versions,
-                record_type: data.record_type,
-                data,
+                record_type: record_kind.record_type,
+                record_kind,
                 included,
                 version,
                 record_versions,
@@ -106,10 +109,12 @@ fn data_kind(trace: &Trace, trusted: &TrustFile) -> Result<DataKind, Failure> {
     let is_proven = |it: &DataKind| versions(&trace.record, trusted, it.contract, record).is_ok();
     kinds.into_iter().find(is_proven).ok_or_else(|| {
         let contracts = kinds.into_iter().map(|it| it.contract);
-        let unlisted: Vec<&str> =
+        let unlisted_contracts: Vec<&str> =
             contracts.filter(|it| !trusted.contracts.contains_key(*it)).collect();
         match trust::unnamed_contract(trusted, &trace.record) {
-            Some(_) if !unlisted.is_empty() => trust::unknown_contract(&unlisted.join(" or ")),
+            Some(_) if !unlisted_contracts.is_empty() => {
+                trust::unknown_contract(&unlisted_contracts.join(" or "))
+            }
             _ => refused(&ProofError::Mismatch("a record is not proven to exist")),
         }
     })
@@ -145,7 +150,7 @@ impl TraceResult {
         let trainer = &self.model_versions[0].member;
         Finding {
             kind: "training set",
-            subject: format!("{} {} of {}", self.data.noun, record.id, record.owner),
+            subject: format!("{} {} of {}", self.record_kind.noun, record.id, record.owner),
             question: format!(
                 "Is the record in the training set of model {} of {trainer}?",
                 self.model
@@ -160,9 +165,10 @@ impl TraceResult {
     /// Prints the versions of the model and of the record.
     pub(super) fn print(&self) {
         let mut table = Table::new(["RECORD", "VERSION", "RECORDED (UTC)", "STATUS"]);
-        let kinds = [("model", &self.model_versions), (self.data.noun, &self.record_versions)];
+        let kinds =
+            [("model", &self.model_versions), (self.record_kind.noun, &self.record_versions)];
         for (kind, version) in
-            kinds.into_iter().flat_map(|(kind, all)| all.iter().map(move |it| (kind, it)))
+            kinds.into_iter().flat_map(|(kind, versions)| versions.iter().map(move |it| (kind, it)))
         {
             let status = version.facts.get("status").map_or("filed", String::as_str).to_owned();
             let status = version.withdrawn.map_or(status, |reason| format!("withdrawn ({reason})"));

@@ -99,26 +99,26 @@ pub(super) fn write(trusted: &TrustFile, file: &Path) -> anyhow::Result<()> {
 
 /// Parses the keys, hashes and seals of a trust file.
 pub(super) fn parse(trusted: &TrustFile) -> anyhow::Result<Verifier> {
-    let seal = |entry: &SealEntry| {
+    let parse_seal = |entry: &SealEntry| {
         let seal = cbor::decode(&Base64::decode_vec(&entry.seal).ok()?).ok()?;
         Some(DatedSeal::new(seal, entry.height, entry.time_ms))
     };
-    let link = |it: &LinkEntry| Some((it.size, it.root.parse().ok()?));
-    let seals: Option<_> = trusted.seals.iter().flatten().map(seal).collect();
-    let linked: Option<_> = trusted.linked.iter().map(link).collect();
+    let parse_link = |it: &LinkEntry| Some((it.size, it.root.parse().ok()?));
+    let seals: Option<_> = trusted.seals.iter().flatten().map(parse_seal).collect();
+    let linked_roots: Option<_> = trusted.linked.iter().map(parse_link).collect();
     let mut verifier = Verifier::new(parse_trust(trusted)?);
     verifier.seals = seals.context("the trust file has a malformed seal")?;
-    verifier.linked = linked.context("the trust file has a malformed root in `linked`")?;
+    verifier.linked = linked_roots.context("the trust file has a malformed root in `linked`")?;
     Ok(verifier)
 }
 
 fn parse_trust(trusted: &TrustFile) -> anyhow::Result<Trust> {
-    let signer = |entry: &SignerEntry| {
+    let parse_signer = |entry: &SignerEntry| {
         let key: Hash = entry.key.parse()?;
         Ok(Signer { node: entry.node, member: entry.member.clone(), key: key.0 })
     };
-    let signers = trusted.signers.iter().map(signer).collect::<anyhow::Result<_>>();
-    let pin = |pin: &PinEntry| {
+    let signers = trusted.signers.iter().map(parse_signer).collect::<anyhow::Result<_>>();
+    let parse_pin = |pin: &PinEntry| {
         let PinEntry { version, signers, size, root } = pin;
         let root = root.as_deref().map(str::parse::<Hash>).transpose()?;
         anyhow::Ok(Pin { version: *version, signers: signers.parse()?, size: *size, root })
@@ -131,6 +131,6 @@ fn parse_trust(trusted: &TrustFile) -> anyhow::Result<Trust> {
             signers: signers.context("signers")?,
         },
         members: trusted.members,
-        pin: trusted.pin.as_ref().map(pin).transpose().context("pin")?,
+        pin: trusted.pin.as_ref().map(parse_pin).transpose().context("pin")?,
     })
 }

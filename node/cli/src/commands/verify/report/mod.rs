@@ -46,7 +46,7 @@ enum Format {
 }
 
 impl Format {
-    fn of(file: &Path) -> Result<Format, Failure> {
+    fn from_extension(file: &Path) -> Result<Format, Failure> {
         match file.extension().unwrap_or_default().to_ascii_lowercase().to_str() {
             Some("html" | "htm") => Ok(Format::Html),
             Some("xlsx") => Ok(Format::Xlsx),
@@ -84,7 +84,7 @@ struct Report {
 }
 
 /// Returns the files below a directory, without following links to directories.
-fn files(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
+fn list_files(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     let mut directories = vec![root.to_owned()];
     let mut entry_count = 0;
@@ -118,10 +118,11 @@ impl Verify {
         let has_no_query_options =
             self.refuse_questions(refusal).is_ok() && self.witnesses.is_empty();
         ensure!(has_no_query_options, Failure::usage("invalid-argument", refusal, hint));
-        let open =
-            |file: &Path| anyhow::Ok((Format::of(file)?, Destination::open(Some(file), false)?));
+        let open_report = |file: &Path| {
+            anyhow::Ok((Format::from_extension(file)?, Destination::open(Some(file), false)?))
+        };
         let (root, mut paths) = match self.file.is_dir() {
-            true => (&*self.file, files(&self.file)?),
+            true => (&*self.file, list_files(&self.file)?),
             false => (Path::new(""), vec![self.file.clone()]),
         };
         self.file.metadata().with_context(|| format!("cannot read {}", self.file.display()))?;
@@ -137,22 +138,22 @@ impl Verify {
         paths.retain(|path| {
             path.canonicalize().map_or(true, |it| !excluded_paths.contains(&Some(it)))
         });
-        let target = self.report.as_deref().map(open).transpose()?;
+        let report_output = self.report.as_deref().map(open_report).transpose()?;
         ctx.key()?;
         paths.sort();
 
         let mut progress = Progress::new("Verifying files", Some(paths.len()), !json);
         let mut newest = NewestData::default();
-        let row = |path: &PathBuf| {
+        let verify_path = |path: &PathBuf| {
             progress.add(1);
             self.row(path, path.strip_prefix(root).unwrap_or(path), &mut newest, ctx)
         };
-        let mut rows: Vec<Row> = paths.iter().map(row).collect();
+        let mut rows: Vec<Row> = paths.iter().map(verify_path).collect();
         drop(progress);
         rows.iter_mut().for_each(|it| it.mark_overtaken(&newest, ctx));
         rows.sort_by_key(|it| (it.result, !it.is_overtaken));
-        let report = self.describe(rows, ctx, fingerprint)?;
-        if let Some((format, (destination, out))) = target {
+        let report = self.build_report(rows, ctx, fingerprint)?;
+        if let Some((format, (destination, out))) = report_output {
             report.write(format, out)?;
             destination.publish()?;
         }
@@ -170,7 +171,7 @@ impl Verify {
         }
     }
 
-    fn describe(
+    fn build_report(
         &self,
         files: Vec<Row>,
         ctx: &VerifyContext<'_>,
@@ -212,9 +213,9 @@ impl Report {
             self.counts[&Outcome::Verified],
             self.files.len()
         )];
-        let others =
+        let unverified_counts =
             self.counts.iter().filter(|(it, count)| **it != Outcome::Verified && **count > 0);
-        parts.extend(others.map(|(it, count)| format!("{count} {}", it.label())));
+        parts.extend(unverified_counts.map(|(it, count)| format!("{count} {}", it.label())));
         let overtaken = self.files.iter().filter(|it| it.is_overtaken).count();
         parts.extend((overtaken > 0).then(|| format!("{overtaken} overtaken by newer data")));
         parts.join("; ")

@@ -15,7 +15,7 @@ const STYLE: &str = include_str!("page.css");
 const MAX_LISTED_PROBLEMS: usize = 20;
 
 pub(super) fn page(report: &Report) -> Markup {
-    let attention: Vec<_> = report.needing_attention().collect();
+    let problems: Vec<_> = report.needing_attention().collect();
     html! {
         (DOCTYPE)
         html lang="en" {
@@ -29,16 +29,16 @@ pub(super) fn page(report: &Report) -> Markup {
             body {
                 h1 { "Verification report" }
                 p.lead { (report.headline()) }
-                @if !attention.is_empty() {
+                @if !problems.is_empty() {
                     ul.attention {
-                        @for (row, reason) in attention.iter().take(MAX_LISTED_PROBLEMS) { li { b { (row.path) } ": " (reason) } }
-                        @if attention.len() > MAX_LISTED_PROBLEMS { li { (attention.len() - MAX_LISTED_PROBLEMS) " more at the top of the table" } }
+                        @for (row, reason) in problems.iter().take(MAX_LISTED_PROBLEMS) { li { b { (row.path) } ": " (reason) } }
+                        @if problems.len() > MAX_LISTED_PROBLEMS { li { (problems.len() - MAX_LISTED_PROBLEMS) " more at the top of the table" } }
                     }
                 }
                 dl { @for (name, value) in report.head() { dt { (name) } dd { (value) } } }
                 table {
-                    thead { tr { @for it in ["File", "Result", "Subject", "Question and answer", "Signed"] { th scope="col" { (it) } } } }
-                    tbody { @for it in &report.files { (row(report, it)) } }
+                    thead { tr { @for heading in ["File", "Result", "Subject", "Question and answer", "Signed"] { th scope="col" { (heading) } } } }
+                    tbody { @for row in &report.files { (file_rows(report, row)) } }
                 }
                 h2 { "Limits" }
                 p { (NOT_PROVEN) }
@@ -47,7 +47,7 @@ pub(super) fn page(report: &Report) -> Markup {
     }
 }
 
-fn row(report: &Report, row: &Row) -> Markup {
+fn file_rows(report: &Report, row: &Row) -> Markup {
     let finding = &row.finding;
     html! {
         tr.failed[row.result != Outcome::Verified && !row.is_unrelated].overtaken[row.is_overtaken] {

@@ -69,7 +69,7 @@ pub(super) struct Row {
     pub(super) finding: Finding,
     /// The file's questions. A list proof has one question per entry.
     #[serde(skip)]
-    asked: Vec<AnsweredQuery>,
+    queries: Vec<AnsweredQuery>,
 }
 
 const OVERTAKEN: &str = "verified, but overtaken";
@@ -92,7 +92,7 @@ impl Row {
 
     /// Marks each answer that the newest data changes, and puts the note about it first.
     pub(super) fn mark_overtaken(&mut self, newest: &NewestData, ctx: &VerifyContext<'_>) {
-        let changes = Vec::from_iter(self.asked.iter().map(|it| newest.change(it, ctx)));
+        let changes = Vec::from_iter(self.queries.iter().map(|it| newest.change(it, ctx)));
         let mut notes = Vec::from_iter(changes.iter().flatten().cloned());
         self.is_overtaken = !notes.is_empty();
         if self.is_overtaken && !self.finding.entries.is_empty() {
@@ -100,7 +100,11 @@ impl Row {
                 "The newest data changes the answer of {} of its entries.",
                 notes.len()
             )];
-            self.finding.entries.iter_mut().zip(changes).for_each(|(it, note)| it.overtaken = note);
+            self.finding
+                .entries
+                .iter_mut()
+                .zip(changes)
+                .for_each(|(entry, note)| entry.overtaken = note);
         }
         self.finding.notes.splice(0..0, notes);
     }
@@ -110,21 +114,24 @@ impl Row {
 /// judging by its name and first bytes.
 pub(super) fn is_evidence(path: &Path) -> bool {
     /// The first bytes of a tagged COSE_Sign1 message.
-    const RECEIPT: &[u8] = &[0xd2, 0x84];
-    let start =
+    const RECEIPT_PREFIX: &[u8] = &[0xd2, 0x84];
+    let header =
         path.is_file().then(|| input::read(path, HEADER_BYTES).ok()).flatten().unwrap_or_default();
-    let text = String::from_utf8_lossy(&start);
-    let is_labelled = start.first() == Some(&0x83) && text.contains("precinto/");
+    let text = String::from_utf8_lossy(&header);
+    // The byte 0x83 starts a CBOR array of three items. In a proof file, the first item is the
+    // format's label.
+    let is_labelled_cbor = header.first() == Some(&0x83) && text.contains("precinto/");
     let has_text_prefix = ["precinto/", "c2sp.org/tlog-proof", qr::PREFIX]
         .iter()
         .any(|it| text.trim_start().starts_with(it));
     let is_json = ["\"precinto/record/", "\"precinto/audit/"].iter().any(|it| text.contains(it));
     // Ignore the extension of a file named `._NAME`: macOS creates such files to store the
     // attributes of `NAME`.
-    let is_attributes = path.file_name().is_some_and(|it| it.as_encoded_bytes().starts_with(b"._"));
-    (path.extension().is_some_and(|it| it.eq_ignore_ascii_case("precinto")) && !is_attributes)
-        || start.starts_with(RECEIPT)
-        || is_labelled
+    let is_attribute_file =
+        path.file_name().is_some_and(|it| it.as_encoded_bytes().starts_with(b"._"));
+    (path.extension().is_some_and(|it| it.eq_ignore_ascii_case("precinto")) && !is_attribute_file)
+        || header.starts_with(RECEIPT_PREFIX)
+        || is_labelled_cbor
         || has_text_prefix
         || is_json
 }
@@ -162,6 +169,8 @@ fn classify_error(error: &anyhow::Error) -> (Outcome, String) {
 }
 
 impl Verify {
+    /// Verifies the file at `path`, and returns its row, which shows the file as `name`. Adds the
+    /// data of a verified file to `newest`.
     pub(super) fn row(
         &self,
         path: &Path,
@@ -177,7 +186,7 @@ impl Verify {
             is_overtaken: false,
             is_unrelated: false,
             finding: Finding::default(),
-            asked: Vec::new(),
+            queries: Vec::new(),
         };
         let verification = digest(path).and_then(|digest| {
             row.sha256 = Some(digest);
@@ -188,7 +197,7 @@ impl Verify {
             Ok(description) => {
                 row.finding = description.finding;
                 row.finding.notes.extend(description.warnings);
-                row.asked = description
+                row.queries = description
                     .parts
                     .into_iter()
                     .flat_map(|it| newest.add(&row.path, it, ctx))
@@ -196,16 +205,16 @@ impl Verify {
             }
             Err(error) => {
                 let code = error.downcast_ref::<Failure>().map(Failure::code);
-                let is_unknown =
+                let has_unknown_format =
                     row.sha256.is_some() && code != Some("record-altered") && !is_evidence(path);
                 let (result, reason) = match classify_error(&error) {
-                    (Outcome::Refused, _) if is_unknown => (
+                    (Outcome::Refused, _) if has_unknown_format => (
                         Outcome::NotChecked,
                         "skipped, because it is not a file of Precinto".into(),
                     ),
                     other => other,
                 };
-                row.is_unrelated = is_unknown && result == Outcome::NotChecked
+                row.is_unrelated = has_unknown_format && result == Outcome::NotChecked
                     || code == Some(super::super::summary::UNSIGNED);
                 row.result = result;
                 row.reason = Some(plain(&reason));
