@@ -32,7 +32,7 @@ const SOURCES: [&str; 12] = [
 /// Prefixes of the variables that configure the outer build. They are removed for the contracts'
 /// build, which must be reproducible because members compare modules by hash. `CARGO_MAKEFLAGS` is
 /// kept, so that both builds share one limit of parallel jobs.
-const OUTER_BUILD: [&str; 11] = [
+const OUTER_BUILD_PREFIXES: [&str; 11] = [
     "CARGO_BUILD_",
     "CARGO_CFG_",
     "CARGO_ENCODED_",
@@ -59,44 +59,48 @@ fn main() -> ExitCode {
 fn run() -> Result<()> {
     let root = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("../..").canonicalize()?;
     let out = PathBuf::from(env::var("OUT_DIR")?);
-    // Cargo's variable `PROFILE` has only the profile from which a custom one inherits.
+    // Take the profile's name from the output path. For a custom profile, Cargo's variable
+    // `PROFILE` names only the built-in profile from which it inherits.
     let build = out.ancestors().find(|it| it.ends_with("build"));
     let profile =
         build.and_then(Path::parent).and_then(Path::file_name).unwrap_or("unknown".as_ref());
     println!("cargo::rustc-env=PRECINTO_PROFILE={}", profile.display());
     println!("cargo::rerun-if-env-changed=PRECINTO_CONTRACTS");
-    let prebuilt = env::var_os("PRECINTO_CONTRACTS").map(|dir| root.join(dir));
-    let built = prebuilt.clone().unwrap_or_else(|| out.join("target/contracts"));
+    let prebuilt_dir = env::var_os("PRECINTO_CONTRACTS").map(|dir| root.join(dir));
+    let contracts_dir = prebuilt_dir.clone().unwrap_or_else(|| out.join("target/contracts"));
     let contracts = contract_names(&root)?;
     let names = contracts.iter().flat_map(|it| [format!("{it}.wasm"), format!("{it}.toml")]);
     let mut names: Vec<String> = names.collect();
 
-    if prebuilt.is_some() {
-        watch(&root.join("contracts/Cargo.toml"));
-        watch(&root.join("explorer/dist"));
-        names.iter().for_each(|name| watch(&built.join(name)));
+    if prebuilt_dir.is_some() {
+        rerun_if_changed(&root.join("contracts/Cargo.toml"));
+        rerun_if_changed(&root.join("explorer/dist"));
+        names.iter().for_each(|name| rerun_if_changed(&contracts_dir.join(name)));
     } else {
-        SOURCES.iter().for_each(|source| watch(&root.join(source)));
+        SOURCES.iter().for_each(|source| rerun_if_changed(&root.join(source)));
         let manual = fs::read_to_string(root.join("explorer/manual/sources.txt"))?;
-        manual.lines().for_each(|source| watch(&root.join(source)));
+        manual.lines().for_each(|source| rerun_if_changed(&root.join(source)));
         build_all(&root, &out.join("target"), &contracts)?;
         set_commit(&root);
     }
 
     // Clippy and rustdoc need no contracts. A release build is for installation, and must be
     // complete.
-    let missing = names.iter().map(|name| built.join(name)).find(|file| !file.exists());
+    let missing_contract =
+        names.iter().map(|name| contracts_dir.join(name)).find(|file| !file.exists());
     if env::var("PROFILE")? == "release" {
-        let page = Some(root.join("explorer/dist/index.html")).filter(|file| !file.exists());
-        if let Some(file) = missing.as_ref().or(page.as_ref()) {
+        let missing_explorer =
+            Some(root.join("explorer/dist/index.html")).filter(|file| !file.exists());
+        if let Some(file) = missing_contract.as_ref().or(missing_explorer.as_ref()) {
             let fix = "run scripts/build-contracts.sh and scripts/build-explorer.sh, or unset PRECINTO_CONTRACTS";
             return Err(format!("{} does not exist: {fix}", file.display()).into());
         }
     }
-    if missing.is_some() {
+    if missing_contract.is_some() {
         names.clear();
     }
-    let entry = |name: &String| format!("({name:?}, include_bytes!({:?})),\n", built.join(name));
+    let entry =
+        |name: &String| format!("({name:?}, include_bytes!({:?})),\n", contracts_dir.join(name));
     let entries: String = names.iter().map(entry).collect();
     Ok(fs::write(out.join("contracts.rs"), format!("&[\n{entries}]\n"))?)
 }
@@ -117,7 +121,7 @@ fn contract_names(root: &Path) -> Result<Vec<String>> {
 
 /// Watches a path or its nearest existing ancestor, because a missing path makes Cargo rerun this
 /// script on every build.
-fn watch(path: &Path) {
+fn rerun_if_changed(path: &Path) {
     let existing = path.ancestors().find(|it| it.exists()).unwrap_or(path);
     println!("cargo::rerun-if-changed={}", existing.display());
 }
@@ -133,14 +137,17 @@ fn build_all(root: &Path, target: &Path, contracts: &[String]) -> Result<()> {
     for (script, arguments) in scripts {
         let mut command = Command::new("bash");
         for (name, _) in env::vars_os() {
-            if OUTER_BUILD.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+            if OUTER_BUILD_PREFIXES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix))
+            {
                 command.env_remove(name);
             }
         }
-        // The outer build locks its own target directory, and scripts/env.sh may delete
-        // fingerprints in a shared one.
+        // Use a separate target directory. The outer Cargo build holds a lock on its own target
+        // directory, and scripts/env.sh may delete Cargo's fingerprints in a directory that is
+        // shared.
         command.env("CARGO_TARGET_DIR", target).current_dir(root).arg(script).args(arguments);
-        // Cargo reads this script's standard output as instructions.
+        // Redirect the output to standard error, because Cargo reads this script's standard output
+        // as instructions.
         if !command.stdout(std::io::stderr()).status()?.success() {
             return Err(format!("{script} failed (see above)").into());
         }
@@ -148,12 +155,13 @@ fn build_all(root: &Path, target: &Path, contracts: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// Passes the commit to `version.rs`. Sources without git take it from `PRECINTO_COMMIT`.
+/// Passes the git commit to `version.rs`. Outside a git checkout, the environment variable
+/// `PRECINTO_COMMIT` supplies the commit instead.
 fn set_commit(root: &Path) {
     if !root.join(".git").exists() {
         return;
     }
-    watch(&root.join(".git/logs/HEAD"));
+    rerun_if_changed(&root.join(".git/logs/HEAD"));
     let git = Command::new("bash").arg(root.join("scripts/commit.sh")).output();
     if let Some(git) = git.ok().filter(|it| it.status.success()) {
         println!(

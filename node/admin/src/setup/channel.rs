@@ -52,7 +52,7 @@ use super::{
 };
 use crate::member_key::KeyArgument;
 
-const KIND: &str = "channel draft";
+const FILE_KIND: &str = "channel draft";
 
 /// Maximum size of a draft. Even a genesis with many members takes only tens of kilobytes.
 const MAX_DRAFT_BYTES: u64 = 4 * 1024 * 1024;
@@ -60,6 +60,7 @@ const MAX_DRAFT_BYTES: u64 = 4 * 1024 * 1024;
 /// An additional channel that its members are still creating.
 #[derive(Encode, Decode)]
 pub struct Draft {
+    /// The number of nodes that each member must add.
     #[n(0)]
     nodes_each: u32,
     /// The genesis so far, with the nodes that have joined and their members' keys.
@@ -71,10 +72,10 @@ pub struct Draft {
     recipients: Vec<(NodeId, Recipient)>,
     /// The encrypted lookup key; present once all nodes have joined.
     #[n(3)]
-    sealed: Option<SealedKey>,
+    encrypted_key: Option<SealedKey>,
     /// The plaintext lookup key. Present only in a format 1 draft.
     #[cbor(skip)]
-    plaintext: Option<[u8; 32]>,
+    plaintext_key: Option<[u8; 32]>,
 }
 
 /// A draft in format 1. It is written back in the same format, because other members may still run
@@ -149,10 +150,12 @@ impl Draft {
             main.members.iter().filter(|it| members.contains(&it.id)).cloned().collect();
         let version = newest_version(&main.contracts).min(main.protocol);
         let mut parameters = main.parameters.clone();
-        for it in &mut parameters {
-            match it.name.as_str() {
-                parameter::ATTEST_MEMBERS => it.value = it.value.min(members.len() as u64).max(1),
-                parameter::PROTOCOL_VERSION => it.value = version.into(),
+        for setting in &mut parameters {
+            match setting.name.as_str() {
+                parameter::ATTEST_MEMBERS => {
+                    setting.value = setting.value.min(members.len() as u64).max(1)
+                }
+                parameter::PROTOCOL_VERSION => setting.value = version.into(),
                 _ => {}
             }
         }
@@ -167,7 +170,13 @@ impl Draft {
             contracts: main.contracts.iter().map(first_version).collect(),
             parameters,
         });
-        Ok(Draft { nodes_each, genesis, recipients: Vec::new(), sealed: None, plaintext: None })
+        Ok(Draft {
+            nodes_each,
+            genesis,
+            recipients: Vec::new(),
+            encrypted_key: None,
+            plaintext_key: None,
+        })
     }
 
     /// Reads a draft's file.
@@ -178,10 +187,16 @@ impl Draft {
         let draft: Draft = match cbor::decode::<Format1Draft>(&files::read_small(file)?) {
             Ok(Format1Draft { version, nodes_each, genesis, lookup_key }) => {
                 ensure!(version == 1, "{name} was created by another release");
-                let plaintext = Some(lookup_key);
-                Draft { nodes_each, genesis, recipients: Vec::new(), sealed: None, plaintext }
+                let plaintext_key = Some(lookup_key);
+                Draft {
+                    nodes_each,
+                    genesis,
+                    recipients: Vec::new(),
+                    encrypted_key: None,
+                    plaintext_key,
+                }
             }
-            Err(_) => handover::read(file, KIND)?,
+            Err(_) => handover::read(file, FILE_KIND)?,
         };
         ensure!(is_channel_name(&draft.genesis.name), "{name} has an invalid channel name");
         Ok(draft)
@@ -189,7 +204,9 @@ impl Draft {
 
     /// Writes the draft to `file`, replacing an earlier version.
     pub fn write(&self, file: &Path) -> anyhow::Result<()> {
-        let Some(lookup_key) = self.plaintext else { return handover::write(file, KIND, self) };
+        let Some(lookup_key) = self.plaintext_key else {
+            return handover::write(file, FILE_KIND, self);
+        };
         let nodes_each = self.nodes_each;
         let genesis = self.genesis.clone();
         let format1_draft = Format1Draft { version: 1, nodes_each, genesis, lookup_key };
@@ -198,7 +215,7 @@ impl Draft {
 
     /// Whether the file contains the lookup key in plaintext, as format 1 does.
     pub fn is_secret(&self) -> bool {
-        self.plaintext.is_some()
+        self.plaintext_key.is_some()
     }
 
     /// Returns warnings about the members, policies and parameters that the channel inherits from
@@ -206,6 +223,8 @@ impl Draft {
     /// policy needs more members than the channel has, only that method is unavailable.
     pub fn warnings(&self) -> Vec<String> {
         let inherited = Configuration::of_genesis(&self.outline());
+        // The outline has no nodes yet, which causes problems that are not inherited. An empty
+        // configuration has the same problems, so use it to filter them out.
         let empty_configuration = Configuration {
             members: Vec::new(),
             contracts: Vec::new(),
@@ -221,7 +240,8 @@ impl Draft {
         Genesis { nodes: Vec::new(), identities: Vec::new(), ..self.genesis.clone() }
     }
 
-    fn terms(&self) -> Hash {
+    /// Hashes the draft's terms, which are the parts that do not change when a node joins.
+    fn terms_hash(&self) -> Hash {
         tagged("precinto/channel-terms", &[&cbor::encode(&(self.nodes_each, self.outline()))])
     }
 
@@ -256,7 +276,7 @@ impl Draft {
     ) -> anyhow::Result<JoinStatus> {
         let files = ChannelFiles::read(dir)?;
         let main = files.configuration()?;
-        let member = self.check(&files, &main)?;
+        let member = self.check_can_join(&files, &main)?;
         let name = &self.genesis.name;
         let node = files.config.node;
         let channel_dir = files.config.channels.join(name);
@@ -275,7 +295,7 @@ impl Draft {
                 self.awaited_members().contains(&member),
                 "the draft already has all nodes of {member}, and node {node} is not one of them"
             );
-            self.add((&files.config, &main), member, options, &joining_dir)?;
+            self.add_node((&files.config, &main), member, options, &joining_dir)?;
             self.check_genesis()?;
             self.write(file)?;
         }
@@ -299,7 +319,11 @@ impl Draft {
 
     /// Checks that the draft is meant for this node, and that the node can run the channel. Returns
     /// the node's member.
-    fn check(&self, files: &ChannelFiles, main: &Configuration) -> anyhow::Result<MemberId> {
+    fn check_can_join(
+        &self,
+        files: &ChannelFiles,
+        main: &Configuration,
+    ) -> anyhow::Result<MemberId> {
         let name = &self.genesis.name;
         let node = files.config.node;
         let member = files.member().with_context(|| format!("node {node} is not registered"))?;
@@ -326,11 +350,12 @@ impl Draft {
             );
         }
         if !self.is_secret() {
-            let terms = self.terms();
+            let terms = self.terms_hash();
             let nodes = &self.genesis.nodes;
             let has_signed = |node: &Node| {
-                let mut node_recipients = self.recipients.iter().filter(|it| it.0 == node.id);
-                node_recipients.any(|it| it.1.is_signed_by(&node.identity_key, &terms))
+                let mut node_recipients = self.recipients.iter().filter(|(id, _)| *id == node.id);
+                node_recipients
+                    .any(|(_, recipient)| recipient.is_signed_by(&node.identity_key, &terms))
             };
             ensure!(
                 self.recipients.len() == nodes.len() && nodes.iter().all(has_signed),
@@ -342,7 +367,7 @@ impl Draft {
 
     /// Creates the node's keys and configuration in the directory `dir`, and adds the node to the
     /// draft.
-    fn add(
+    fn add_node(
         &mut self,
         (config, main): (&NodeConfig, &Configuration),
         member: MemberId,
@@ -390,7 +415,7 @@ p2p = \"{p2p}\"
         let channel_config = NodeConfig::read(&dir.join(NODE_FILE))?;
         let keys = NodeKeys::at(&channel_config)?;
         let node = keys.node(&entry);
-        if let Some(lookup_key) = &self.plaintext {
+        if let Some(lookup_key) = &self.plaintext_key {
             // Write the key now, because an earlier release may complete the join, and it expects
             // the key file to exist.
             write_lookup_key(&channel_config, lookup_key)?;
@@ -408,13 +433,14 @@ p2p = \"{p2p}\"
         if self.is_secret() {
             return Ok(());
         }
-        let recipient = Recipient::new(&keys.identity, &self.terms());
+        let recipient = Recipient::new(&keys.identity, &self.terms_hash());
         self.recipients.push((id, recipient));
         if self.awaited_members().is_empty() {
             let lookup_key = Zeroizing::new(keyfile::random::<32>());
-            let recipients = self.recipients.iter().map(|it| &it.1);
+            let recipients = self.recipients.iter().map(|(_, recipient)| recipient);
             let channel = self.genesis.hash();
-            self.sealed = Some(SealedKey::new(&lookup_key, recipients, &keys.identity, &channel)?);
+            self.encrypted_key =
+                Some(SealedKey::new(&lookup_key, recipients, &keys.identity, &channel)?);
         }
         Ok(())
     }
@@ -426,12 +452,17 @@ p2p = \"{p2p}\"
         let config = NodeConfig::read(&dir.join(NODE_FILE)).context(
             "the draft lists this node, but the node's keys for the channel are missing",
         )?;
-        let node = genesis.nodes.iter().find(|it| it.id == id).expect("it was added");
+        let node = genesis
+            .nodes
+            .iter()
+            .find(|it| it.id == id)
+            .expect("`join` has added this node to the draft");
         let keys = NodeKeys::of(node, &config)?;
         if !self.is_secret() {
-            let sealed = self.sealed.as_ref().context("the draft has no lookup key")?;
+            let encrypted_key =
+                self.encrypted_key.as_ref().context("the draft has no lookup key")?;
             let senders = genesis.nodes.iter().map(|it| it.identity_key);
-            let lookup_key = sealed.open(&keys.identity, senders, &genesis.hash())?;
+            let lookup_key = encrypted_key.open(&keys.identity, senders, &genesis.hash())?;
             write_lookup_key(&config, &lookup_key)?;
         }
         let lookup_key = config.key("lookup.key")?;

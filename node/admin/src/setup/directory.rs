@@ -48,7 +48,7 @@ pub(super) const PENDING_FILE: &str = "node.toml.pending";
 
 /// Name and role of a node's initial accounts. Each has a token and no password. An administration
 /// adds its own staff later.
-const ACCOUNTS: [(&str, Role); 7] = [
+const INITIAL_ACCOUNTS: [(&str, Role); 7] = [
     ("admin", Role::Admin),
     ("officer", Role::Officer),
     ("supervisor", Role::Supervisor),
@@ -62,7 +62,7 @@ const ACCOUNTS: [(&str, Role); 7] = [
 const ADMIN_ONLY_FILE: &str = "admin-only.pending";
 
 /// Name of the token in the file `tokens/<account>`.
-const FIRST_TOKEN: &str = "first";
+const FIRST_TOKEN_NAME: &str = "first";
 
 pub(super) fn now_ms() -> anyhow::Result<u64> {
     Ok(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64)
@@ -96,7 +96,9 @@ fn write_public(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
         return Ok(());
     }
     Temporary::at(file.with_added_extension("unfinished"))
-        .and_then(|it| fs::write(it.path(), bytes).and_then(|()| it.publish(file)))
+        .and_then(|temp_file| {
+            fs::write(temp_file.path(), bytes).and_then(|()| temp_file.publish(file))
+        })
         .with_context(|| format!("cannot write {}", file.display()))
 }
 
@@ -249,12 +251,16 @@ pub(super) fn complete_node(
     }
     let _ = fs::remove_file(node_path.join(USERS_FILE));
     write_lookup_key(&config, lookup_key)?;
-    let admin_only = node_path.join(ADMIN_ONLY_FILE);
-    write_accounts(dir, node.id, if admin_only.exists() { &ACCOUNTS[..1] } else { &ACCOUNTS })?;
+    let admin_only_marker = node_path.join(ADMIN_ONLY_FILE);
+    write_accounts(
+        dir,
+        node.id,
+        if admin_only_marker.exists() { &INITIAL_ACCOUNTS[..1] } else { &INITIAL_ACCOUNTS },
+    )?;
     let identity = StorageIdentity { storage_id: node.storage_id, node: node.id, genesis };
     boot::create_storage(&node_path.join("data"), identity)?;
     files::publish(&node_path.join(PENDING_FILE), &node_path.join(NODE_FILE))?;
-    let _ = fs::remove_file(admin_only);
+    let _ = fs::remove_file(admin_only_marker);
     Ok(())
 }
 
@@ -265,13 +271,17 @@ pub(super) fn write_lookup_key(config: &NodeConfig, lookup_key: &[u8; 32]) -> an
 }
 
 /// Writes a node's initial accounts, and their tokens.
-fn write_accounts(dir: &Path, node: NodeId, initial: &[(&str, Role)]) -> anyhow::Result<()> {
+fn write_accounts(
+    dir: &Path,
+    node: NodeId,
+    names_and_roles: &[(&str, Role)],
+) -> anyhow::Result<()> {
     let now_ms = now_ms()?;
     fs::create_dir_all(node_dir(dir, node).join("tokens"))?;
     let mut accounts = Vec::new();
-    for &(name, role) in initial {
+    for &(name, role) in names_and_roles {
         let mut account = Account::new(name, BTreeSet::from([role]))?;
-        let (text, token) = ApiToken::new(FIRST_TOKEN, BTreeSet::from([role]), now_ms, None);
+        let (text, token) = ApiToken::new(FIRST_TOKEN_NAME, BTreeSet::from([role]), now_ms, None);
         account.add_token(token)?;
         keyfile::write_new(&token_file(dir, node, name), &text)?;
         accounts.push(account);

@@ -26,7 +26,7 @@ pub(super) fn fingerprint(lookup_key: &[u8; 32]) -> Hash {
     tagged("precinto/lookup-key-fingerprint", &[lookup_key.as_slice()])
 }
 
-fn private_key(owner: &SigningKey) -> Zeroizing<[u8; 32]> {
+fn derive_private_key(owner: &SigningKey) -> Zeroizing<[u8; 32]> {
     Zeroizing::new(tagged("precinto/envelope-key", &[owner.seed().as_slice()]).0)
 }
 
@@ -48,7 +48,10 @@ impl Recipient {
 
     /// Returns the encryption key of `owner` without a signature. Another key signs it later.
     pub(super) fn unsigned(owner: &SigningKey) -> Recipient {
-        Recipient { key: x25519(*private_key(owner), X25519_BASEPOINT_BYTES), signature: [0; 64] }
+        Recipient {
+            key: x25519(*derive_private_key(owner), X25519_BASEPOINT_BYTES),
+            signature: [0; 64],
+        }
     }
 
     /// Signs the encryption key for use in `context`.
@@ -72,6 +75,7 @@ impl Recipient {
     }
 }
 
+/// The lookup key, encrypted to one recipient.
 #[derive(Clone, Encode, Decode)]
 struct Envelope {
     #[cbor(n(0), with = "minicbor::bytes")]
@@ -81,17 +85,18 @@ struct Envelope {
 }
 
 impl Envelope {
-    fn seal(secret: &[u8; 32], recipient: &[u8; 32]) -> Option<Envelope> {
-        let private = Zeroizing::new(keyfile::random::<32>());
-        let ephemeral = x25519(*private, X25519_BASEPOINT_BYTES);
-        let cipher = cipher(x25519(*private, *recipient), &ephemeral, recipient)?;
+    fn encrypt(secret: &[u8; 32], recipient: &[u8; 32]) -> Option<Envelope> {
+        let private_key = Zeroizing::new(keyfile::random::<32>());
+        let ephemeral = x25519(*private_key, X25519_BASEPOINT_BYTES);
+        let cipher = derive_cipher(x25519(*private_key, *recipient), &ephemeral, recipient)?;
         let ciphertext = cipher.encrypt(&Nonce::default(), secret.as_slice()).ok()?;
         Some(Envelope { ephemeral, ciphertext })
     }
 
-    fn open(&self, private: &[u8; 32]) -> Option<Zeroizing<[u8; 32]>> {
-        let recipient = x25519(*private, X25519_BASEPOINT_BYTES);
-        let cipher = cipher(x25519(*private, self.ephemeral), &self.ephemeral, &recipient)?;
+    fn decrypt(&self, private_key: &[u8; 32]) -> Option<Zeroizing<[u8; 32]>> {
+        let recipient = x25519(*private_key, X25519_BASEPOINT_BYTES);
+        let cipher =
+            derive_cipher(x25519(*private_key, self.ephemeral), &self.ephemeral, &recipient)?;
         let secret = cipher.decrypt(&Nonce::default(), self.ciphertext.as_slice()).ok()?;
         <[u8; 32]>::try_from(Zeroizing::new(secret).as_slice()).ok().map(Zeroizing::new)
     }
@@ -99,7 +104,7 @@ impl Envelope {
 
 /// Derives an envelope's cipher from the shared secret. Returns `None` if the secret is all zeros,
 /// which happens with a low-order public key.
-fn cipher(
+fn derive_cipher(
     shared_secret: [u8; 32],
     ephemeral: &[u8; 32],
     recipient: &[u8; 32],
@@ -135,7 +140,7 @@ impl SealedKey {
         context: &Hash,
     ) -> anyhow::Result<SealedKey> {
         let envelopes: Option<Vec<Envelope>> =
-            recipients.map(|recipient| Envelope::seal(lookup_key, &recipient.key)).collect();
+            recipients.map(|recipient| Envelope::encrypt(lookup_key, &recipient.key)).collect();
         let envelopes = envelopes.context("a recipient's encryption key is invalid")?;
         let mut sealed =
             SealedKey { fingerprint: fingerprint(lookup_key), envelopes, signature: [0; 64] };
@@ -156,9 +161,9 @@ impl SealedKey {
             senders.any(|sender| verify_signature(&sender, digest.as_bytes(), &self.signature)),
             "the encrypted lookup key has no valid signature: the file was modified"
         );
-        let private = private_key(owner);
-        let opened = self.envelopes.iter().find_map(|envelope| envelope.open(&private));
-        opened
+        let private_key = derive_private_key(owner);
+        let decrypted = self.envelopes.iter().find_map(|envelope| envelope.decrypt(&private_key));
+        decrypted
             .filter(|key| fingerprint(key) == self.fingerprint)
             .context("the file does not contain the lookup key for this recipient")
     }
@@ -186,7 +191,7 @@ mod tests {
         assert!(sealed.open(&outsider, once(sender_key), &context).is_err());
         assert!(sealed.open(&owner, once(outsider.public().to_bytes()), &context).is_err());
         assert!(sealed.open(&owner, once(sender_key), &Hash::ZERO).is_err());
-        let weak = Recipient { key: [0; 32], ..recipient };
-        assert!(SealedKey::new(&[9; 32], once(&weak), &sender, &context).is_err());
+        let low_order_recipient = Recipient { key: [0; 32], ..recipient };
+        assert!(SealedKey::new(&[9; 32], once(&low_order_recipient), &sender, &context).is_err());
     }
 }

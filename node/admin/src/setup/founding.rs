@@ -100,6 +100,7 @@ pub struct Draft {
     unsigned: Option<Entry>,
 }
 
+/// One member's part of the draft: its public keys, its nodes and its signatures.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 struct Entry {
     #[n(0)]
@@ -113,7 +114,7 @@ struct Entry {
 }
 
 impl Entry {
-    fn id(&self) -> &str {
+    fn member_id(&self) -> &str {
         &self.founder.member.id
     }
 
@@ -151,32 +152,32 @@ impl Entry {
                 return Ok(identity);
             }
         }
-        keyfile::read_signing_key(&member_key(dir, self.id(), purpose))
+        keyfile::read_signing_key(&member_key(dir, self.member_id(), purpose))
     }
 }
 
 /// A member's local record of the draft that it joined, stored in `founding.cbor`.
 #[derive(Encode, Decode)]
-struct Record {
+struct FoundingRecord {
     #[n(0)]
     terms: Hash,
     #[n(1)]
     member: MemberId,
     #[n(2)]
-    seen: Vec<Entry>,
+    seen_entries: Vec<Entry>,
 }
 
-impl Record {
+impl FoundingRecord {
     fn remember(&mut self, entries: &[Entry], own_entry: &Entry) {
         for entry in entries.iter().chain([own_entry]) {
-            self.seen.retain(|it| it.id() != entry.id());
-            self.seen.push(entry.clone());
+            self.seen_entries.retain(|it| it.member_id() != entry.member_id());
+            self.seen_entries.push(entry.clone());
         }
     }
 }
 
 fn entry_of<'a>(entries: &'a [Entry], member: &str) -> Option<&'a Entry> {
-    entries.iter().find(|entry| entry.id() == member)
+    entries.iter().find(|entry| entry.member_id() == member)
 }
 
 impl Draft {
@@ -197,7 +198,7 @@ impl Draft {
         let terms = draft.plan.terms();
         for (index, entry) in draft.entries.iter().enumerate() {
             let founder = &entry.founder;
-            let id = entry.id();
+            let id = entry.member_id();
             let digest = entry.digest(&terms);
             ensure!(
                 verify_signature(&founder.member.root_key, digest.as_bytes(), &entry.signature)
@@ -224,18 +225,20 @@ impl Draft {
             "the draft has nothing to sign: it is signed already, or `precinto network join` has not added your public keys",
         )?;
         ensure!(
-            self.plan.admits(&entry.founder) && entry_of(&self.entries, entry.id()).is_none(),
+            self.plan.admits(&entry.founder)
+                && entry_of(&self.entries, entry.member_id()).is_none(),
             "the unsigned entry does not match the draft's terms: do not sign"
         );
         let nodes = entry.founder.nodes.iter().map(|it| (it.id, KeyId::of(&it.identity_key)));
-        Ok((entry.id(), nodes.collect()))
+        Ok((entry.member_id(), nodes.collect()))
     }
 
     /// Signs the unsigned entry with the root key and the admin key, and writes the draft to
     /// `file`.
     pub fn sign(&mut self, file: &Path, keys: [&MemberKey; 2]) -> anyhow::Result<()> {
         self.unsigned()?;
-        let mut entry = self.unsigned.take().expect("it was checked");
+        let mut entry =
+            self.unsigned.take().expect("the call above fails if there is no unsigned entry");
         entry.sign(keys, &self.plan.terms())?;
         self.entries.push(entry);
         handover::write(file, KIND, &*self)
@@ -261,27 +264,27 @@ impl Draft {
         options: &JoinOptions,
         dir: &Path,
     ) -> anyhow::Result<JoinStatus> {
-        let member = self.member(options)?;
+        let member = self.joining_member(options)?;
         let id = member.id.as_str();
         let mut planned_nodes = self.plan.nodes_of(&member.id)?;
-        let has_sockets = options.listen.is_some() || options.api.is_some();
+        let overrides_addresses = options.listen.is_some() || options.api.is_some();
         ensure!(
-            !has_sockets || planned_nodes.len() == 1,
+            !overrides_addresses || planned_nodes.len() == 1,
             "--listen and --api apply to one node, but {id} has {}: edit each node.toml after the founding",
             planned_nodes.len()
         );
-        if let Some(other) = self.unsigned.as_ref().filter(|it| it.id() != id) {
+        if let Some(other) = self.unsigned.as_ref().filter(|it| it.member_id() != id) {
             bail!(
                 "the draft awaits the signatures of {}, which must run `precinto network sign` first",
-                other.id()
+                other.member_id()
             );
         }
-        let mut record = self.record(id, dir)?;
-        let own_entry = self.own_entry(&member, &options.keys, &record, dir)?;
+        let mut record = self.load_record(id, dir)?;
+        let own_entry = self.find_or_create_own_entry(&member, &options.keys, &record, dir)?;
         for node in own_entry.founder.nodes.iter().filter(|_| options.admin_only) {
             directory::set_admin_only(dir, node.id)?;
         }
-        if let Some(planned_node) = planned_nodes.pop().filter(|_| has_sockets) {
+        if let Some(planned_node) = planned_nodes.pop().filter(|_| overrides_addresses) {
             directory::set_sockets(dir, planned_node, options.listen, options.api)?;
         }
         let mut is_changed = entry_of(&self.entries, id).is_none();
@@ -300,9 +303,9 @@ impl Draft {
         let mut lookup_key = None;
         if awaiting.is_empty() {
             Problems::check(file, genesis.founding_problems())?;
-            let last_signer = self.entries.last().map_or(id, Entry::id).to_owned();
+            let last_signer = self.entries.last().map_or(id, Entry::member_id).to_owned();
             if is_changed || (self.sealed.is_none() && last_signer == id) {
-                self.sealed = Some(self.seal(&own_entry, &genesis.hash(), dir)?);
+                self.sealed = Some(self.encrypt_lookup_key(&own_entry, &genesis.hash(), dir)?);
                 is_changed = true;
             }
             let sealed = self.sealed.as_ref().with_context(|| {
@@ -331,7 +334,7 @@ impl Draft {
         Ok(JoinStatus::Ready(Ready { network: genesis.name, channel, fingerprint, nodes }))
     }
 
-    fn member(&self, options: &JoinOptions) -> anyhow::Result<Member> {
+    fn joining_member(&self, options: &JoinOptions) -> anyhow::Result<Member> {
         let members = &self.outline().members;
         let member_list = members.iter().map(|it| it.id.as_str()).collect::<Vec<_>>().join(", ");
         let Some(id) = &options.member else {
@@ -345,15 +348,15 @@ impl Draft {
 
     /// Loads the founding record from `dir`, or returns an empty one if the directory is unused.
     /// Fails if the draft contradicts the record.
-    fn record(&self, member: &str, dir: &Path) -> anyhow::Result<Record> {
+    fn load_record(&self, member: &str, dir: &Path) -> anyhow::Result<FoundingRecord> {
         let file = dir.join(RECORD_FILE);
         let terms = self.plan.terms();
         let name = dir.display();
-        let record: Record = if file.exists() {
+        let record: FoundingRecord = if file.exists() {
             handover::read(&file, RECORD_KIND)?
         } else {
             directory::check_unused(dir, RECORD_FILE)?;
-            Record { terms, member: member.into(), seen: Vec::new() }
+            FoundingRecord { terms, member: member.into(), seen_entries: Vec::new() }
         };
         ensure!(
             record.terms == terms,
@@ -365,10 +368,10 @@ impl Draft {
             record.member
         );
         for entry in &self.entries {
-            let id = entry.id();
-            match entry_of(&record.seen, id) {
-                Some(seen) => ensure!(
-                    seen.has_keys_of(entry),
+            let id = entry.member_id();
+            match entry_of(&record.seen_entries, id) {
+                Some(seen_entry) => ensure!(
+                    seen_entry.has_keys_of(entry),
                     "the entry of member {id} was replaced since your last join: do not use this draft"
                 ),
                 None => ensure!(
@@ -383,16 +386,16 @@ impl Draft {
 
     /// Returns the member's entry. The entry is signed if the draft already has its signatures, or
     /// if the secret keys are on this machine.
-    fn own_entry(
+    fn find_or_create_own_entry(
         &self,
         member: &Member,
         keys: &KeyOptions,
-        record: &Record,
+        record: &FoundingRecord,
         dir: &Path,
     ) -> anyhow::Result<Entry> {
         let supplied = keys.supplied_keys()?;
         let existing_entry =
-            entry_of(&self.entries, &member.id).or(entry_of(&record.seen, &member.id));
+            entry_of(&self.entries, &member.id).or(entry_of(&record.seen_entries, &member.id));
         let mut entry = match existing_entry {
             Some(entry) => entry.clone(),
             None => {
@@ -451,15 +454,25 @@ impl Draft {
 
     /// Generates the lookup key and encrypts it to all members. If this member has already
     /// completed another copy of the draft, reuses the lookup key that its nodes have.
-    fn seal(&self, own_entry: &Entry, channel: &Hash, dir: &Path) -> anyhow::Result<SealedKey> {
+    fn encrypt_lookup_key(
+        &self,
+        own_entry: &Entry,
+        channel: &Hash,
+        dir: &Path,
+    ) -> anyhow::Result<SealedKey> {
         let mut nodes = own_entry.founder.nodes.iter();
         let lookup_key =
             match nodes.find(|it| node_dir(dir, it.id).join("keys/lookup.key").exists()) {
                 Some(node) => directory::config_of(dir, node.id)?.key("lookup.key")?,
                 None => Zeroizing::new(keyfile::random::<32>()),
             };
-        let root = own_entry.local_key("root", dir)?;
-        SealedKey::new(&lookup_key, self.entries.iter().map(|it| &it.recipient), &root, channel)
+        let signing_key = own_entry.local_key("root", dir)?;
+        SealedKey::new(
+            &lookup_key,
+            self.entries.iter().map(|it| &it.recipient),
+            &signing_key,
+            channel,
+        )
     }
 }
 

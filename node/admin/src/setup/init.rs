@@ -65,10 +65,10 @@ pub fn local_nodes(network: &Path) -> anyhow::Result<Vec<Node>> {
         genesis.nodes.into_iter().map(|node| (node.id, node)).collect();
     for dir in node_dirs(network) {
         if let Ok(bytes) = fs::read(dir.join(CONTACTS_FILE)) {
-            let listed: Vec<Node> = cbor::decode(&bytes)?;
-            for node in listed {
-                let retired = nodes.get(&node.id).is_some_and(|known| !known.is_active());
-                if !retired {
+            let contacts: Vec<Node> = cbor::decode(&bytes)?;
+            for node in contacts {
+                let is_retired = nodes.get(&node.id).is_some_and(|known| !known.is_active());
+                if !is_retired {
                     nodes.insert(node.id, node);
                 }
             }
@@ -127,8 +127,8 @@ pub(super) mod tests {
         let flat = flat.path();
         fs::rename(node_dir(&network, 2), flat.join("2")).unwrap();
         fs::copy(network.join(GENESIS_FILE), flat.join("2").join(GENESIS_FILE)).unwrap();
-        let found: Vec<NodeId> = local_nodes(flat).unwrap().iter().map(|node| node.id).collect();
-        assert_eq!(found, [2]);
+        let node_ids: Vec<NodeId> = local_nodes(flat).unwrap().iter().map(|node| node.id).collect();
+        assert_eq!(node_ids, [2]);
         assert!(token_file(flat, 2, "officer").exists());
     }
 
@@ -159,7 +159,7 @@ pub(super) mod tests {
         init(&root.join("network.toml"), &contracts(root), &root.join("network"))
     }
 
-    fn refusal(text: &str) -> String {
+    fn init_error(text: &str) -> String {
         let root = tempfile::tempdir().unwrap();
         let error = init_text(root.path(), text).unwrap_err();
         assert_eq!(fs::read_dir(root.path()).unwrap().count(), 2, "only the inputs remain");
@@ -170,19 +170,20 @@ pub(super) mod tests {
     fn parameters_and_policies_that_cannot_work_are_refused_together() {
         let policy = "[contracts.aeo]\ncertify = \"owner and 7 of others\"\n";
         let text = small_network().replace("[contracts.aeo]\n", policy);
-        let error = refusal(&(text + "atest-members = 2\ncall-fuel = 20\nmax-expiry-ms = 0\n"));
+        let error = init_error(&(text + "atest-members = 2\ncall-fuel = 20\nmax-expiry-ms = 0\n"));
         for part in ["4 problems", "atest-members", "call-fuel", "max-expiry-ms", "7 of others"] {
             assert!(error.contains(part), "{error}");
         }
-        assert!(refusal(&(small_network() + "attest-members = 9\n")).contains("at most 3"));
+        assert!(init_error(&(small_network() + "attest-members = 9\n")).contains("at most 3"));
     }
 
     #[test]
-    fn a_member_needs_a_name_and_a_node_its_own_reachable_address() {
-        let changed = |from: &str, to: &str| refusal(&small_network().replace(from, to));
-        assert!(changed("Customs b", "").contains("member b: name"));
-        assert!(changed("127.0.0.1:7701", "0.0.0.0:7701").contains("unspecified"));
-        assert!(changed(":7702", ":7701").contains("already in use"));
+    fn empty_member_names_and_unreachable_or_duplicate_addresses_are_refused() {
+        let error_after_replacing =
+            |from: &str, to: &str| init_error(&small_network().replace(from, to));
+        assert!(error_after_replacing("Customs b", "").contains("member b: name"));
+        assert!(error_after_replacing("127.0.0.1:7701", "0.0.0.0:7701").contains("unspecified"));
+        assert!(error_after_replacing(":7702", ":7701").contains("already in use"));
     }
 
     #[test]
@@ -211,7 +212,8 @@ pub(super) mod tests {
         }
     }
 
-    /// The manifests of all contracts, with stand-ins for their modules.
+    /// Creates a directory with the manifests of all contracts and with placeholder modules.
+    /// Returns the directory's path.
     pub(in crate::setup) fn contracts(root: &Path) -> PathBuf {
         let contracts = root.join("contracts");
         fs::create_dir(&contracts).unwrap();

@@ -19,12 +19,15 @@ use precinto_server::{
 };
 
 /// Reads `NAME.wasm` and the manifest `NAME.toml` beside it, and returns the installation and the
-/// module's bytes. `current` lists the active contracts. An existing method keeps its current
-/// policy, and a new method gets the policy from the manifest.
+/// module's bytes. A method that exists in `active_contracts` keeps its current policy,
+/// and a new method gets the policy from the manifest.
 ///
 /// # Errors
 /// If the module is unreadable or too large, or the manifest is missing or invalid.
-pub fn read(module: &Path, current: &[ContractEntry]) -> anyhow::Result<(Installation, Vec<u8>)> {
+pub fn read(
+    module: &Path,
+    active_contracts: &[ContractEntry],
+) -> anyhow::Result<(Installation, Vec<u8>)> {
     let path = module.display();
     let name = module.file_name().and_then(|it| it.to_str()?.strip_suffix(".wasm"));
     let name = name.with_context(|| format!("{path}: expected a module named CONTRACT.wasm"))?;
@@ -32,10 +35,10 @@ pub fn read(module: &Path, current: &[ContractEntry]) -> anyhow::Result<(Install
         .with_context(|| format!("cannot read {path}"))?;
     let manifest = Manifest::read(name, module.parent().unwrap_or(Path::new("")))
         .map_err(|problems| anyhow!("{}", problems.join("\n")))?;
-    let active = current.iter().find(|it| it.name == name);
-    let policies = manifest.policies.into_iter().map(|(method, default)| {
-        let current_policy = active.and_then(|it| it.policy(&method));
-        let policy = current_policy.map_or_else(|| default.to_string(), str::to_owned);
+    let active_contract = active_contracts.iter().find(|it| it.name == name);
+    let policies = manifest.policies.into_iter().map(|(method, manifest_policy)| {
+        let current_policy = active_contract.and_then(|it| it.policy(&method));
+        let policy = current_policy.map_or_else(|| manifest_policy.to_string(), str::to_owned);
         MethodPolicy { method, policy }
     });
     let installation = Installation {
@@ -84,14 +87,14 @@ mod tests {
             method: method.into(),
             policy: policy.into(),
         };
-        let active = ContractEntry {
+        let active_contract = ContractEntry {
             id: 40,
             name: "quota".into(),
             version: 1,
             code_hash: sha256(&[b"older"]),
             policies: vec![policy("gone", "anyone"), policy("old", "owner.admin")],
         };
-        let (installation, bytes) = read(&module, &[active]).unwrap();
+        let (installation, bytes) = read(&module, &[active_contract]).unwrap();
         assert_eq!((installation.id, installation.code_hash), (40, sha256(&[b"code"])));
         assert_eq!(bytes, b"code");
         let expected = [policy("new", "owner.officer"), policy("old", "owner.admin")];

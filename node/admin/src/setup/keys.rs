@@ -12,7 +12,7 @@ use precinto_protocol::{
 };
 use precinto_server::{network_config::NodeEntry, node_config::NodeConfig, secrets::Secrets};
 
-const NODE_KEYS: [&str; 3] = ["identity.key", "network.key", "attestation.key"];
+const NODE_KEY_FILES: [&str; 3] = ["identity.key", "network.key", "attestation.key"];
 
 /// Reads a member's plaintext key file, and creates it first if it is missing.
 pub(super) fn read_or_create_key(file: &Path) -> anyhow::Result<SigningKey> {
@@ -29,7 +29,7 @@ pub(super) struct NodeKeys {
 impl NodeKeys {
     /// Reads the keys of a node, and creates those that are missing.
     pub(super) fn at(config: &NodeConfig) -> anyhow::Result<NodeKeys> {
-        let [identity, network, attestation] = NODE_KEYS.map(|name| {
+        let [identity, network, attestation] = NODE_KEY_FILES.map(|name| {
             config
                 .secrets
                 .read_or_create(&config.keys.join(name))
@@ -40,11 +40,11 @@ impl NodeKeys {
 
     /// Reads a node's keys, and checks that they match the public keys in `node`.
     pub(super) fn of(node: &Node, config: &NodeConfig) -> anyhow::Result<NodeKeys> {
-        let listed = [node.identity_key, node.network_key, node.attestation_key];
-        for (name, listed) in NODE_KEYS.into_iter().zip(listed) {
+        let expected_keys = [node.identity_key, node.network_key, node.attestation_key];
+        for (name, expected_key) in NODE_KEY_FILES.into_iter().zip(expected_keys) {
             let file = config.keys.join(name);
             ensure!(
-                config.signing_key(name)?.public().to_bytes() == listed,
+                config.signing_key(name)?.public().to_bytes() == expected_key,
                 "{} is not the key listed for node {}: the list was modified, or belongs to another attempt to join",
                 file.display(),
                 node.id
@@ -105,10 +105,10 @@ impl NodeKeys {
 }
 
 /// Checks that each address is one that peers can dial, appears only once, and is not used by an
-/// active node in `others`.
+/// active node in `other_nodes`.
 pub fn check_addresses<'a>(
     addresses: &[String],
-    others: impl IntoIterator<Item = &'a Node>,
+    other_nodes: impl IntoIterator<Item = &'a Node>,
 ) -> anyhow::Result<()> {
     const HINT: &str = "specify the address at which peers reach the node with --address HOST:PORT";
     ensure!(
@@ -125,7 +125,7 @@ pub fn check_addresses<'a>(
             "address {address:?} is given twice"
         );
     }
-    for node in others.into_iter().filter(|node| node.is_active()) {
+    for node in other_nodes.into_iter().filter(|node| node.is_active()) {
         if let Some(used_address) =
             node.addresses.iter().find(|it| unique_addresses.contains(&it.to_ascii_lowercase()))
         {

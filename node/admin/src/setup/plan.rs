@@ -53,7 +53,7 @@ impl Plan {
     /// `contracts`.
     pub(super) fn read(file: &Path, contracts: &Path) -> anyhow::Result<Plan> {
         let config = NetworkConfig::read(file, contracts)?;
-        let mut entries = Vec::new();
+        let mut contract_entries = Vec::new();
         let mut modules = Vec::new();
         for contract in config.contracts {
             let module = contracts.join(format!("{}.wasm", contract.name));
@@ -65,36 +65,36 @@ impl Plan {
             let name = contract.name;
             let policies = contract.policies;
             let code_hash = sha256(&[module.as_slice()]);
-            entries.push(ContractEntry { id, name, version: 1, code_hash, policies });
+            contract_entries.push(ContractEntry { id, name, version: 1, code_hash, policies });
             modules.push(ByteVec::from(module));
         }
-        let newest = newest_version(&entries);
-        let is_chosen = |it: &u32| {
+        let newest = newest_version(&contract_entries);
+        let is_configured = |version: &u32| {
             config.parameters.iter().any(|(name, value)| {
-                name == parameter::PROTOCOL_VERSION && *value == u64::from(*it)
+                name == parameter::PROTOCOL_VERSION && *value == u64::from(*version)
             })
         };
-        let version = (PROTOCOL_VERSION..newest).find(is_chosen).unwrap_or(newest);
+        let version = (PROTOCOL_VERSION..newest).find(is_configured).unwrap_or(newest);
         let mut count = 0u64;
-        let mut placeholder = || {
+        let mut next_placeholder_key = || {
             count += 1;
             tagged("precinto/placeholder", &[count.to_be_bytes().as_slice()]).0
         };
-        let members = config.members.into_iter().map(|it| Member {
-            id: it.id,
-            name: it.name,
-            country: it.country,
-            root_key: placeholder(),
+        let members = config.members.into_iter().map(|member| Member {
+            id: member.id,
+            name: member.name,
+            country: member.country,
+            root_key: next_placeholder_key(),
         });
         let members: Vec<Member> = members.collect();
-        let nodes = config.nodes.iter().map(|it| Node {
-            id: it.id,
-            member: it.member.clone(),
-            role: it.role,
-            identity_key: placeholder(),
-            network_key: placeholder(),
-            attestation_key: placeholder(),
-            addresses: it.addresses.clone(),
+        let nodes = config.nodes.iter().map(|node| Node {
+            id: node.id,
+            member: node.member.clone(),
+            role: node.role,
+            identity_key: next_placeholder_key(),
+            network_key: next_placeholder_key(),
+            attestation_key: next_placeholder_key(),
+            addresses: node.addresses.clone(),
             storage_id: [0; 16],
             retired_ms: None,
         });
@@ -109,10 +109,11 @@ impl Plan {
             members,
             nodes,
             identities,
-            contracts: entries,
+            contracts: contract_entries,
             parameters: parameters.map(|(name, value)| Parameter { name, value }).collect(),
         });
-        let sockets = config.nodes.iter().map(|it| (it.id, it.p2p.to_string(), it.api.to_string()));
+        let sockets =
+            config.nodes.iter().map(|node| (node.id, node.p2p.to_string(), node.api.to_string()));
         let plan = Plan { outline, sockets: sockets.collect(), modules };
         plan.check(file)?;
         Ok(plan)
@@ -134,7 +135,7 @@ impl Plan {
     /// Returns the nodes that a member is to run.
     pub(super) fn nodes_of(&self, member: &str) -> anyhow::Result<Vec<NodeEntry>> {
         let entry = |node: &Node| -> anyhow::Result<NodeEntry> {
-            let sockets = self.sockets.iter().find(|it| it.0 == node.id);
+            let sockets = self.sockets.iter().find(|(id, ..)| *id == node.id);
             let (_, p2p, api) = sockets.context("a node has no listen address")?;
             Ok(NodeEntry {
                 id: node.id,
@@ -174,10 +175,12 @@ impl Plan {
 
     /// Whether the founder's member and nodes match the plan in everything except their keys.
     pub(super) fn admits(&self, founder: &Founder) -> bool {
-        let planned_fields = |it: &Node| (it.id, it.member.clone(), it.role, it.addresses.clone());
-        let planned = self.outline.nodes.iter().filter(|it| it.member == founder.member.id);
-        let matches_founder =
-            |it: &Member| Member { root_key: it.root_key, ..founder.member.clone() } == *it;
+        let planned_fields =
+            |node: &Node| (node.id, node.member.clone(), node.role, node.addresses.clone());
+        let planned = self.outline.nodes.iter().filter(|node| node.member == founder.member.id);
+        let matches_founder = |member: &Member| {
+            Member { root_key: member.root_key, ..founder.member.clone() } == *member
+        };
         self.outline.members.iter().any(matches_founder)
             && planned.map(planned_fields).eq(founder.nodes.iter().map(planned_fields))
     }

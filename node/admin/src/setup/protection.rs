@@ -38,7 +38,7 @@ pub fn protect(dir: &Path, source: Option<&KeySource>) -> anyhow::Result<Vec<Pat
     let mut channels = vec![NodeConfig::read(&file)?];
     // Include channels that the node is joining or has left, because they also have keys.
     for (_, channel_dir) in
-        list(&channels[0].channels)?.iter().filter(|it| it.1.join(NODE_FILE).exists())
+        list(&channels[0].channels)?.iter().filter(|(_, path)| path.join(NODE_FILE).exists())
     {
         channels.push(NodeConfig::read(&channel_dir.join(NODE_FILE))?);
     }
@@ -49,20 +49,20 @@ pub fn protect(dir: &Path, source: Option<&KeySource>) -> anyhow::Result<Vec<Pat
     );
     let new_secrets = Secrets::checked(source.unwrap_or(old_secrets.source()))?;
     let is_new_source = new_secrets.source() != old_secrets.source();
-    let _lock = is_new_source.then(|| lock(&channels[0])).transpose()?;
+    let _lock = is_new_source.then(|| lock_raft_log(&channels[0])).transpose()?;
     let settings = is_new_source
-        .then(|| with_source(&files::read_small_text(&file)?, new_secrets.source()))
+        .then(|| replace_key_source(&files::read_small_text(&file)?, new_secrets.source()))
         .transpose()?;
     let changed =
         reencrypt(channels.iter().flat_map(NodeConfig::secret_files), old_secrets, &new_secrets)?;
     if let Some(settings) = settings {
-        rewrite(&file, &settings)?;
+        replace_keeping_owner(&file, &settings)?;
     }
     Ok(changed)
 }
 
 /// Locks the node's Raft log, so that the node cannot start while the returned file is open.
-fn lock(node: &NodeConfig) -> anyhow::Result<Option<fs::File>> {
+fn lock_raft_log(node: &NodeConfig) -> anyhow::Result<Option<fs::File>> {
     let database = ChannelDirectory::new(&node.data).raft_path();
     if !database.exists() {
         return Ok(None);
@@ -92,12 +92,15 @@ pub(super) fn reencrypt(
             changes.push((file, new_secrets.encode(&text)?));
         }
     }
-    changes.into_iter().map(|(file, stored)| rewrite(&file, &stored).map(|()| file)).collect()
+    changes
+        .into_iter()
+        .map(|(file, stored)| replace_keeping_owner(&file, &stored).map(|()| file))
+        .collect()
 }
 
 /// Replaces a file, and keeps its owner: the command may run as root, and the node must read the
 /// file.
-fn rewrite(file: &Path, text: &str) -> anyhow::Result<()> {
+fn replace_keeping_owner(file: &Path, text: &str) -> anyhow::Result<()> {
     let canonical_path = file.canonicalize()?;
     let owner = fs::metadata(&canonical_path)?.uid();
     handover::replace(&canonical_path, text.as_bytes())?;
@@ -106,7 +109,7 @@ fn rewrite(file: &Path, text: &str) -> anyhow::Result<()> {
 }
 
 /// Replaces `key_source` in the text of a `node.toml`, and preserves the comments.
-fn with_source(text: &str, source: &KeySource) -> anyhow::Result<String> {
+fn replace_key_source(text: &str, source: &KeySource) -> anyhow::Result<String> {
     let mut expected: toml::Table = text.parse()?;
     expected.insert("key_source".into(), source.setting());
     let setting = format!("key_source = {}\n", source.setting());

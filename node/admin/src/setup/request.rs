@@ -52,7 +52,7 @@ pub struct RequestOptions {
     #[arg(long)]
     pub node: NodeId,
     /// Role of the new node: voter or learner
-    #[arg(long, value_parser = role)]
+    #[arg(long, value_parser = parse_role)]
     pub role: NodeRole,
     /// Address at which peers reach the node; may be repeated
     #[arg(long, required = true, value_name = "HOST:PORT")]
@@ -69,7 +69,7 @@ pub struct RequestOptions {
     pub keys: KeyOptions,
 }
 
-fn role(text: &str) -> Result<NodeRole, &'static str> {
+fn parse_role(text: &str) -> Result<NodeRole, &'static str> {
     match text {
         "voter" => Ok(NodeRole::Voter),
         "learner" => Ok(NodeRole::Learner),
@@ -164,10 +164,12 @@ impl Request {
         };
         directory::write_genesis(dir, &genesis)?;
         let keys = directory::prepare_node(dir, &entry, options.keys.key_source.as_ref())?;
+        // The id 0 means that the new node replaces no other node.
         let request = keys.registration(entry.id, 0, entry.addresses, &channel);
         let node = NewNode { member: entry.member, role: entry.role, request };
-        let applicant =
-            member.map(|member| applicant(member, supplied, &node, &channel, dir)).transpose()?;
+        let applicant = member
+            .map(|member| create_applicant(member, supplied, &node, &channel, dir))
+            .transpose()?;
         let recipient = Recipient::new(&keys.identity, &channel);
         let request = Request { channel, node, recipient, applicant };
         handover::write(file, KIND, &request)?;
@@ -204,7 +206,7 @@ impl Request {
 
     /// Signs the request with the root key and the admin key, and writes it to `file`.
     pub fn sign(&mut self, file: &Path, keys: [&MemberKey; 2]) -> anyhow::Result<()> {
-        sign(
+        sign_applicant(
             self.applicant.as_mut().context("the request needs no signature")?,
             keys,
             &self.channel,
@@ -244,7 +246,7 @@ impl Request {
     }
 }
 
-fn applicant(
+fn create_applicant(
     member: Member,
     supplied: Option<SuppliedKeys>,
     node: &NewNode,
@@ -268,12 +270,12 @@ fn applicant(
         admin_signature: [0; 64],
     };
     if let Some(keys) = keys.secret() {
-        sign(&mut applicant, keys, channel)?;
+        sign_applicant(&mut applicant, keys, channel)?;
     }
     Ok(applicant)
 }
 
-fn sign(
+fn sign_applicant(
     applicant: &mut Applicant,
     [root, admin]: [&MemberKey; 2],
     channel: &Hash,

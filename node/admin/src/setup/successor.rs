@@ -136,7 +136,7 @@ pub fn restore(
             backup_ms: description.created_ms,
         }
         .note(&config.audit)?;
-        let mut sources = vec![config.vault_key.source];
+        let mut vault_key_sources = vec![config.vault_key.source];
         remove_idempotency_keys(staging_dir)?;
         for channel in description.channels.iter().skip(1) {
             let relative_path = Path::new(CHANNELS_DIRECTORY).join(&channel.name);
@@ -147,11 +147,11 @@ pub fn restore(
                 &channel.addresses,
             )
             .with_context(|| format!("failed to restore channel {}", channel.name))?;
-            sources.push(config.vault_key.source);
+            vault_key_sources.push(config.vault_key.source);
             remove_idempotency_keys(&staging_dir.join(&relative_path))?;
             successor.channels.push((channel.name.clone(), dir.join(relative_path)));
         }
-        for (channel, source) in description.channels.iter().zip(sources) {
+        for (channel, source) in description.channels.iter().zip(vault_key_sources) {
             successor.warnings.extend(channel.shortfall());
             if source != KeySource::File {
                 successor.warnings.push(format!(
@@ -167,10 +167,10 @@ pub fn restore(
                     .into(),
             );
         }
-        accounts(staging_dir, &description, disable, new.node, &mut successor)?;
+        restore_accounts_and_tokens(staging_dir, &description, disable, new.node, &mut successor)?;
         Ok(successor)
     })?;
-    if let Err(error) = complete_network(dir, new.node) {
+    if let Err(error) = copy_genesis_to_network(dir, new.node) {
         successor.warnings.push(format!("--at will not find the new node: {error:#}"));
     }
     Ok(successor)
@@ -251,7 +251,8 @@ pub(crate) fn build<T>(
     fill: impl FnOnce(&Path) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     ensure!(!dir.exists(), "{} already exists: specify a new directory", dir.display());
-    let parents: Vec<&Path> = dir.ancestors().skip(1).take_while(|it| !it.exists()).collect();
+    let missing_parents: Vec<&Path> =
+        dir.ancestors().skip(1).take_while(|it| !it.exists()).collect();
     let result = dir
         .parent()
         .map_or(Ok(()), private_directory)
@@ -263,7 +264,7 @@ pub(crate) fn build<T>(
             Ok(output)
         });
     if result.is_err() {
-        for parent in parents {
+        for parent in missing_parents {
             let _ = fs::remove_dir(parent);
         }
     }
@@ -282,7 +283,7 @@ fn create_successor(
     staging_dir: &Path,
     old: &OldNode,
     new: &NewNode,
-    code: &str,
+    code_dir: &str,
 ) -> anyhow::Result<NodeConfig> {
     let file = staging_dir.join(NODE_FILE);
     let text = files::read_small_text(&file).context("cannot read the old node.toml")?;
@@ -290,7 +291,7 @@ fn create_successor(
     let node = i64::try_from(new.node).context("--node: too large")?;
     table.insert("node".into(), Value::Integer(node));
     for (name, value) in
-        [("genesis", GENESIS_FILE), ("code", code), ("data", "data"), ("keys", "keys")]
+        [("genesis", GENESIS_FILE), ("code", code_dir), ("data", "data"), ("keys", "keys")]
     {
         table.insert(name.into(), Value::String(value.into()));
     }
@@ -329,14 +330,15 @@ fn create_channel_successor(
     staging_dir: &Path,
     old: &OldNode,
     new: &NewNode,
-    registered: &[String],
+    registered_addresses: &[String],
 ) -> anyhow::Result<NodeConfig> {
     let listen_port = NodeConfig::read(&staging_dir.join(NODE_FILE))?.p2p.port();
     let p2p = new.p2p.map(|it| SocketAddr::new(it.ip(), listen_port));
     let address = if new.address.is_empty() && p2p.is_none() {
-        registered.to_vec()
+        registered_addresses.to_vec()
     } else {
-        let port = registered.first().and_then(|it| it.rsplit_once(':')?.1.parse::<u16>().ok());
+        let port =
+            registered_addresses.first().and_then(|it| it.rsplit_once(':')?.1.parse::<u16>().ok());
         let hosts: BTreeSet<&str> =
             new.address.iter().filter_map(|it| Some(it.rsplit_once(':')?.0)).collect();
         hosts.iter().map(|host| format!("{host}:{}", port.unwrap_or(listen_port))).collect()
@@ -345,9 +347,9 @@ fn create_channel_successor(
 }
 
 /// Disables the accounts listed in `disable`, and issues new tokens for the files in `tokens/`.
-fn accounts(
+fn restore_accounts_and_tokens(
     staging_dir: &Path,
-    saved: &Description,
+    description: &Description,
     disable: &[String],
     node: NodeId,
     successor: &mut Successor,
@@ -357,10 +359,10 @@ fn accounts(
         ensure!(disable.is_empty(), "--disable: the backup has no accounts");
         return Ok(());
     }
-    let digests: BTreeMap<String, Hash> = saved
+    let digests: BTreeMap<String, Hash> = description
         .tokens
         .iter()
-        .filter_map(|(name, it)| Some((name.clone(), it.parse().ok()?)))
+        .filter_map(|(name, digest)| Some((name.clone(), digest.parse().ok()?)))
         .collect();
     let restored = restore_accounts(&users, disable, &digests, &format!("restored-{node}"))
         .context("failed to restore the accounts")?;
@@ -376,7 +378,7 @@ fn accounts(
 /// Copies the node's genesis into the network directory, where the options `--dir` and `--at` look
 /// for it. Applies only if `dir` is `<network>/nodes/<node>` and the network directory has no
 /// genesis yet.
-fn complete_network(dir: &Path, node: NodeId) -> anyhow::Result<()> {
+fn copy_genesis_to_network(dir: &Path, node: NodeId) -> anyhow::Result<()> {
     let dir = std::path::absolute(dir)?;
     if dir.ends_with(format!("nodes/{node}"))
         && let Some(network) = dir.ancestors().nth(2)

@@ -57,12 +57,12 @@ struct Welcome {
     #[n(3)]
     modules: Vec<ByteVec>,
     /// The encrypted lookup key. The sponsor's node signs it together with the hash from
-    /// [`context`].
+    /// [`context_hash`].
     #[n(4)]
-    sealed: SealedKey,
+    encrypted_key: SealedKey,
 }
 
-fn context(channel: &Hash, registry: &Registry) -> Hash {
+fn context_hash(channel: &Hash, registry: &Registry) -> Hash {
     tagged("precinto/welcome", &[channel.as_bytes(), cbor::encode(registry).as_slice()])
 }
 
@@ -108,9 +108,10 @@ pub fn create(
     }
     let lookup_key = config.key("lookup.key")?;
     let sender = config.signing_key("identity.key")?;
-    let signing_context = context(&channel, &registry);
-    let sealed = SealedKey::new(&lookup_key, once(&request.recipient), &sender, &signing_context)?;
-    handover::write(file, KIND, &Welcome { channel, node, registry, modules, sealed })?;
+    let signing_context = context_hash(&channel, &registry);
+    let encrypted_key =
+        SealedKey::new(&lookup_key, once(&request.recipient), &sender, &signing_context)?;
+    handover::write(file, KIND, &Welcome { channel, node, registry, modules, encrypted_key })?;
     let fingerprint = fingerprint(&lookup_key);
     Ok(Ready { network: genesis.name, channel, fingerprint, nodes: vec![node] })
 }
@@ -123,7 +124,8 @@ pub fn is_welcome(file: &Path) -> anyhow::Result<bool> {
 /// Completes the node that `network request` prepared in `dir`. A complete node stays as it is.
 pub fn join(file: &Path, options: &JoinOptions, dir: &Path) -> anyhow::Result<Ready> {
     let member = options.member.as_deref();
-    let Welcome { channel, node: id, registry, modules, sealed } = handover::read(file, KIND)?;
+    let Welcome { channel, node: id, registry, modules, encrypted_key } =
+        handover::read(file, KIND)?;
     let node_path = node_dir(dir, id);
     ensure!(
         node_path.join("keys").exists(),
@@ -140,7 +142,8 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path) -> anyhow::Result<Re
     directory::check_source(&config, options.keys.key_source.as_ref())?;
     let keys = NodeKeys::of(node, &config)?;
     let senders = active_nodes().map(|it| it.identity_key);
-    let lookup_key = sealed.open(&keys.identity, senders, &context(&channel, &registry))?;
+    let lookup_key =
+        encrypted_key.open(&keys.identity, senders, &context_hash(&channel, &registry))?;
     directory::check_modules(&genesis.contracts, &modules)?;
     directory::check_modules(&registry.contracts, &modules)?;
     if !node_path.join(NODE_FILE).exists() {
@@ -231,10 +234,11 @@ mod tests {
             let error = create(&request, &sponsor, registry(None), &welcome_file).unwrap_err();
             assert!(error.to_string().contains("not registered"));
             let registered = registry(Some(request.node.node()));
-            let sent = create(&request, &sponsor, registered, &welcome_file).unwrap();
-            assert_eq!(join(&welcome_file, &JoinOptions::default(), &dir).unwrap(), sent);
-            let joining = JoinOptions { member: Some(member.into()), ..JoinOptions::default() };
-            assert_eq!(join(&welcome_file, &joining, &dir).unwrap(), sent);
+            let sponsor_result = create(&request, &sponsor, registered, &welcome_file).unwrap();
+            assert_eq!(join(&welcome_file, &JoinOptions::default(), &dir).unwrap(), sponsor_result);
+            let join_options =
+                JoinOptions { member: Some(member.into()), ..JoinOptions::default() };
+            assert_eq!(join(&welcome_file, &join_options, &dir).unwrap(), sponsor_result);
             assert!(is_local());
             assert_eq!(fs::read_to_string(node_dir(&dir, node).join("epoch")).unwrap(), "2\n");
 

@@ -40,7 +40,7 @@ pub(in crate::setup) const KEY_JOURNAL: &str = "saved/idempotency";
 
 /// Entries that are skipped when a node's directory is scanned. Each is either added to the backup
 /// separately, or must not be passed on to a restored node.
-const RESERVED: [&str; 18] = [
+const SKIPPED_ENTRIES: [&str; 18] = [
     "audit.head",
     "code",
     "data",
@@ -160,7 +160,7 @@ impl Contents {
         self.items.iter().map(|it| Ok(it.open()?.0 + 1024)).sum()
     }
 
-    fn skip(&mut self, path: &Path, reason: &str) {
+    fn warn_of_skipped(&mut self, path: &Path, reason: &str) {
         self.warnings.push(format!("{} is not included: {reason}", path.display()));
     }
 
@@ -174,14 +174,14 @@ impl Contents {
             if is_channel_name(&name) && path.is_dir() && !path.join(LEAVING_FILE).exists() {
                 names.push(name);
             } else {
-                self.skip(&path, "it is not a channel in which the node takes part");
+                self.warn_of_skipped(&path, "it is not a channel in which the node takes part");
             }
         }
         Ok(names)
     }
 
     /// Adds a channel's genesis, its lookup key and its id keys. Also adds the other files in the
-    /// channel's directory, except those listed in [`RESERVED`].
+    /// channel's directory, except those listed in [`SKIPPED_ENTRIES`].
     pub(in crate::setup) fn configuration(
         &mut self,
         dir: &Path,
@@ -210,30 +210,37 @@ impl Contents {
         let secret_files =
             Vec::from_iter(config.secret_files().iter().flat_map(|it| it.canonicalize()));
         let mut unvisited = list(dir)?;
-        unvisited.retain(|(name, _)| !RESERVED.contains(&name.as_str()));
+        unvisited.retain(|(name, _)| !SKIPPED_ENTRIES.contains(&name.as_str()));
         while let Some((name, path)) = unvisited.pop() {
             if name.split('/').any(is_temporary) || name == KEY_JOURNAL {
                 continue;
             }
             let Ok(canonical_path) = path.canonicalize() else {
-                self.skip(&path, "it is a broken link, or was removed meanwhile");
+                self.warn_of_skipped(&path, "it is a broken link, or was removed meanwhile");
                 continue;
             };
             if excluded.iter().any(|it| canonical_path.starts_with(it)) {
                 if path.is_symlink() {
-                    self.skip(&path, "it links to the node's data, keys, modules, vault or tokens");
+                    self.warn_of_skipped(
+                        &path,
+                        "it links to the node's data, keys, modules, vault or tokens",
+                    );
                 }
             } else if name.contains(['\n', '\r', '\\', char::REPLACEMENT_CHARACTER]) {
-                self.skip(&path, "its name has a line break or a backslash, or is not UTF-8");
+                self.warn_of_skipped(
+                    &path,
+                    "its name has a line break or a backslash, or is not UTF-8",
+                );
             } else if canonical_path.is_dir() && !path.is_symlink() {
-                unvisited
-                    .extend(list(&path)?.into_iter().map(|it| (format!("{name}/{}", it.0), it.1)));
+                unvisited.extend(
+                    list(&path)?.into_iter().map(|(child, path)| (format!("{name}/{child}"), path)),
+                );
             } else if !canonical_path.is_file() {
-                self.skip(&path, "it is neither a regular file nor a link to one");
+                self.warn_of_skipped(&path, "it is neither a regular file nor a link to one");
             } else if is_signing_key(&path) || is_signing_key(&canonical_path) {
-                self.skip(&path, "it has the name of a signing key");
+                self.warn_of_skipped(&path, "it has the name of a signing key");
             } else if Kind::of(&path).with_context(|| read_error_context(&path))? != Kind::Other {
-                self.skip(&path, "it is a backup, or is encrypted with age");
+                self.warn_of_skipped(&path, "it is a backup, or is encrypted with age");
             } else if secrets.encrypts() && secret_files.contains(&canonical_path) {
                 self.add_secret_file(format!("{prefix}{name}"), &path, secrets)?;
             } else {
@@ -243,14 +250,16 @@ impl Contents {
         self.warn_of_outside_files(&dir.join(NODE_FILE))
     }
 
+    /// Warns of each setting in `file` (a `node.toml`) that refers to a file outside the backup.
     fn warn_of_outside_files(&mut self, file: &Path) -> anyhow::Result<()> {
         let settings: toml::Table = files::read_small_text(file)?.parse()?;
         for (table, name) in FILE_SETTINGS {
             let value = settings.get(table).and_then(|it| it.get(name)?.as_str());
-            let is_outside = |it: &&str| {
-                let it = it.trim_start_matches("./");
-                let is_reserved = RESERVED.iter().any(|name| Path::new(it).starts_with(name));
-                !it.is_empty() && (!is_within(it) || is_reserved)
+            let is_outside = |path: &&str| {
+                let path = path.trim_start_matches("./");
+                let is_reserved =
+                    SKIPPED_ENTRIES.iter().any(|name| Path::new(path).starts_with(name));
+                !path.is_empty() && (!is_within(path) || is_reserved)
             };
             if let Some(path) = value.filter(is_outside) {
                 self.warnings.push(format!(
@@ -279,7 +288,7 @@ impl Contents {
             if name.ends_with(".jsonl") && path.is_file() {
                 self.add(format!("{AUDIT_DIRECTORY}/{name}"), Source::Lines(path));
             } else {
-                self.skip(&path, "it is not a file of the audit trail");
+                self.warn_of_skipped(&path, "it is not a file of the audit trail");
             }
         }
         Ok(())
@@ -288,7 +297,8 @@ impl Contents {
     /// Adds the plaintext tokens. This is only for copying a node on the same machine; backups omit
     /// them.
     pub(in crate::setup) fn tokens(&mut self, dir: &Path) -> anyhow::Result<()> {
-        for (name, path) in list(&dir.join(TOKENS))?.into_iter().filter(|it| it.1.is_file()) {
+        for (name, path) in list(&dir.join(TOKENS))?.into_iter().filter(|(_, path)| path.is_file())
+        {
             self.add(format!("{TOKENS}/{name}"), Source::File(path));
         }
         Ok(())
@@ -319,7 +329,7 @@ impl Contents {
         if let Some(vault) = &snapshot.directory {
             let contents = list(&vault.join("files"))?;
             vault_files = contents.len() as u64;
-            let contents = contents.into_iter().map(|it| (format!("files/{}", it.0), it.1));
+            let contents = contents.into_iter().map(|(file, path)| (format!("files/{file}"), path));
             for (file, path) in database_files(vault)?.into_iter().chain(contents) {
                 vault_bytes +=
                     fs::metadata(&path).with_context(|| read_error_context(&path))?.len();
@@ -356,7 +366,7 @@ impl Contents {
 /// Returns the digest of the token in each file of `tokens/`.
 pub(super) fn token_digests(dir: &Path) -> anyhow::Result<BTreeMap<String, String>> {
     let mut digests = BTreeMap::new();
-    for (name, path) in list(&dir.join(TOKENS))?.into_iter().filter(|it| it.1.is_file()) {
+    for (name, path) in list(&dir.join(TOKENS))?.into_iter().filter(|(_, path)| path.is_file()) {
         let bytes =
             Zeroizing::new(files::read_small(&path).with_context(|| read_error_context(&path))?);
         if let Ok(token) = str::from_utf8(&bytes) {
@@ -371,23 +381,24 @@ pub(super) fn database_files(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)
     let mut files = list(dir)?;
     // Skip `LOCK`: opening and closing it would release this process's lock on a stopped node's
     // database.
-    files.retain(|it| it.1.is_file() && it.0 != "LOCK" && !it.0.starts_with("LOG"));
+    files.retain(|(name, path)| path.is_file() && name != "LOCK" && !name.starts_with("LOG"));
     Ok(files)
 }
 
-/// Returns the entries of a directory, sorted by name; none if the directory does not exist.
+/// Returns the name and the path of each entry in a directory, sorted by name. The list is empty if
+/// the directory does not exist.
 pub(crate) fn list(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)>> {
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         entries => entries.with_context(|| read_error_context(dir))?,
     };
-    let mut found = Vec::new();
+    let mut named_paths = Vec::new();
     for entry in entries {
         let entry = entry.with_context(|| read_error_context(dir))?;
-        found.push((entry.file_name().to_string_lossy().into_owned(), entry.path()));
+        named_paths.push((entry.file_name().to_string_lossy().into_owned(), entry.path()));
     }
-    found.sort();
-    Ok(found)
+    named_paths.sort();
+    Ok(named_paths)
 }
 
 fn read_error_context(path: &Path) -> String {

@@ -57,10 +57,13 @@ struct Envelope {
     backup: Vec<u8>,
 }
 
+/// Reads the backup `file` and returns its description. If `destination` is specified, also
+/// extracts the files into that directory. `check_description` can refuse the backup before
+/// anything is written.
 pub(super) fn unpack(
     file: &Path,
-    to: Option<&Path>,
-    accept: impl FnOnce(&Description) -> anyhow::Result<()>,
+    destination: Option<&Path>,
+    check_description: impl FnOnce(&Description) -> anyhow::Result<()>,
 ) -> anyhow::Result<Description> {
     let backup = read(file)?;
     let description = Description {
@@ -72,8 +75,8 @@ pub(super) fn unpack(
         tokens: BTreeMap::new(),
         key_source: None,
     };
-    accept(&description)?;
-    let Some(dir) = to else { return Ok(description) };
+    check_description(&description)?;
+    let Some(dir) = destination else { return Ok(description) };
     for (target_dir, files) in
         [(dir.join("code"), &backup.modules), (dir.to_owned(), &backup.files)]
     {

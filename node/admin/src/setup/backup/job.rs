@@ -56,9 +56,10 @@ impl BackupJob<'_> {
                 parent.join(name.file())
             }
         };
-        let scratch = self.check_in.map(|it| {
-            Temporary::directory_in(it)
-                .with_context(|| format!("cannot create a temporary directory in {}", it.display()))
+        let scratch = self.check_in.map(|parent| {
+            Temporary::directory_in(parent).with_context(|| {
+                format!("cannot create a temporary directory in {}", parent.display())
+            })
         });
         let scratch = scratch.transpose()?;
         let identity = scratch.as_ref().map(|it| it.path().join("identity"));
@@ -68,10 +69,11 @@ impl BackupJob<'_> {
         let (description, mut warnings) = create(dir, &file, &self.recipients, self.with_ledger)?;
         if let Some(scratch) = &scratch
             && let Err(error) =
-                read_back(dir, &file, &description, identity.as_deref(), scratch.path())
+                verify_written_backup(dir, &file, &description, identity.as_deref(), scratch.path())
         {
-            // A backup with one damaged record is still useful. Keep only the newest failed backup,
-            // so that repeated failures do not fill the disk.
+            // Keep the backup although it failed its check, because its undamaged records are still
+            // useful. In a backup directory, it overwrites the previous failed backup, so that
+            // repeated failures do not fill the disk.
             let failed_file = match self.target {
                 Target::File(_) => file.clone(),
                 Target::Directory(parent, _) => {
@@ -84,8 +86,8 @@ impl BackupJob<'_> {
             );
         }
         let is_complete = description.channels.iter().all(|it| it.missing_records == Some(0));
-        let clears_overdue = is_complete && self.with_ledger && scratch.is_some();
-        if clears_overdue
+        let is_complete_and_verified = is_complete && self.with_ledger && scratch.is_some();
+        if is_complete_and_verified
             && let Err(error) =
                 last_backup::record(&config.data, description.created_ms.unwrap_or_default())
         {
@@ -104,18 +106,22 @@ impl BackupJob<'_> {
             .filter(|_| description.channels.iter().all(|it| it.missing_records.is_some()))
         {
             let nodes = node.configuration()?.nodes.into_iter();
-            let predecessors = nodes
-                .filter(|it| Some(&it.member) == description.member.as_ref() && !it.is_active());
-            let nodes = Vec::from_iter(predecessors.map(|it| it.id).chain([config.node]));
-            let existing_backups =
-                Vec::from_iter(list(parent)?.iter().filter_map(|it| Name::parse(&it.0)));
+            // Retention also applies to the backups of this member's retired nodes.
+            let predecessors = nodes.filter(|peer| {
+                Some(&peer.member) == description.member.as_ref() && !peer.is_active()
+            });
+            let nodes = Vec::from_iter(predecessors.map(|peer| peer.id).chain([config.node]));
+            let existing_backups = Vec::from_iter(
+                list(parent)?.iter().filter_map(|(file_name, _)| Name::parse(file_name)),
+            );
             // Keep the last complete and verified backup until a newer one exists. Only such a
             // backup clears the node's `backup-overdue` problem.
-            let last_verified = last_backup::read(&config.data)
-                .filter(|_| !clears_overdue)
-                .map(|it| Name::new(config.node, it));
-            let last_verified = last_verified
-                .and_then(|it| existing_backups.iter().filter(|old| **old <= it).max().cloned());
+            let name_at_verified_time = last_backup::read(&config.data)
+                .filter(|_| !is_complete_and_verified)
+                .map(|created_ms| Name::new(config.node, created_ms));
+            let last_verified = name_at_verified_time.and_then(|limit| {
+                existing_backups.iter().filter(|old| **old <= limit).max().cloned()
+            });
             let replaced = name.replaces(existing_backups, &nodes, days);
             for old in replaced
                 .iter()
@@ -153,11 +159,11 @@ fn missing_data_digest(description: &Description) -> Option<String> {
 fn add_one_time_key(recipients: &mut Vec<Recipient>, file: &Path) -> anyhow::Result<()> {
     let classic = age::x25519::Identity::generate();
     let public = classic.to_public();
-    let all = recipients
+    let all_recipients = recipients
         .iter()
         .map(|it| &**it as &dyn age::Recipient)
         .chain([&public as &dyn age::Recipient]);
-    let (secret, public): (_, Recipient) = if Encryptor::with_recipients(all).is_ok() {
+    let (secret, public): (_, Recipient) = if Encryptor::with_recipients(all_recipients).is_ok() {
         (classic.to_string(), Box::new(public))
     } else {
         let post_quantum = age::pq::Identity::generate();
@@ -167,7 +173,7 @@ fn add_one_time_key(recipients: &mut Vec<Recipient>, file: &Path) -> anyhow::Res
     create_private(file, secret.expose_secret().as_bytes())
 }
 
-fn read_back(
+fn verify_written_backup(
     dir: &Path,
     file: &Path,
     saved: &Description,

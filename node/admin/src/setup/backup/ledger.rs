@@ -21,11 +21,11 @@ use crate::setup::successor;
 /// The ledger of one channel in a backup.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct SavedLedger {
-    /// Size of its files.
+    /// Size of the ledger's files.
     pub bytes: u64,
-    /// Height of its newest block.
+    /// Height of the ledger's newest block.
     pub height: u64,
-    /// 0 if it has the whole history, otherwise the height of its first block.
+    /// Height of the ledger's first stored block, or 0 if the ledger has the whole history.
     pub history_from: u64,
 }
 
@@ -48,12 +48,15 @@ impl Contents {
             ));
         }
         let target_dir = format!("{prefix}data/{}", archive::DIRECTORY);
-        let (pointer, ledger) = archive::layout();
+        let (pointer_file, ledger_dir) = archive::layout();
         for (file, path) in database_files(directory)? {
             bytes += fs::metadata(&path)?.len();
-            self.add(format!("{target_dir}/{ledger}/{file}"), Source::File(path));
+            self.add(format!("{target_dir}/{ledger_dir}/{file}"), Source::File(path));
         }
-        self.add(format!("{target_dir}/{pointer}"), Source::Bytes(ledger.into_bytes().into()));
+        self.add(
+            format!("{target_dir}/{pointer_file}"),
+            Source::Bytes(ledger_dir.into_bytes().into()),
+        );
         Ok(SavedLedger { bytes, height, history_from })
     }
 }
@@ -76,24 +79,32 @@ pub fn extract_archive(
     let kind = Kind::of(file).with_context(|| format!("cannot read {name}"))?;
     ensure!(matches!(kind, Kind::Archive | Kind::Encrypted), "{no_ledger_message}");
     successor::build(dir, |target_dir| {
-        let accept = |saved: &Description| {
-            ensure!(saved.channels.iter().any(|it| it.ledger.is_some()), "{no_ledger_message}");
+        let require_ledger = |description: &Description| {
+            ensure!(
+                description.channels.iter().any(|it| it.ledger.is_some()),
+                "{no_ledger_message}"
+            );
             Ok(())
         };
         let destination = |name: &str| belongs_in_archive(name).then_some(target_dir);
-        let saved =
-            super::archive::read(file, kind == Kind::Encrypted, identity, &destination, accept)
-                .with_context(|| format!("failed to read the backup {name}"))?;
-        complete_channel_directory(target_dir, saved.node, "code")?;
-        for channel in saved.channels.iter().skip(1) {
+        let description = super::archive::read(
+            file,
+            kind == Kind::Encrypted,
+            identity,
+            &destination,
+            require_ledger,
+        )
+        .with_context(|| format!("failed to read the backup {name}"))?;
+        complete_channel_directory(target_dir, description.node, "code")?;
+        for channel in description.channels.iter().skip(1) {
             complete_channel_directory(
                 &target_dir.join(CHANNELS_DIRECTORY).join(&channel.name),
-                saved.node,
+                description.node,
                 "../../code",
             )
             .with_context(|| format!("failed to extract channel {}", channel.name))?;
         }
-        Ok(saved)
+        Ok(description)
     })
 }
 
@@ -104,7 +115,11 @@ fn belongs_in_archive(name: &str) -> bool {
 }
 
 /// Turns the extracted files of one channel into a directory that opens like a stopped node's.
-fn complete_channel_directory(target_dir: &Path, node: NodeId, code: &str) -> anyhow::Result<()> {
+fn complete_channel_directory(
+    target_dir: &Path,
+    node: NodeId,
+    code_dir: &str,
+) -> anyhow::Result<()> {
     let genesis = read_genesis(&target_dir.join(GENESIS_FILE))?.hash();
     let identity = StorageIdentity { storage_id: [0; 16], node, genesis };
     ChannelDirectory::new(target_dir.join("data")).create_from_archive(identity)?;
@@ -112,7 +127,7 @@ fn complete_channel_directory(target_dir: &Path, node: NodeId, code: &str) -> an
         r#"# A ledger archive. No node can run from this directory.
 node = {node}
 genesis = "{GENESIS_FILE}"
-code = "{code}"
+code = "{code_dir}"
 data = "data"
 keys = "keys"
 p2p = "127.0.0.1:7701"

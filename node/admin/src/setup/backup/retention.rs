@@ -28,11 +28,13 @@ impl Name {
 
     pub(super) fn parse(file: &str) -> Option<Name> {
         let (node, rest) = file.strip_prefix("node-")?.strip_suffix(".backup")?.split_once('-')?;
-        let (stamp, lacking) =
-            rest.split_once(".lacking-").map_or((rest, None), |it| (it.0, Some(it.1.into())));
+        let (stamp, lacking) = rest
+            .split_once(".lacking-")
+            .map_or((rest, None), |(stamp, digest)| (stamp, Some(digest.into())));
         let name = Name { stamp: stamp.into(), node: node.parse().ok()?, lacking };
-        let is_stamp = stamp.replace(|it: char| it.is_ascii_digit(), "0") == "00000000T000000Z";
-        (is_stamp && name.file() == file).then_some(name)
+        let has_valid_stamp =
+            stamp.replace(|it: char| it.is_ascii_digit(), "0") == "00000000T000000Z";
+        (has_valid_stamp && name.file() == file).then_some(name)
     }
 
     pub(super) fn file(&self) -> String {
@@ -44,28 +46,30 @@ impl Name {
         &self.stamp[..8]
     }
 
-    /// Returns the backups in `others` that this backup makes obsolete. Only backups of `nodes` are
-    /// considered.
+    /// Returns the backups in `candidates` that this backup makes obsolete. Only backups of `nodes`
+    /// are considered.
     ///
     /// The newest backup of each day is retained, for the last `days` days that have a backup. An
     /// incomplete backup replaces only backups that lack the same data.
     pub(super) fn replaces(
         &self,
-        mut others: Vec<Name>,
+        mut candidates: Vec<Name>,
         nodes: &[NodeId],
         days: usize,
     ) -> Vec<Name> {
-        others.retain(|it| {
-            it != self
-                && nodes.contains(&it.node)
-                && (self.lacking.is_none() || it.lacking == self.lacking)
+        candidates.retain(|backup| {
+            backup != self
+                && nodes.contains(&backup.node)
+                && (self.lacking.is_none() || backup.lacking == self.lacking)
         });
-        others.sort_by(|a, b| b.cmp(a));
+        candidates.sort_by(|a, b| b.cmp(a));
         let mut retained_days = BTreeSet::from([self.day().to_owned()]);
-        others.retain(|it| {
-            !(retained_days.len() < days && retained_days.insert(it.day().to_owned()))
+        candidates.retain(|backup| {
+            let is_retained =
+                retained_days.len() < days && retained_days.insert(backup.day().to_owned());
+            !is_retained
         });
-        others
+        candidates
     }
 }
 
@@ -85,8 +89,8 @@ mod tests {
             "node-2-20250101T010000Z.backup",
         ];
         let replaced = |new: &str| {
-            let others = files.iter().map(|it| Name::parse(it).unwrap()).collect();
-            let replaced = Name::parse(new).unwrap().replaces(others, &[1, 4], 3);
+            let candidates = files.iter().map(|it| Name::parse(it).unwrap()).collect();
+            let replaced = Name::parse(new).unwrap().replaces(candidates, &[1, 4], 3);
             Vec::from_iter(
                 replaced.iter().map(|name| files.iter().position(|it| *it == name.file()).unwrap()),
             )

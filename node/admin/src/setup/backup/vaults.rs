@@ -67,10 +67,10 @@ pub fn check(
     let extracted = ExtractedBackup::new(file, identity, scratch, false)?;
     let check = |(saved, channel_dir): (&SavedChannel, PathBuf)| {
         let vault = open_extracted(saved, &channel_dir, keys);
-        match vault.and_then(|it| it.as_ref().map_or(Ok(0), read_all)) {
+        match vault.and_then(|it| it.as_ref().map_or(Ok(0), verify_and_count_documents)) {
             Ok(documents) => VaultCheck::Readable { documents },
-            Err(it) if it.is::<ExternalKeyMissing>() => {
-                VaultCheck::NotChecked { detail: it.to_string() }
+            Err(error) if error.is::<ExternalKeyMissing>() => {
+                VaultCheck::NotChecked { detail: error.to_string() }
             }
             Err(error) => VaultCheck::Unreadable { detail: format!("{error:#}") },
         }
@@ -79,14 +79,18 @@ pub fn check(
     Ok((extracted.description, checks))
 }
 
-fn read_all(vault: &Vault) -> anyhow::Result<usize> {
-    let mut count = 0;
+fn verify_and_count_documents(vault: &Vault) -> anyhow::Result<usize> {
+    let mut defect_count = 0;
     let mut descriptions = Vec::new();
     vault.check(|defect| {
-        count += 1;
-        descriptions.extend((count <= MAX_DESCRIBED_DEFECTS).then_some(defect.detail));
+        defect_count += 1;
+        descriptions.extend((defect_count <= MAX_DESCRIBED_DEFECTS).then_some(defect.detail));
     });
-    ensure!(count == 0, "defects in the vault: {count} ({})", descriptions.join("; "));
+    ensure!(
+        defect_count == 0,
+        "defects in the vault: {defect_count} ({})",
+        descriptions.join("; ")
+    );
     Ok(vault.commitments().count())
 }
 
@@ -171,18 +175,18 @@ pub(crate) fn open_extracted(
         settings.text(name).unwrap_or_default().parse::<KeySource>().map_err(anyhow::Error::msg)
     };
     let file = channel_dir.join("keys/vault.key");
-    let stored = file.exists().then(|| keyfile::read_text(&file)).transpose()?;
+    let key_file_text = file.exists().then(|| keyfile::read_text(&file)).transpose()?;
     // The external key source supplies either the key that decrypts `vault.key`, or the vault key
     // itself.
-    let source = read_key_source(if stored.is_some() { "key_source" } else { "vault.key" })?;
+    let source = read_key_source(if key_file_text.is_some() { "key_source" } else { "vault.key" })?;
     let mut external_keys = keys.to_vec();
     if matches!(&source, KeySource::Variable(name) if std::env::var_os(name).is_some()) {
         external_keys.extend(source.fetch()?);
     }
-    let candidates = match &stored {
-        Some(stored) => {
+    let candidates = match &key_file_text {
+        Some(key_file_text) => {
             let file_keys = external_keys.iter().map(|it| Some(FileKey::new(it))).chain([None]);
-            let texts = file_keys.filter_map(|it| FileKey::read(it.as_ref(), stored).ok());
+            let texts = file_keys.filter_map(|it| FileKey::read(it.as_ref(), key_file_text).ok());
             texts.map(|it| keyfile::parse(&it)).collect::<anyhow::Result<_>>()?
         }
         None => external_keys.clone(),

@@ -149,16 +149,19 @@ impl Amend {
     ) -> anyhow::Result<Received<TransactionAnswer>> {
         let member = client.status().await?.member;
         let mut guard = ChangeGuard::default();
-        guard.overwrite = self.named_terms();
+        guard.overwrite = self.specified_terms();
         guard.renew_from = self.renew_from.clone();
         guard.correct_from = self.correct_from.clone();
-        let mut attempts = if self.follows.is_some() { 1 } else { AMEND_ATTEMPTS };
+        let mut attempts_left = if self.follows.is_some() { 1 } else { AMEND_ATTEMPTS };
         loop {
             let history =
                 client.aeo_versions(&member, number, None, Consistency::Linearizable).await?;
+            // `follows` is the version that the authorization must still have when the write
+            // executes.
             guard.follows = self.follows.or(Some(history.version));
             // By default, an authorization that is not yet valid is amended from its first day.
-            let first_ms = history.versions.iter().map(|it| it.effective_ms).min().unwrap_or(0);
+            let first_effective_ms =
+                history.versions.iter().map(|it| it.effective_ms).min().unwrap_or(0);
             let effective = match &self.effective {
                 // Convert a date to the start of its day, because a query would read it as the end
                 // of the day.
@@ -170,22 +173,22 @@ impl Amend {
                 None if self.renew_from.is_some() || self.correct_from.is_some() => {
                     Date::LAST.start_ms().to_string()
                 }
-                None => first_ms.max(history.as_of.time_ms).to_string(),
+                None => first_effective_ms.max(history.as_of.time_ms).to_string(),
             };
             let query_options = Asked { effective: Some(effective), ..Asked::default() };
             let existing = client.aeo_number(&member, number, query_options).await?.authorization;
-            let change = BatchRow::Amend(self.amended(existing.authorization.terms)?);
-            attempts -= 1;
+            let change = BatchRow::Amend(self.amend_request(existing.authorization.terms)?);
+            attempts_left -= 1;
             match client.aeo_change(&change, &guard, Some(WAIT)).received().await {
-                Err(error) if attempts > 0 && error.code() == Some("not-newest") => {}
+                Err(error) if attempts_left > 0 && error.code() == Some("not-newest") => {}
                 outcome => return Ok(outcome?),
             }
         }
     }
 
-    /// Returns the names of the terms that the options specify. The new values also overwrite these
-    /// terms in later amendments.
-    fn named_terms(&self) -> Vec<String> {
+    /// Returns the names of the terms that the options specify. If an amendment with a later
+    /// effective time already exists, the new values overwrite these terms there too.
+    fn specified_terms(&self) -> Vec<String> {
         let terms = [
             (Term::Types, !self.types.is_empty()),
             (Term::Roles, !self.roles.is_empty()),
@@ -194,11 +197,15 @@ impl Amend {
             (Term::Publish, self.publish.is_some()),
             (Term::Record, self.record.is_some()),
         ];
-        terms.iter().filter(|it| it.1).map(|it| it.0.to_string()).collect()
+        terms
+            .iter()
+            .filter(|(_, is_specified)| *is_specified)
+            .map(|(term, _)| term.to_string())
+            .collect()
     }
 
     /// Builds the request from the existing `terms` and the options that override them.
-    fn amended(&self, terms: Terms) -> Result<AmendRequest, Failure> {
+    fn amend_request(&self, terms: Terms) -> Result<AmendRequest, Failure> {
         let (scheme, identifier, number) = self.authorization.parts()?;
         let specified_or = |specified: Vec<String>, existing| {
             if specified.is_empty() { existing } else { specified }

@@ -53,7 +53,7 @@ impl Changes {
                 response.value.findings.clear();
             }
             client.aeo_dismiss_listed(&response).await?;
-            dismiss_newer_notices(client, &notices).await?;
+            dismiss_remaining_notices(client, &notices).await?;
             let changes = notices.changes.len()
                 + notices.arrangements.len()
                 + notices.withholdings.len()
@@ -70,23 +70,23 @@ impl Changes {
 }
 
 /// Dismisses the kinds of notices that `Client::aeo_dismiss_listed` does not cover.
-async fn dismiss_newer_notices(client: &Client, notices: &ChangesAnswer) -> anyhow::Result<()> {
+async fn dismiss_remaining_notices(client: &Client, notices: &ChangesAnswer) -> anyhow::Result<()> {
     let withholdings = notices.withholdings.iter().chain(&notices.extensions).map(|it| &it.last);
     let withholdings = withholdings.map(
-        |it| json!({ "party": it.party, "operator": it.operator, "recorded_ms": it.recorded_ms }),
+        |entry| json!({ "party": entry.party, "operator": entry.operator, "recorded_ms": entry.recorded_ms }),
     );
     let agreements = notices.agreements.iter();
-    let agreements = agreements.map(|it| json!({ "agreement": it.agreement, "partner": it.partner, "changed_ms": it.changed_ms }));
+    let agreements = agreements.map(|notice| json!({ "agreement": notice.agreement, "partner": notice.partner, "changed_ms": notice.changed_ms }));
     let own_findings = notices.own_findings.iter().map(|it| &it.result);
     let own_findings = own_findings
-        .map(|it| json!({ "member": it.member, "id": it.id, "recorded_ms": it.recorded_ms }));
+        .map(|result| json!({ "member": result.member, "id": result.id, "recorded_ms": result.recorded_ms }));
     let lists = [
         ("withholdings", Vec::from_iter(withholdings)),
         ("agreements", agreements.collect()),
         ("findings", notices.results.iter().map(results::dismissal).chain(own_findings).collect()),
     ];
     // Omit empty lists, because an older node refuses fields that it does not know.
-    let body = BTreeMap::from_iter(lists.into_iter().filter(|it| !it.1.is_empty()));
+    let body = BTreeMap::from_iter(lists.into_iter().filter(|(_, entries)| !entries.is_empty()));
     if body.is_empty() {
         return Ok(());
     }
@@ -112,19 +112,19 @@ pub(super) fn warn_of_unpermitted(unpermitted: &Unpermitted) {
 
 fn result_counts_suffix(partner_results: usize, own_findings: usize) -> String {
     let counts = [(partner_results, "partner result"), (own_findings, "own finding")];
-    let counts = counts.into_iter().filter(|it| it.0 > 0);
+    let counts = counts.into_iter().filter(|(count, _)| *count > 0);
     counts.map(|(count, noun)| format!("; {}", output::count_with_noun(count, noun))).collect()
 }
 
 /// Describes what an authorization lost or gained, and why.
 fn describe(change: &StatusChange) -> String {
-    let word = if change.lost { "lost" } else { "gained" };
+    let lost_or_gained = if change.lost { "lost" } else { "gained" };
     let decision = &change.decision;
     // An older node sends no decision, which leaves the reason empty.
     let is_refused = !decision.eligible && !decision.reason.is_empty();
     let refusal = is_refused.then_some(decision.reason.as_str());
-    if let Some(it) = &change.scheduled {
-        return format!("{} from {}", it.standing, output::time(it.effective_ms));
+    if let Some(scheduled) = &change.scheduled {
+        return format!("{} from {}", scheduled.standing, output::time(scheduled.effective_ms));
     }
     if change.cause == "backdated" {
         return "backdated loss".into();
@@ -133,13 +133,13 @@ fn describe(change: &StatusChange) -> String {
         let pairs = change.benefits.iter().map(|it| format!("{} as {}", it.aeo_type, it.role));
         return match &change.reason {
             Some(reason) => format!("eligibility lost: {reason}"),
-            None => format!("eligibility {word}: {}", Vec::from_iter(pairs).join(", ")),
+            None => format!("eligibility {lost_or_gained}: {}", Vec::from_iter(pairs).join(", ")),
         };
     }
     let refusal = refusal.filter(|it| !["own-authorization", "no-arrangement"].contains(it));
     match (&change.valid_instead, refusal) {
         (Some(other), _) => format!("lost; {} is valid", other.number),
-        _ if change.lost => word.into(),
+        _ if change.lost => lost_or_gained.into(),
         (_, Some(reason)) => format!("regained; not eligible now: {reason}"),
         _ => "regained".into(),
     }
@@ -175,11 +175,19 @@ fn print_changes(notices: &ChangesAnswer) {
         let backdated =
             change.backdated_ms.map(|it| format!(", backdated to {}", output::time(it)));
         let description = describe(change) + &backdated.unwrap_or_default();
-        let it = change.authorization.clone();
-        let name = output::plain(it.name.as_deref().unwrap_or("-"));
+        let authorization = change.authorization.clone();
+        let name = output::plain(authorization.name.as_deref().unwrap_or("-"));
         let time = output::time(change.changed_ms);
         let watched = yes_or_no(change.watched);
-        table.row([time, description, it.standing, it.member, it.number, name, watched]);
+        table.row([
+            time,
+            description,
+            authorization.standing,
+            authorization.member,
+            authorization.number,
+            name,
+            watched,
+        ]);
     }
     if !table.is_empty() {
         output::table(&table);
@@ -200,14 +208,14 @@ fn print_changes(notices: &ChangesAnswer) {
             ));
         }
     }
-    for it in &notices.arrangements {
+    for arrangement in &notices.arrangements {
         output::line(format_args!(
             "The arrangement {} with {} {} at {} UTC, for {} valid authorizations",
-            it.mra,
-            it.partner,
-            if it.lost { "ended" } else { "began" },
-            output::time(it.changed_ms),
-            it.authorizations
+            arrangement.mra,
+            arrangement.partner,
+            if arrangement.lost { "ended" } else { "began" },
+            output::time(arrangement.changed_ms),
+            arrangement.authorizations
         ));
     }
     withholding::print(&notices.withholdings, false);
@@ -230,11 +238,11 @@ fn print_changes(notices: &ChangesAnswer) {
     }
     own_findings::print(&notices.own_findings);
     results::print(&notices.results);
-    let results = notices.total_results.unwrap_or(0);
+    let total_results = notices.total_results.unwrap_or(0);
     let more_hint = if notices.changes.len() < notices.total
         || notices.withholdings.len() < notices.total_withholdings
         || notices.extensions.len() < notices.total_extensions
-        || notices.results.len() < results
+        || notices.results.len() < total_results
         || notices.own_findings.len() < notices.total_own_findings
     {
         "; more are available: use --limit or --dismiss"
@@ -252,7 +260,7 @@ fn print_changes(notices: &ChangesAnswer) {
             "change"
         ),
         notices.watched,
-        result_counts_suffix(results, notices.total_own_findings)
+        result_counts_suffix(total_results, notices.total_own_findings)
     ));
     if notices.indexing {
         output::notice(format_args!("The node is still indexing names, so they are missing"));

@@ -28,7 +28,7 @@ use crate::{
 /// Checks the declarations in a file. If any are invalid, reports them and exits with code 1.
 pub(super) async fn run(
     file: &Path,
-    findings: bool,
+    with_findings: bool,
     client: &Client,
     json: bool,
 ) -> anyhow::Result<()> {
@@ -38,16 +38,19 @@ pub(super) async fn run(
     for batch in batches(&documents) {
         // Invalid JSON would break the whole request. Send null instead, so that the node refuses
         // only this declaration.
-        let text = |it: &Document| {
-            RawValue::from_string(if is_sendable(&it.text) {
-                it.text.clone()
+        let to_raw_json = |document: &Document| {
+            RawValue::from_string(if is_sendable(&document.text) {
+                document.text.clone()
             } else {
                 "null".into()
             })
         };
-        let texts = batch.iter().map(text).collect::<Result<Vec<_>, _>>()?;
+        let texts = batch.iter().map(to_raw_json).collect::<Result<Vec<_>, _>>()?;
         let response = OPERATORS
-            .with_progress(client, client.aeo_check_declarations_with(&texts, findings).received())
+            .with_progress(
+                client,
+                client.aeo_check_declarations_with(&texts, with_findings).received(),
+            )
             .await?;
         let batch_unpermitted: Unpermitted = response.decode()?;
         if !batch_unpermitted.findings_not_permitted.is_empty() {
@@ -56,15 +59,17 @@ pub(super) async fn run(
         checked.gather(response, "declarations", |it| &mut it.declarations);
     }
     for (document, result) in
-        documents.iter().zip(&mut checked.value).filter(|it| !it.1.faults.is_empty())
+        documents.iter().zip(&mut checked.value).filter(|(_, result)| !result.faults.is_empty())
     {
+        // The node may have received null instead of this declaration, so prefer the errors from
+        // validating the original text here.
         if let Err(problems) = read_declaration(document.text.as_bytes()) {
-            let fault = |it: Problem| Fault {
-                pointer: it.pointer,
-                code: it.code.code().into(),
-                hint: it.hint,
+            let to_fault = |problem: Problem| Fault {
+                pointer: problem.pointer,
+                code: problem.code.code().into(),
+                hint: problem.hint,
             };
-            result.faults = problems.into_iter().map(fault).collect();
+            result.faults = problems.into_iter().map(to_fault).collect();
         }
         for Fault { pointer, code, hint } in &result.faults {
             output::notice(format_args!(
@@ -84,24 +89,24 @@ pub(super) async fn run(
     }
     let lacks_findings = |it: &CheckedDeclaration| it.faults.is_empty() && it.findings.is_none();
     anyhow::ensure!(
-        !(findings && checked.iter().any(lacks_findings)),
+        !(with_findings && checked.iter().any(lacks_findings)),
         "the node does not support --findings: upgrade it"
     );
-    let refused = checked.iter().filter(|it| !it.faults.is_empty()).count();
+    let invalid_count = checked.iter().filter(|it| !it.faults.is_empty()).count();
     super::changes::warn_of_unpermitted(&unpermitted);
     if json {
         let mut document = json!(unpermitted);
         document["declarations"] = json!(checked);
-        document["refused"] = refused.into();
+        document["refused"] = invalid_count.into();
         output::json(&document);
     } else {
         print(&declarations);
-        if findings {
+        if with_findings {
             print_findings(&declarations);
         }
     }
-    if refused > 0 {
-        output::notice(format_args!("Invalid declarations that were not checked: {refused}"));
+    if invalid_count > 0 {
+        output::notice(format_args!("Invalid declarations that were not checked: {invalid_count}"));
         return Err(ProblemsFound.into());
     }
     Ok(())
@@ -149,18 +154,18 @@ fn print_findings(checked: &[additions::Declaration<Fault>]) {
         Table::new(["DECLARATION", "SAME", "CONTROLLED", "FINDING", "FOUND BY", "RESULT"]);
     for declaration in checked {
         let reference = output::plain(declaration.reference.as_deref().unwrap_or_default());
-        for it in declaration.findings.iter().flatten() {
+        for finding in declaration.findings.iter().flatten() {
             table.row(
-                [reference.clone(), it.matched.join("+")]
+                [reference.clone(), finding.matched.join("+")]
                     .into_iter()
-                    .chain(finding_cells(&it.result)),
+                    .chain(finding_cells(&finding.result)),
             );
         }
     }
     if !table.is_empty() {
         output::table(&table);
     }
-    let totals = checked.iter().filter_map(|it| it.total_findings.filter(|it| *it > 0));
+    let totals = checked.iter().filter_map(|it| it.total_findings.filter(|total| *total > 0));
     output::line(format_args!(
         "Declarations with recent serious findings, of which up to five are shown: {}",
         totals.count()

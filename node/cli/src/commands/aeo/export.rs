@@ -39,7 +39,7 @@ use crate::{
 };
 
 /// The largest page size that the API allows.
-const PAGE: u32 = 100;
+const PAGE_SIZE: u32 = 100;
 
 /// Maximum number of authorizations that a warning lists.
 const MAX_LISTED_IN_WARNING: usize = 20;
@@ -58,7 +58,7 @@ pub struct Export {
     #[arg(long, value_enum)]
     format: Option<Format>,
     /// For --format wco: two-letter code of the country that receives the message
-    #[arg(long, value_name = "COUNTRY", value_parser = country, required_if_eq("format", "wco"))]
+    #[arg(long, value_name = "COUNTRY", value_parser = parse_country, required_if_eq("format", "wco"))]
     to: Option<String>,
     /// Output file; default: standard output
     #[arg(long, short, value_name = "FILE")]
@@ -83,7 +83,7 @@ enum Format {
 const ENDED_STATUSES: [&str; 4] = ["expired", "revoked", "withdrawn", "annulled"];
 
 /// Parses a country code.
-fn country(text: &str) -> Result<String, &'static str> {
+fn parse_country(text: &str) -> Result<String, &'static str> {
     let is_code = text.len() == 2 && text.bytes().all(|it| it.is_ascii_alphabetic());
     is_code.then(|| text.to_ascii_uppercase()).ok_or("expected two letters, such as BR")
 }
@@ -112,32 +112,37 @@ impl Export {
             )
             .into());
         }
-        let holders = self.holders(client, &member, member == node.member).await?;
+        let holders = self.read_holders(client, &member, member == node.member).await?;
         let source = Source { client, member: &member, holders };
         let has_left = former(client).await?.iter().any(|it| it.id == member);
-        let own_status_cells = |it: &ExportRow| {
-            has_left.then(|| own_status(&it.standing, &it.added.own)).into_iter().flatten()
+        let own_status_cells = |exported: &ExportRow| {
+            has_left
+                .then(|| own_status(&exported.standing, &exported.added.own))
+                .into_iter()
+                .flatten()
         };
         let is_partner_export = member != node.member;
-        let withheld = |it: &ExportRow| withheld_ms(&it.added, &node.member).map(time);
+        let withheld_since =
+            |exported: &ExportRow| withheld_ms(&exported.added, &node.member).map(time);
         let xlsx = self.format == Some(Format::Xlsx);
         let (destination, mut out) = Destination::open(self.output.as_deref(), xlsx)?;
         let mut result = serde_json::json!({});
         if let Some(to) = &self.to {
-            result = self.write_message(source, to, node.as_of.time_ms, &mut out).await?;
+            result = self.write_wco_message(source, to, node.as_of.time_ms, &mut out).await?;
             out.flush().context("cannot write the export")?;
         } else if self.format == Some(Format::Jsonl) {
-            let line = |it: &ExportRow| {
-                let mut line = object(it);
-                for (name, value) in OWN_STATUS_COLUMNS.into_iter().zip(own_status_cells(it)) {
+            let line = |exported: &ExportRow| {
+                let mut line = row_as_json(exported);
+                for (name, value) in OWN_STATUS_COLUMNS.into_iter().zip(own_status_cells(exported))
+                {
                     line[name] = value.into();
                 }
                 if is_partner_export {
-                    line[WITHHELD_COLUMN] = withheld(it).into();
+                    line[WITHHELD_COLUMN] = withheld_since(exported).into();
                 }
                 cut_off::with_cut_off_column(&line).unwrap_or(line)
             };
-            self.for_each_row(source, |it| Ok(writeln!(out, "{}", line(it))?)).await?;
+            self.for_each_row(source, |exported| Ok(writeln!(out, "{}", line(exported))?)).await?;
             out.flush().context("cannot write the export")?;
         } else {
             let headings =
@@ -145,9 +150,15 @@ impl Export {
             let headings = headings.chain(OWN_STATUS_COLUMNS.into_iter().filter(|_| has_left));
             let headings = headings.chain(is_partner_export.then_some(WITHHELD_COLUMN));
             let mut table = TableWriter::new(out, xlsx, headings.map(|it| (it, false)))?;
-            let row = |it: &ExportRow| {
-                let withheld = is_partner_export.then(|| withheld(it).unwrap_or_default());
-                table.row(columns(it).into_iter().chain(own_status_cells(it)).chain(withheld))
+            let row = |exported: &ExportRow| {
+                let withheld_since =
+                    is_partner_export.then(|| withheld_since(exported).unwrap_or_default());
+                table.row(
+                    row_cells(exported)
+                        .into_iter()
+                        .chain(own_status_cells(exported))
+                        .chain(withheld_since),
+                )
             };
             self.for_each_row(source, row).await?;
             table.finish()?;
@@ -162,7 +173,7 @@ impl Export {
 
     /// Reads the holders' private details, if the member exports its own authorizations. If the
     /// account may not read the details, a table export omits them and an XML export fails.
-    async fn holders(
+    async fn read_holders(
         &self,
         client: &Client,
         member: &str,
@@ -188,7 +199,7 @@ impl Export {
     }
 
     /// Writes the XML message, and warns of omissions. Returns the summary for `--json`.
-    async fn write_message(
+    async fn write_wco_message(
         &self,
         source: Source<'_>,
         to: &str,
@@ -207,7 +218,7 @@ impl Export {
             start + &cut_off::notice().map(|it| format!("<!-- {it} -->\n")).unwrap_or_default();
         out.write_all(start.as_bytes()).context("cannot write the export")?;
         let mut writer = wco::Writer::default();
-        let mut written = 0_u64;
+        let mut written_count = 0_u64;
         let mut without_consent = 0_u64;
         let mut without_identifier = Vec::new();
         self.for_each_row(source, |ExportRow { standing, identifier, holder, .. }| {
@@ -216,8 +227,8 @@ impl Export {
                 _ if !standing.authorization.terms.consent => without_consent += 1,
                 None => without_identifier.push(number.clone()),
                 Some((scheme, value)) => {
-                    let known = to_recorded(standing).zip(scheme.parse::<Scheme>().ok());
-                    let (recorded, scheme) = known.ok_or_else(|| unknown_value(number))?;
+                    let parsed = to_recorded(standing).zip(scheme.parse::<Scheme>().ok());
+                    let (recorded, scheme) = parsed.ok_or_else(|| unknown_value(number))?;
                     let parties = writer.parties(
                         number,
                         &recorded,
@@ -225,7 +236,7 @@ impl Export {
                         holder.as_ref(),
                     );
                     out.write_all(parties.map_err(|it| failure(number, it))?.as_bytes())?;
-                    written += 1;
+                    written_count += 1;
                 }
             }
             Ok(())
@@ -235,17 +246,17 @@ impl Export {
         let notices = writer.notices();
         notices.iter().for_each(|it| output::notice(format_args!("warning: {}", it.detail)));
         if let count @ 1.. = without_identifier.len() {
-            let first = without_identifier[..count.min(MAX_LISTED_IN_WARNING)].join(", ");
+            let shown_numbers = without_identifier[..count.min(MAX_LISTED_IN_WARNING)].join(", ");
             let more = if count > MAX_LISTED_IN_WARNING { ", ..." } else { "" };
             output::notice(format_args!(
-                "warning: {count} authorizations are left out, because their identifier is neither published nor in their aeo record: {first}{more}"
+                "warning: {count} authorizations are left out, because their identifier is neither published nor in their aeo record: {shown_numbers}{more}"
             ));
         }
         output::notice(format_args!(
-            "The message has {written} authorizations; {without_consent} are left out because their holders do not consent"
+            "The message has {written_count} authorizations; {without_consent} are left out because their holders do not consent"
         ));
         Ok(serde_json::json!({
-            "written": written,
+            "written": written_count,
             "without_consent": without_consent,
             "without_identifier": without_identifier,
             "notices": notices,
@@ -269,7 +280,7 @@ impl Export {
         let mut pages = Pages::new(source.client, filter);
         let mut progress = Progress::new("Exporting", None, self.output.is_some());
         while pages.more() {
-            let mut authorizations = pages.next(PAGE).await?;
+            let mut authorizations = pages.next(PAGE_SIZE).await?;
             progress.add(authorizations.len());
             authorizations
                 .retain(|(it, _)| self.all || !ENDED_STATUSES.contains(&it.standing.as_str()));
@@ -288,11 +299,13 @@ struct Source<'a> {
 }
 
 /// Returns the cells of an authorization's row.
-fn columns(exported: &ExportRow) -> [String; WIDTH + STATUS_COLUMNS.len() + DETAIL_COLUMNS.len()] {
+fn row_cells(
+    exported: &ExportRow,
+) -> [String; WIDTH + STATUS_COLUMNS.len() + DETAIL_COLUMNS.len()] {
     let standing = &exported.standing;
     let authorization = &standing.authorization;
     let terms = &authorization.terms;
-    let yes = |yes: bool| if yes { "yes" } else { "no" }.to_owned();
+    let yes_or_no = |value: bool| if value { "yes" } else { "no" }.to_owned();
     let (scheme, identifier) = exported.identifier.clone().unwrap_or_default();
     let Holder { name, city, country, .. } = exported.holder.clone().unwrap_or_default();
     [
@@ -303,8 +316,8 @@ fn columns(exported: &ExportRow) -> [String; WIDTH + STATUS_COLUMNS.len() + DETA
         terms.roles.join("+"),
         authorization.valid_from.clone(),
         terms.valid_until.clone().unwrap_or_default(),
-        yes(terms.consent),
-        yes(terms.identifier.is_some()),
+        yes_or_no(terms.consent),
+        yes_or_no(terms.identifier.is_some()),
         authorization.operator.clone(),
         standing.standing.clone(),
         time(standing.since_ms),
@@ -331,15 +344,15 @@ fn time(time_ms: u64) -> String {
 }
 
 /// Returns an authorization's row as an object, for JSON Lines.
-fn object(ExportRow { standing, identifier, holder, .. }: &ExportRow) -> serde_json::Value {
+fn row_as_json(ExportRow { standing, identifier, holder, .. }: &ExportRow) -> serde_json::Value {
     let authorization = &standing.authorization;
     let terms = &authorization.terms;
     let identifier = identifier.as_ref();
     let holder = holder.as_ref();
     let holder_with_address = holder.filter(|it| !it.city.is_empty());
     serde_json::json!({
-        "scheme": identifier.map(|it| &it.0),
-        "identifier": identifier.map(|it| &it.1),
+        "scheme": identifier.map(|(scheme, _)| scheme),
+        "identifier": identifier.map(|(_, value)| value),
         "number": authorization.number,
         "types": terms.types,
         "roles": terms.roles,
@@ -364,7 +377,7 @@ mod tests {
 
     #[test]
     fn a_former_members_suspension_is_exported_from_a_node_of_any_release() {
-        let own = |json: &Value| {
+        let status_cells = |json: &Value| {
             let standing: StandingAuthorization = serde_json::from_value(json.clone()).unwrap();
             let own: OwnStanding = serde_json::from_value(json.clone()).unwrap();
             own_status(&standing, &own)
@@ -374,11 +387,11 @@ mod tests {
             "consent": true, "status": "suspended", "recorded_ms": 0, "standing": "issuer-left", "in_force": false,
             "since_ms": 9000, "terms_since_ms": 0,
         });
-        assert_eq!(own(&json), ["suspended", ""]);
+        assert_eq!(status_cells(&json), ["suspended", ""]);
         json["own_standing"] = "suspended".into();
         json["own_since_ms"] = 5000.into();
-        assert_eq!(own(&json), ["suspended", "1970-01-01T00:00:05Z"]);
+        assert_eq!(status_cells(&json), ["suspended", "1970-01-01T00:00:05Z"]);
         json["standing"] = "expired".into();
-        assert_eq!(own(&json), ["expired", "1970-01-01T00:00:09Z"]);
+        assert_eq!(status_cells(&json), ["expired", "1970-01-01T00:00:09Z"]);
     }
 }

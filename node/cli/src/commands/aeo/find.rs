@@ -50,31 +50,31 @@ impl Find {
         let text = self.text.join(" ");
         let request = || client.search_in_detail(&text, self.limit).received();
         let search = OPERATORS.when_complete(client, request, |it| it.matches.indexing).await?;
-        let found = &search.matches;
+        let matches = &search.matches;
         if json {
             output::json(&json!({
                 "operators": search.part("operators", |it| it.matches.operators.clone()),
                 "similar": search.part("similar", |it| it.similar.clone()),
                 "flaw": search.part("flaw", |it| it.flaw.clone()),
-                "more": found.more, "indexing": found.indexing,
+                "more": matches.more, "indexing": matches.indexing,
             }));
             return Ok(());
         }
-        if found.indexing && found.operators.is_empty() {
-            return Err(still_indexing());
+        if matches.indexing && matches.operators.is_empty() {
+            return Err(still_indexing_error());
         }
-        let added: additions::Search = search.decode()?;
-        print_matches(&text, &found.operators, &added.operators);
-        print_suggestions(&search, &added);
+        let newer_fields: additions::Search = search.decode()?;
+        print_matches(&text, &matches.operators, &newer_fields.operators);
+        print_suggestions(&search, &newer_fields);
         print_former(
             client,
-            found.operators.iter().chain(&search.similar).map(|it| &it.member).collect(),
+            matches.operators.iter().chain(&search.similar).map(|it| &it.member).collect(),
         )
         .await?;
-        if found.more {
+        if matches.more {
             output::line(format_args!("There may be more matches: add words, or use --limit"));
         }
-        if found.indexing {
+        if matches.indexing {
             output::notice(format_args!(
                 "The node is still indexing names: matches may be missing"
             ));
@@ -85,7 +85,7 @@ impl Find {
 }
 
 /// Returns the error for a search that is inconclusive, because the node's name index is not ready.
-fn still_indexing() -> anyhow::Error {
+fn still_indexing_error() -> anyhow::Error {
     let hint = "try again, or specify the authorization number; a node needs a leader for its names (`precinto status`)";
     let message = match crate::cut_off::notice() {
         Some(notice) => format!("{notice}, and shows no names until it has caught up"),
@@ -94,9 +94,9 @@ fn still_indexing() -> anyhow::Error {
     Failure::retry("indexing", message, hint).into()
 }
 
-/// Prints a table of matches. `added` holds the response fields of newer releases; its entries are
-/// looked up by member and authorization number.
-fn print_matches(text: &str, matches: &[OperatorHit], added: &[additions::OperatorHit]) {
+/// Prints a table of matches. `newer_fields` holds the response fields that newer releases add. Its
+/// entries are looked up by member and authorization number.
+fn print_matches(text: &str, matches: &[OperatorHit], newer_fields: &[additions::OperatorHit]) {
     if matches.is_empty() {
         return output::line(format_args!("No authorization matches {text:?}"));
     }
@@ -104,7 +104,7 @@ fn print_matches(text: &str, matches: &[OperatorHit], added: &[additions::Operat
     for OperatorHit { member, number, standing, name, identifier } in matches.iter().cloned() {
         let identifier = identifier.map(|it| format!("{} {}", it.scheme, it.value));
         let [name, identifier] = [name, identifier].map(|it| it.unwrap_or_else(|| "-".into()));
-        let hit = added.iter().find(|hit| hit.member == member && hit.number == number);
+        let hit = newer_fields.iter().find(|hit| hit.member == member && hit.number == number);
         let status = marked_status(&standing, hit.is_some_and(|hit| hit.withheld.is_some()));
         table.row([member, number, output::plain(&name), identifier, status]);
     }
@@ -112,7 +112,7 @@ fn print_matches(text: &str, matches: &[OperatorHit], added: &[additions::Operat
 }
 
 /// Prints why the text looks like a mistyped identifier, if it does. Then prints any similar names.
-fn print_suggestions(search: &DetailedSearch, added: &additions::Search) {
+fn print_suggestions(search: &DetailedSearch, newer_fields: &additions::Search) {
     if let Some(flaw) = &search.flaw {
         output::line(format_args!(
             "The text may be mistyped: {} [{}]",
@@ -122,7 +122,7 @@ fn print_suggestions(search: &DetailedSearch, added: &additions::Search) {
     }
     if !search.similar.is_empty() {
         output::line(format_args!("Similar names, which may be those of other companies:"));
-        print_matches("", &search.similar, &added.similar);
+        print_matches("", &search.similar, &newer_fields.similar);
     }
 }
 
@@ -145,8 +145,9 @@ pub struct Eligibility {
 
 /// One authorization with its eligibility.
 struct EligibilityResult {
-    found: Received<DetailedNumber>,
-    answer: Received<EligibilityAnswer>,
+    /// The result of the lookup by number: the authorization and its holder's details.
+    lookup: Received<DetailedNumber>,
+    eligibility: Received<EligibilityAnswer>,
     /// This member's withholding. `--json` omits the field if it is `None`, and prints null if the
     /// received value is `None`.
     withheld: Option<Received<Option<WithholdingAnswer>>>,
@@ -154,8 +155,8 @@ struct EligibilityResult {
 
 impl EligibilityResult {
     fn to_json(&self) -> Value {
-        let authorization = self.found.part("authorization", |it| it.authorization.clone());
-        let arrangements = self.answer.part("arrangements", |it| it.arrangements.clone());
+        let authorization = self.lookup.part("authorization", |it| it.authorization.clone());
+        let arrangements = self.eligibility.part("arrangements", |it| it.arrangements.clone());
         let mut entry = json!({ "authorization": authorization, "arrangements": arrangements });
         if let Some(withheld) = &self.withheld {
             entry["withheld"] = json!(withheld);
@@ -200,52 +201,55 @@ impl Eligibility {
                 Vec::from_iter(hits.await?.into_iter().map(|it| (it.member, it.number)))
             }
         };
-        hits.retain(|it| self.member.as_ref().is_none_or(|member| *member == it.0));
+        hits.retain(|(issuer, _)| self.member.as_ref().is_none_or(|member| member == issuer));
         for (member, number) in hits {
-            let found = match client
+            let lookup = match client
                 .aeo_number_with_names(&member, &number, &query_options)
                 .received()
                 .await
             {
                 // Skip an authorization that was recorded after the time in `--known`.
                 Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => continue,
-                found => found?,
+                lookup => lookup?,
             };
-            let mut answer =
+            let mut eligibility =
                 client.aeo_eligibility(&member, &number, &query_options).received().await?;
-            let added: additions::Eligibility = answer.decode()?;
-            let mut withheld = added.withheld.map(|it| answer.part("withheld", |_| Some(it)));
+            let newer_fields: additions::Eligibility = eligibility.decode()?;
+            let mut withheld =
+                newer_fields.withheld.map(|it| eligibility.part("withheld", |_| Some(it)));
             // Benefits may be withheld for the entered identifier, even though a supervisor has
             // released the operator that it resolves to. The withholding then takes precedence.
             if let Some(row) = row.as_ref().filter(|it| it.result.decision.reason == "withheld")
-                && answer.arrangements.iter().any(|it| it.due)
+                && eligibility.arrangements.iter().any(|it| it.due)
             {
-                answer.value.arrangements = row.result.decision.arrangements.clone();
+                eligibility.value.arrangements = row.result.decision.arrangements.clone();
                 let decision = row.decode::<CheckRow>()?.result.decision;
                 withheld = Some(row.part("withheld", |_| decision.withheld));
             }
-            results.push(EligibilityResult { found, answer, withheld });
+            results.push(EligibilityResult { lookup, eligibility, withheld });
         }
-        let is_eligible = results.iter().flat_map(|it| &it.answer.arrangements).any(|it| it.due);
-        let as_of = results.last().map(|it| it.answer.as_of);
+        // `due` means that the operator is eligible for benefits under the arrangement.
+        let is_eligible =
+            results.iter().flat_map(|it| &it.eligibility.arrangements).any(|it| it.due);
+        let as_of = results.last().map(|it| it.eligibility.as_of);
         if json {
             let results: Vec<_> = results.iter().map(EligibilityResult::to_json).collect();
             output::json(&json!({
                 "due": is_eligible, "results": results, "as_of": as_of, "similar": search.similar, "flaw": search.flaw,
             }));
         } else if let Some(as_of) = &as_of {
-            for EligibilityResult { found, answer, withheld } in &results {
-                print_eligibility(&own_member, found, answer);
+            for EligibilityResult { lookup, eligibility, withheld } in &results {
+                print_eligibility(&own_member, lookup, eligibility);
                 if let Some(withholding) = withheld.as_ref().and_then(|it| it.value.as_ref()) {
                     let description = super::withholding::describe(withholding);
                     output::line(format_args!("  {description}"));
                 }
-                Schedule::read(client, &found.authorization.public.authorization, as_of)
+                Schedule::read(client, &lookup.authorization.public.authorization, as_of)
                     .await?
                     .print();
             }
             let issuers =
-                results.iter().map(|it| &it.found.authorization.public.authorization.member);
+                results.iter().map(|it| &it.lookup.authorization.public.authorization.member);
             print_former(client, issuers.collect()).await?;
             print_as_known(as_of);
         } else {
@@ -266,8 +270,8 @@ async fn check_text(
     let mut list = ListCheck::new([text]);
     list.date = query_options.effective.clone();
     list.known = query_options.known.clone();
-    let answer = OPERATORS.with_progress(client, client.aeo_check(&list).received()).await?;
-    let row = answer.parts("rows", |list| list.rows.clone()).pop();
+    let response = OPERATORS.with_progress(client, client.aeo_check(&list).received()).await?;
+    let row = response.parts("rows", |list| list.rows.clone()).pop();
     Ok(row.filter(|row| row.result.authorization.is_some() || row.result.read_as.is_some()))
 }
 
@@ -279,26 +283,26 @@ async fn single_operator_hits(
     member: Option<&str>,
     json: bool,
 ) -> anyhow::Result<Vec<OperatorHit>> {
-    let found = &search.matches;
-    let mut hits = found.operators.clone();
+    let matches = &search.matches;
+    let mut hits = matches.operators.clone();
     hits.retain(|it| member.is_none_or(|member| member == it.member));
     let number = normal_number(text);
     let is_number = |it: &OperatorHit| it.number == number;
     let by_number = hits.iter().any(is_number);
     if by_number {
         hits.retain(is_number);
-    } else if found.indexing {
-        return Err(still_indexing());
+    } else if matches.indexing {
+        return Err(still_indexing_error());
     }
     let mut operators = BTreeSet::new();
     for hit in &hits {
-        let answer = client.aeo_number(&hit.member, &hit.number, Consistency::Local).await?;
-        operators.insert(answer.authorization.authorization.operator);
+        let response = client.aeo_number(&hit.member, &hit.number, Consistency::Local).await?;
+        operators.insert(response.authorization.authorization.operator);
         if operators.len() > 1 {
             break;
         }
     }
-    if operators.len() <= 1 && (by_number || !found.more) {
+    if operators.len() <= 1 && (by_number || !matches.more) {
         return Ok(hits);
     }
     if json {
@@ -311,22 +315,21 @@ async fn single_operator_hits(
     Err(Failure::usage("ambiguous-operator", message, hint).into())
 }
 
-fn print_eligibility(own_member: &str, found: &DetailedNumber, answer: &EligibilityAnswer) {
-    let standing = &found.authorization.public;
-    let details = &found.authorization.details;
+fn print_eligibility(own_member: &str, lookup: &DetailedNumber, eligibility: &EligibilityAnswer) {
+    let standing = &lookup.authorization.public;
+    let details = &lookup.authorization.details;
     let member = &standing.authorization.member;
     let number = &standing.authorization.number;
-    let name =
-        details.as_ref().map(|arrangement| format!(" ({})", arrangement.name)).unwrap_or_default();
+    let name = details.as_ref().map(|operator| format!(" ({})", operator.name)).unwrap_or_default();
     output::line(format_args!("{number} of {member}{name}: {}", standing.standing));
     if member == own_member {
         output::line(format_args!(
             "  MRA benefits do not apply: {own_member} issued this authorization"
         ));
-    } else if answer.arrangements.is_empty() {
+    } else if eligibility.arrangements.is_empty() {
         output::line(format_args!("  Not eligible: {own_member} has no arrangement with {member}"));
     }
-    for arrangement in &answer.arrangements {
+    for arrangement in &eligibility.arrangements {
         let mra = &arrangement.mra;
         let since = arrangement
             .since_ms

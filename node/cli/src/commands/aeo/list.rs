@@ -24,10 +24,11 @@ use crate::{
 };
 
 /// The largest page size that the API allows for the list of authorizations.
-const PAGE: u32 = 100;
+const PAGE_SIZE: u32 = 100;
 
-/// The largest page size that the API allows for the register.
-const REGISTER_PAGE: usize = 1000;
+/// The largest page size that the API allows for the register. The register is the sortable list of
+/// authorizations that also shows their eligibility.
+const REGISTER_PAGE_SIZE: usize = 1000;
 
 /// The arguments of `aeo list`.
 #[derive(Debug, Args)]
@@ -106,7 +107,8 @@ impl List {
         let mut has_more = true;
         let mut as_of = None;
         while has_more && authorizations.len() < limit {
-            let size = PAGE.min(u32::try_from(limit - authorizations.len()).unwrap_or(PAGE));
+            let size =
+                PAGE_SIZE.min(u32::try_from(limit - authorizations.len()).unwrap_or(PAGE_SIZE));
             let page = client
                 .aeo_list_with_names(&filter, cursor.as_deref(), Some(size))
                 .received()
@@ -124,9 +126,10 @@ impl List {
             return Ok(());
         }
         let own_member = client.status().await?.member;
-        let added: Vec<additions::Authorization> = authorizations.decode()?;
-        let is_withheld =
-            |index: usize| super::withholding::withheld_ms(&added[index], &own_member).is_some();
+        let newer_fields: Vec<additions::Authorization> = authorizations.decode()?;
+        let is_withheld = |index: usize| {
+            super::withholding::withheld_ms(&newer_fields[index], &own_member).is_some()
+        };
         output::table(&authorization_table(authorizations.iter(), is_withheld));
         print_former(
             client,
@@ -153,7 +156,7 @@ pub(super) async fn print_register(
     let mut authorizations = Received::list();
     let last_page = loop {
         query.limit = Some(u32::try_from(
-            limit.saturating_sub(authorizations.len()).clamp(1, REGISTER_PAGE),
+            limit.saturating_sub(authorizations.len()).clamp(1, REGISTER_PAGE_SIZE),
         )?);
         let request = || client.aeo_register(&query).received();
         let page = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
@@ -165,7 +168,7 @@ pub(super) async fn print_register(
     };
     authorizations.value.truncate(limit);
     let total = last_page.total;
-    let complete = authorizations.len() >= last_page.total;
+    let is_complete = authorizations.len() >= last_page.total;
     if last_page.indexing {
         output::notice(format_args!(
             "The node is still indexing names: names are missing, and do not affect the order"
@@ -174,7 +177,7 @@ pub(super) async fn print_register(
     if let Some(mut list) = json {
         list["authorizations"] = serde_json::to_value(&authorizations)?;
         list["total"] = total.into();
-        list["complete"] = complete.into();
+        list["complete"] = is_complete.into();
         list["as_of"] = serde_json::to_value(last_page.as_of)?;
         output::json(&list);
         return Ok(());
@@ -189,15 +192,15 @@ pub(super) async fn print_register(
         "ELIGIBLE",
         "REASON",
     ]);
-    for RegisterRow { authorization: it, decision, .. } in authorizations.iter().cloned() {
-        let name = output::plain(it.name.as_deref().unwrap_or("-"));
-        let since = output::status_since(&it.standing, it.since_ms);
-        let until = it.valid_until.unwrap_or_else(|| "-".into());
+    for RegisterRow { authorization, decision, .. } in authorizations.iter().cloned() {
+        let name = output::plain(authorization.name.as_deref().unwrap_or("-"));
+        let since = output::status_since(&authorization.standing, authorization.since_ms);
+        let until = authorization.valid_until.unwrap_or_else(|| "-".into());
         table.row([
             name,
-            it.member,
-            it.number,
-            it.standing,
+            authorization.member,
+            authorization.number,
+            authorization.standing,
             since,
             until,
             yes_or_no(decision.eligible),
@@ -207,7 +210,7 @@ pub(super) async fn print_register(
     output::table(&table);
     print_former(client, authorizations.iter().map(|it| &it.authorization.member).collect())
         .await?;
-    let more_hint = if complete { "" } else { "; use --limit or --all for more" };
+    let more_hint = if is_complete { "" } else { "; use --limit or --all for more" };
     output::line(format_args!("{} of {total} authorizations{more_hint}", authorizations.len()));
     print_as_known(&last_page.as_of);
     Ok(())
@@ -218,18 +221,18 @@ pub struct Pages<'a> {
     client: &'a Client,
     filter: ListFilter,
     cursor: Option<String>,
-    ended: bool,
+    has_ended: bool,
 }
 
 impl<'a> Pages<'a> {
     /// Starts at the first page.
     pub fn new(client: &'a Client, filter: ListFilter) -> Pages<'a> {
-        Pages { client, filter, cursor: None, ended: false }
+        Pages { client, filter, cursor: None, has_ended: false }
     }
 
     /// Whether there may be another page.
     pub fn more(&self) -> bool {
-        !self.ended
+        !self.has_ended
     }
 
     /// Returns the next page of up to `limit` authorizations. Each is paired with the response
@@ -240,10 +243,10 @@ impl<'a> Pages<'a> {
     ) -> anyhow::Result<Vec<(StandingAuthorization, additions::Authorization)>> {
         let page = self.client.aeo_list(&self.filter, self.cursor.as_deref(), Some(limit));
         let response = page.received().await?;
-        let added: additions::Authorizations = response.decode()?;
+        let newer_fields: additions::Authorizations = response.decode()?;
         let page = response.value;
-        self.ended = page.next.is_none();
+        self.has_ended = page.next.is_none();
         self.cursor = page.next;
-        Ok(page.authorizations.into_iter().zip(added.authorizations).collect())
+        Ok(page.authorizations.into_iter().zip(newer_fields.authorizations).collect())
     }
 }

@@ -119,8 +119,8 @@ pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Re
     match command {
         AeoCommand::Show(show) => show.run(&client, json).await,
         AeoCommand::Find(find) => find.run(&client, json).await,
-        AeoCommand::Eligibility(check) => check.run(&client, json).await,
-        AeoCommand::Check(list) => list.run(&client, json).await,
+        AeoCommand::Eligibility(eligibility) => eligibility.run(&client, json).await,
+        AeoCommand::Check(check) => check.run(&client, json).await,
         AeoCommand::Spelling(command) => command.run(&client, json).await,
         AeoCommand::Changes(changes) => changes.run(&client, json).await,
         AeoCommand::Watch(command) => watch::run(command, &client, json).await,

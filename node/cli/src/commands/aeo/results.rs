@@ -13,7 +13,7 @@ use crate::{
 
 /// Returns the day of a control, or only its month.
 pub(super) fn control_date(day: &str, is_month_only: bool) -> String {
-    day.rsplit_once('-').filter(|_| is_month_only).map_or(day, |it| it.0).to_owned()
+    day.rsplit_once('-').filter(|_| is_month_only).map_or(day, |(month, _)| month).to_owned()
 }
 
 fn describe_irregularities(finding: &NoticedFinding) -> String {
@@ -25,11 +25,11 @@ fn describe_irregularities(finding: &NoticedFinding) -> String {
 }
 
 fn describe_firms(finding: &NoticedFinding) -> String {
-    let words = |it: &ControlledOperator| {
-        let words = [it.role.as_deref(), it.scheme.as_deref(), Some(&it.value)];
+    let describe_firm = |firm: &ControlledOperator| {
+        let words = [firm.role.as_deref(), firm.scheme.as_deref(), Some(&firm.value)];
         Vec::from_iter(words.into_iter().flatten()).join(" ")
     };
-    let firms = finding.subject.iter().flat_map(|it| &it.operators).map(words);
+    let firms = finding.subject.iter().flat_map(|it| &it.operators).map(describe_firm);
     output::plain(&Vec::from_iter(firms).join(", "))
 }
 
@@ -38,11 +38,13 @@ pub(super) fn dismissal(notice: &ResultNotice) -> Value {
     json!({ "member": notice.member, "id": notice.id, "recorded_ms": notice.recorded_ms, "awaited": notice.awaited })
 }
 
+/// Returns the current version of the notice's finding, then the previous version. Either may be
+/// absent.
 fn versions(notice: &ResultNotice) -> impl Iterator<Item = &NoticedFinding> {
     notice.finding.iter().chain(&notice.before)
 }
 
-fn name(notice: &ResultNotice) -> String {
+fn reference_or_id(notice: &ResultNotice) -> String {
     output::plain(versions(notice).find_map(|it| it.reference.as_deref()).unwrap_or(&notice.id))
 }
 
@@ -65,7 +67,7 @@ fn cells(notice: &ResultNotice) -> [String; 9] {
     [
         change,
         notice.member.clone(),
-        name(notice),
+        reference_or_id(notice),
         shown_version
             .map(|it| control_date(&it.result.controlled_on, it.result.month_only))
             .unwrap_or_default(),
@@ -82,17 +84,17 @@ fn cells(notice: &ResultNotice) -> [String; 9] {
 
 /// Returns the remarks on a notice, which are printed below the table.
 fn notes(notice: &ResultNotice) -> Vec<String> {
-    let result = format!("{} of {}", name(notice), notice.member);
+    let result_label = format!("{} of {}", reference_or_id(notice), notice.member);
     let mut notes = Vec::new();
     if let Some(id) = notice.finding.as_ref().and_then(|it| it.prompted_by.as_ref()) {
-        notes.push(format!("{result} is a finding that your result {id} prompted"));
+        notes.push(format!("{result_label} is a finding that your result {id} prompted"));
     }
     if notice.awaited {
-        notes.push(format!("{result} is corrected, and the correction has not arrived yet"));
+        notes.push(format!("{result_label} is corrected, and the correction has not arrived yet"));
     }
-    for NamedHolder { role, authorization: it, measures, .. } in &notice.operators {
+    for NamedHolder { role, authorization, measures, .. } in &notice.operators {
         let Measures { former, suspended_ms, withheld_ms } = measures;
-        let name = it.name.as_ref().map(|it| format!("{it}, ")).unwrap_or_default();
+        let name = authorization.name.as_ref().map(|name| format!("{name}, ")).unwrap_or_default();
         let verb = match (former, notice.finding.as_ref().and_then(|it| it.subject.as_ref())) {
             (true, _) => "no longer counts against",
             (false, Some(_)) => "names",
@@ -107,10 +109,10 @@ fn notes(notice: &ResultNotice) -> Vec<String> {
             ))
         });
         notes.push(output::plain(&format!(
-            "{result} {verb} {} of {} ({name}{role}), which is {}{}",
-            it.number,
-            it.member,
-            it.standing,
+            "{result_label} {verb} {} of {} ({name}{role}), which is {}{}",
+            authorization.number,
+            authorization.member,
+            authorization.standing,
             String::from_iter(measures)
         )));
     }
@@ -121,7 +123,7 @@ fn notes(notice: &ResultNotice) -> Vec<String> {
             listed.chain((unlisted_count > 0).then(|| format!("{unlisted_count} more"))),
         );
         notes.push(output::plain(&format!(
-            "This node cannot read which firms {result} named. Since that result, you have suspended, ended or withheld \
+            "This node cannot read which firms {result_label} named. Since that result, you have suspended, ended or withheld \
              {}: review any decision that rested on it",
             listed.join(", ")
         )));

@@ -33,11 +33,11 @@ use crate::{
     reading,
 };
 
-/// Entries are truncated to this many characters. The node still reports a truncated entry as
-/// `too-long`.
+/// Maximum number of characters that are sent for one entry. This is above the node's own limit, so
+/// the node still reports a truncated entry as `too-long`.
 const MAX_SENT_CHARS: usize = 1000;
 
-/// The rows to check.
+/// The list of operators to check, such as the rows of a cargo manifest.
 #[derive(Default)]
 struct Manifest {
     entries: Vec<Entry>,
@@ -73,8 +73,8 @@ impl Manifest {
             return ListCheck::new(self.entries.iter().map(|it| truncate(&it.text)));
         }
         let mut list = ListCheck::default();
-        let row = |it: &Entry| {
-            it.parts.iter().map(|(part, text)| (part.clone(), truncate(text))).collect()
+        let row = |entry: &Entry| {
+            entry.parts.iter().map(|(part, text)| (part.clone(), truncate(text))).collect()
         };
         list.rows = self.entries.iter().map(row).collect();
         list
@@ -105,7 +105,7 @@ pub struct Check {
     column: Option<String>,
     /// Read the identifier, number, name or country from this column, such as country=Pais; leave
     /// COLUMN empty to ignore that part; can be repeated
-    #[arg(long = "part", value_name = "PART=COLUMN", value_parser = part, conflicts_with_all = ["entries", "declarations"])]
+    #[arg(long = "part", value_name = "PART=COLUMN", value_parser = parse_part, conflicts_with_all = ["entries", "declarations"])]
     parts: Vec<(String, String)>,
     /// Sheet of a workbook that has several
     #[arg(long, value_name = "NAME")]
@@ -152,10 +152,10 @@ pub struct Check {
     check: bool,
 }
 
-fn part(text: &str) -> Result<(String, String), String> {
+fn parse_part(text: &str) -> Result<(String, String), String> {
     let (part, column) = text
         .split_once('=')
-        .filter(|it| PARTS.contains(&it.0))
+        .filter(|(part, _)| PARTS.contains(part))
         .ok_or_else(|| format!("expected one of {}, then = and a column", PARTS.join(", ")))?;
     Ok((part.into(), column.into()))
 }
@@ -166,7 +166,7 @@ impl Check {
         if let Some(file) = &self.declarations {
             return declarations::run(file, self.findings, client, json).await;
         }
-        let manifest = self.read()?;
+        let manifest = self.read_manifest()?;
         let mut list = manifest.request();
         list.scheme = self.scheme.map(|it| it.to_string());
         list.role = manifest.role.map(|it| it.to_string());
@@ -190,10 +190,9 @@ impl Check {
                 }
             }
             if !manifest.headings.is_empty() {
-                let columns_read = manifest
-                    .columns
-                    .iter()
-                    .map(|it| (it.0.to_owned(), manifest.headings[it.1].as_str().into()));
+                let columns_read = manifest.columns.iter().map(|&(part, column)| {
+                    (part.to_owned(), manifest.headings[column].as_str().into())
+                });
                 document["headings"] = manifest.headings.clone().into();
                 document["columns_read"] = columns_read.collect::<serde_json::Map<_, _>>().into();
             }
@@ -229,7 +228,7 @@ impl Check {
         crate::cut_off::verdict(self.check, checked.eligible == checked.rows.len())
     }
 
-    fn read(&self) -> anyhow::Result<Manifest> {
+    fn read_manifest(&self) -> anyhow::Result<Manifest> {
         let Some(file) = &self.file else {
             let entry =
                 |(line, text)| Entry { line, text, parts: BTreeMap::new(), cells: Vec::new() };
@@ -276,15 +275,16 @@ async fn write_proof(
     list: &ListCheck,
     checked: &CheckAnswer,
     file: &Path,
-    bare: bool,
+    omit_names: bool,
 ) -> anyhow::Result<()> {
-    let named_proof = if bare { None } else { Some(client.aeo_check_named_proof(list).await) };
+    let proof_with_names =
+        if omit_names { None } else { Some(client.aeo_check_named_proof(list).await) };
     // A node older than release 0.4 refuses to include names, so fall back to a proof without them.
-    let is_supported = |it: &Result<_, precinto_client::ClientError>| {
-        !it.as_ref().is_err_and(|it| it.code() == Some("invalid-parameter"))
+    let is_supported = |result: &Result<_, precinto_client::ClientError>| {
+        !result.as_ref().is_err_and(|error| error.code() == Some("invalid-parameter"))
     };
-    let bytes = match named_proof.filter(is_supported) {
-        Some(named_proof) => named_proof?,
+    let bytes = match proof_with_names.filter(is_supported) {
+        Some(proof_with_names) => proof_with_names?,
         None => client.aeo_check_proof(list, false).await?,
     };
     let proof = ListProof::decode(&bytes).context("cannot read the node's proof")?;
@@ -293,8 +293,9 @@ async fn write_proof(
         |(row, proven): (&CheckRow, &ProvenRow)| match (&row.result.authorization, &proven.verdict)
         {
             (Some(shown), Some((verdict, standing))) => {
-                let it = &verdict.authorization.authorization;
-                (&shown.member, &shown.number) == (&it.member, &it.number)
+                let proven_authorization = &verdict.authorization.authorization;
+                (&shown.member, &shown.number)
+                    == (&proven_authorization.member, &proven_authorization.number)
                     && (shown.standing.as_str(), row.result.decision.reason.as_str())
                         == (*standing, proven.reason)
             }

@@ -71,9 +71,9 @@ pub(in crate::commands::aeo) fn cells(result: &CheckedAnswer) -> [String; 7] {
 /// Explains why an entry does not identify one operator: returns the error in the entry, or the
 /// possible matches. Returns an empty string if there are neither.
 pub(in crate::commands::aeo) fn note(result: &CheckedAnswer) -> String {
-    let candidate = |it: &AuthorizationRow| {
-        let name = it.name.as_ref().map(|name| format!("{name}, ")).unwrap_or_default();
-        format!("{name}{} of {} ({})", it.number, it.member, it.standing)
+    let candidate = |row: &AuthorizationRow| {
+        let name = row.name.as_ref().map(|name| format!("{name}, ")).unwrap_or_default();
+        format!("{name}{} of {} ({})", row.number, row.member, row.standing)
     };
     match &result.flaw {
         Some(flaw) => flaw.explanation.clone(),
@@ -85,21 +85,23 @@ pub(in crate::commands::aeo) fn note(result: &CheckedAnswer) -> String {
     }
 }
 
-pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, findings: bool) {
-    let is_read = |index: &usize| manifest.columns.iter().any(|it| it.1 == *index);
-    let (mut shown_columns, others): (Vec<usize>, Vec<usize>) =
+pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, with_findings: bool) {
+    let is_read = |index: &usize| manifest.columns.iter().any(|(_, column)| column == index);
+    let (mut shown_columns, unread_columns): (Vec<usize>, Vec<usize>) =
         (0..manifest.headings.len()).partition(is_read);
-    shown_columns.extend(others.iter().take(MAX_SHOWN_COLUMNS));
+    shown_columns.extend(unread_columns.iter().take(MAX_SHOWN_COLUMNS));
     shown_columns.sort_unstable();
-    let input_cells =
+    let input_headings =
         shown_columns.iter().map(|index| truncate_cell(&manifest.headings[*index]).to_uppercase());
-    let input_cells = input_cells.chain(shown_columns.is_empty().then(|| "ENTRY".into()));
-    let results =
+    let input_headings = input_headings.chain(shown_columns.is_empty().then(|| "ENTRY".into()));
+    let result_headings =
         ["MATCH", "ELIGIBLE", "REASON", "ISSUED BY", "AUTHORIZATION NO.", "STATUS", "NAME"];
-    let results = results.into_iter().chain(findings.then_some("FINDINGS")).map(String::from);
-    let mut table = Table::new(["LINE".into()].into_iter().chain(input_cells).chain(results));
+    let result_headings =
+        result_headings.into_iter().chain(with_findings.then_some("FINDINGS")).map(String::from);
+    let mut table =
+        Table::new(["LINE".into()].into_iter().chain(input_headings).chain(result_headings));
     let mut notes: Vec<(String, Vec<u64>)> = Vec::new();
-    let mut positions = BTreeMap::new();
+    let mut note_indexes = BTreeMap::new();
     for (entry, row) in manifest.entries.iter().zip(&checked.rows) {
         let input_cells =
             shown_columns.iter().map(|index| entry.cells.get(*index).map_or("", String::as_str));
@@ -111,21 +113,22 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, findings: b
         } else if row.result.evidence == ["name"] {
             results[0] = "name only".into();
         }
-        let count = findings.then(|| findings_cell(checked, row).unwrap_or_else(|| "-".into()));
+        let count =
+            with_findings.then(|| findings_cell(checked, row).unwrap_or_else(|| "-".into()));
         table.row(
             [entry.line.to_string()].into_iter().chain(input_cells).chain(results).chain(count),
         );
         let note = row_note(entry, row);
         // Rows with the same spelling need only one confirmation, so they share one note.
-        let key = row.spelling.as_ref().ok_or(entry.line);
-        let index = *positions.entry(key).or_insert(notes.len());
+        let note_key = row.spelling.as_ref().ok_or(entry.line);
+        let index = *note_indexes.entry(note_key).or_insert(notes.len());
         match notes.get_mut(index) {
-            Some(shared) => shared.1.push(entry.line),
+            Some((_, lines)) => lines.push(entry.line),
             None => notes.push((note, vec![entry.line])),
         }
     }
     output::table(&table);
-    for (note, lines) in notes.iter().filter(|it| !it.0.is_empty()) {
+    for (note, lines) in notes.iter().filter(|(note, _)| !note.is_empty()) {
         let more = (lines.len() > 1).then(|| format!(" and {} more", lines.len() - 1));
         let more = more.unwrap_or_default();
         output::line(format_args!("Line {}{more}: {}", lines[0], output::plain(note)));
@@ -166,7 +169,7 @@ pub(super) fn print_summary(manifest: &Manifest, checked: &CheckAnswer, as_of: &
     let total = checked.rows.len();
     let eligible = checked.eligible;
     let unidentified = checked.rows.iter().filter(|it| it.result.authorization.is_none()).count();
-    let count = |predicate: fn(&CheckedAnswer, bool) -> bool, text: &str| {
+    let count_suffix = |predicate: fn(&CheckedAnswer, bool) -> bool, text: &str| {
         let rows = checked.rows.iter();
         match rows.filter(|row| predicate(&row.result, row.confirmed.is_some())).count() {
             0 => String::new(),
@@ -175,14 +178,19 @@ pub(super) fn print_summary(manifest: &Manifest, checked: &CheckAnswer, as_of: &
     };
     output::line(format_args!(
         "Of {total} entries: {eligible} eligible{}{}, {} not eligible, {unidentified} not identified{}",
-        count(
-            |it, confirmed| it.decision.eligible && !confirmed && it.evidence == ["name"],
+        count_suffix(
+            |result, is_confirmed| result.decision.eligible
+                && !is_confirmed
+                && result.evidence == ["name"],
             "by name only"
         ),
-        count(|it, confirmed| it.decision.eligible && confirmed, "by a confirmed spelling"),
+        count_suffix(
+            |result, is_confirmed| result.decision.eligible && is_confirmed,
+            "by a confirmed spelling"
+        ),
         total - eligible - unidentified,
-        count(
-            |it, _| it.authorization.is_none() && !it.others.is_empty(),
+        count_suffix(
+            |result, _| result.authorization.is_none() && !result.others.is_empty(),
             "with candidates to confirm"
         )
     ));
@@ -246,11 +254,11 @@ pub(super) fn write_table(
     let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
     let mut headings: Vec<String> = HEADINGS.split(' ').map(Into::into).collect();
     headings.extend(list.findings.then(|| "findings".into()));
-    for mut input in manifest.headings.iter().cloned() {
-        while headings.iter().any(|it| it.eq_ignore_ascii_case(&input)) {
-            input.insert_str(0, "input_");
+    for mut heading in manifest.headings.iter().cloned() {
+        while headings.iter().any(|it| it.eq_ignore_ascii_case(&heading)) {
+            heading.insert_str(0, "input_");
         }
-        headings.push(input);
+        headings.push(heading);
     }
     let mut table = TableWriter::new(
         out,

@@ -66,16 +66,16 @@ impl SpellingCommand {
             SpellingCommand::Delete { spelling } => {
                 let body = DeleteSpellingForm { spelling };
                 let path = [&PATH[..], &["delete"]].concat();
-                let answer: Received<DeletedSpellingAnswer> =
+                let response: Received<DeletedSpellingAnswer> =
                     client.call(Request::Post(&body), &path, &()).received().await?;
-                let Some(ConfirmedSpelling { number, member, .. }) = &answer.deleted else {
+                let Some(ConfirmedSpelling { number, member, .. }) = &response.deleted else {
                     let message = format!("the spelling {} has no decision", body.spelling);
                     let hint = "`precinto aeo spelling list` shows the decisions that hold";
                     return Err(Failure::failed("unknown-spelling", message, hint).into());
                 };
                 output::result(
                     json,
-                    &answer,
+                    &response,
                     format_args!("Deleted a spelling for {number} of {member}"),
                 );
             }

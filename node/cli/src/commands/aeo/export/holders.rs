@@ -17,16 +17,17 @@ use serde_json::Value;
 
 use crate::output;
 
-const AEO: &str = "aeo";
+const AEO_RECORD_TYPE: &str = "aeo";
 
 /// The largest page size that the API allows.
-const PAGE: u32 = 100;
+const PAGE_SIZE: u32 = 100;
 
 /// Maximum number of identifiers that the API accepts in one request for lookup tags.
 const MAX_TAGS_PER_REQUEST: usize = 1000;
 
 /// An authorization with the details that may be exported.
 pub(super) struct ExportRow {
+    /// The authorization and its status.
     pub(super) standing: StandingAuthorization,
     /// The response fields that newer releases add to those in `standing`.
     pub(super) added: additions::Authorization,
@@ -37,12 +38,14 @@ pub(super) struct ExportRow {
 
 /// The member's `aeo` records by authorization number.
 #[derive(Default)]
-pub(super) struct Holders(HashMap<String, Holder>);
+pub(super) struct Holders {
+    by_number: HashMap<String, Holder>,
+}
 
 impl Holders {
     /// Reads the records of the node's own member.
     pub(super) async fn read(client: &Client, member: &str) -> Result<Holders, ClientError> {
-        let sources = client.coverage(AEO, None).await?.sources;
+        let sources = client.coverage(AEO_RECORD_TYPE, None).await?.sources;
         if sources.iter().any(|it| it.member == member && it.missing > 0) {
             output::notice(format_args!(
                 "warning: this node lacks some of your aeo records, so names and identifiers may be missing; export later, or at another node"
@@ -53,8 +56,9 @@ impl Holders {
         let mut cursor = None::<String>;
         loop {
             let query = (&filter, &RecordScope::default());
-            let page =
-                client.find_records_with(AEO, query, None, cursor.as_deref(), Some(PAGE)).await?;
+            let page = client
+                .find_records_with(AEO_RECORD_TYPE, query, None, cursor.as_deref(), Some(PAGE_SIZE))
+                .await?;
             let current = page.records.iter().filter(|it| it.withdrawn.is_none());
             holders.extend(current.filter_map(|stored| {
                 let record: Value = serde_json::from_str(stored.record.as_ref()?.get()).ok()?;
@@ -62,7 +66,7 @@ impl Holders {
             }));
             cursor = page.next;
             if cursor.is_none() {
-                return Ok(Holders(holders));
+                return Ok(Holders { by_number: holders });
             }
         }
     }
@@ -78,7 +82,8 @@ impl Holders {
         let mut candidates: Vec<(usize, WrittenIdentifier)> = Vec::new();
         for (standing, added) in authorizations {
             let terms = &standing.authorization.terms;
-            let holder = self.0.remove(&standing.authorization.number).filter(|_| terms.consent);
+            let holder =
+                self.by_number.remove(&standing.authorization.number).filter(|_| terms.consent);
             let identifier =
                 terms.identifier.as_ref().map(|it| (it.scheme.clone(), it.value.clone()));
             if let (Some(holder), None) = (&holder, &identifier) {
@@ -89,8 +94,11 @@ impl Holders {
             rows.push(ExportRow { standing, added, identifier, holder });
         }
         for chunk in candidates.chunks(MAX_TAGS_PER_REQUEST) {
-            let identifiers: Vec<WrittenIdentifier> = chunk.iter().map(|it| it.1.clone()).collect();
-            for ((index, candidate), tag) in chunk.iter().zip(tags(client, &identifiers).await?) {
+            let identifiers: Vec<WrittenIdentifier> =
+                chunk.iter().map(|(_, identifier)| identifier.clone()).collect();
+            for ((index, candidate), tag) in
+                chunk.iter().zip(lookup_tags(client, &identifiers).await?)
+            {
                 let exported = &mut rows[*index];
                 if tag.is_some_and(|it| it.to_hex() == exported.standing.authorization.operator) {
                     exported.identifier =
@@ -108,7 +116,7 @@ fn to_written_identifier((scheme, identifier): &(Scheme, String)) -> WrittenIden
 
 /// Returns the lookup tag of each identifier, or `None` for an identifier that the channel refuses,
 /// such as a TIN that is too long.
-async fn tags(
+async fn lookup_tags(
     client: &Client,
     identifiers: &[WrittenIdentifier],
 ) -> Result<Vec<Option<Hash>>, ClientError> {
@@ -117,9 +125,11 @@ async fn tags(
         Err(error) if is_refusal(&error) => {}
         response => return Ok(response?.into_iter().map(Some).collect()),
     }
+    // One invalid identifier makes the node refuse the whole request, so request each tag
+    // separately.
     let mut tags = Vec::with_capacity(identifiers.len());
-    for one in identifiers.chunks(1) {
-        match client.aeo_tags(one).await {
+    for single_identifier in identifiers.chunks(1) {
+        match client.aeo_tags(single_identifier).await {
             Err(error) if is_refusal(&error) => tags.push(None),
             response => tags.push(response?.pop()),
         }

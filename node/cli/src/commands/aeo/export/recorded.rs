@@ -13,9 +13,9 @@ pub(super) fn unknown_value(number: &str) -> ClientError {
 }
 
 /// Converts an authorization; `None` if it has a value that this release does not know.
-pub(super) fn to_recorded(standing: &StandingAuthorization) -> Option<RecordedAuthorization> {
-    let authorization = &standing.authorization;
-    let terms = &standing.authorization.terms;
+pub(super) fn to_recorded(response: &StandingAuthorization) -> Option<RecordedAuthorization> {
+    let authorization = &response.authorization;
+    let terms = &response.authorization.terms;
     Some(RecordedAuthorization {
         operator: authorization.operator.parse().ok()?,
         valid_from: Date::parse(&authorization.valid_from)?,
@@ -32,6 +32,6 @@ pub(super) fn to_recorded(standing: &StandingAuthorization) -> Option<RecordedAu
         later: None,
         versions: Vec::new(),
         record: terms.record.clone(),
-        standing: standing.standing.parse().ok()?,
+        standing: response.standing.parse().ok()?,
     })
 }

@@ -22,10 +22,10 @@ use crate::{
 
 /// Number of rows in one request. Larger batches have less overhead, but update the progress bar
 /// less often.
-const BATCH: usize = 250;
+const BATCH_SIZE: usize = 250;
 
 /// Number of concurrent batch requests, so that sending overlaps with consensus.
-const IN_FLIGHT: usize = 4;
+const BATCHES_IN_FLIGHT: usize = 4;
 
 /// Number of concurrent requests that change a status.
 pub(super) const STATUSES_IN_FLIGHT: usize = 16;
@@ -65,19 +65,25 @@ enum Outcome {
 }
 
 impl From<Result<bool, ClientError>> for Outcome {
-    fn from(sent: Result<bool, ClientError>) -> Outcome {
-        match sent {
+    fn from(is_committed: Result<bool, ClientError>) -> Outcome {
+        match is_committed {
             Ok(true) => Outcome::Done,
-            Err(ClientError::Problem(it)) if !it.retryable && it.code != "duplicate" => {
-                Outcome::Refused(it)
+            Err(ClientError::Problem(problem))
+                if !problem.retryable && problem.code != "duplicate" =>
+            {
+                Outcome::Refused(problem)
             }
             _ => Outcome::Unconfirmed,
         }
     }
 }
 
-/// A row that is not done, with the ledger's refusal if there was one.
-type FailedRow = (PendingRow, Option<Box<Problem>>);
+/// A row with a request that was refused, or whose outcome is unknown.
+struct FailedRow {
+    pending: PendingRow,
+    /// The ledger's refusal, or `None` if the outcome is unknown.
+    problem: Option<Box<Problem>>,
+}
 
 struct Writer<'a> {
     planner: &'a Planner<'a>,
@@ -93,10 +99,10 @@ pub(super) async fn write(
     report: &mut Report,
     verbose: bool,
 ) -> anyhow::Result<()> {
-    let (statuses, others): (Vec<PendingRow>, Vec<PendingRow>) =
+    let (statuses, other_rows): (Vec<PendingRow>, Vec<PendingRow>) =
         pending.into_iter().partition(|it| it.status.is_some());
     let status_count = statuses.len();
-    let other_count = others.len();
+    let other_count = other_rows.len();
     let refused_before = report.refused.len();
     if status_count > 0 {
         Writer {
@@ -110,17 +116,17 @@ pub(super) async fn write(
             report.print_recorded(status_count);
         }
     }
-    let began = Instant::now();
+    let started_at = Instant::now();
     let done_before = report.done;
     Writer { planner, report, progress: Progress::new("Importing", Some(other_count), verbose) }
-        .send_until_done(others)
+        .send_until_done(other_rows)
         .await?;
     if verbose {
         print_errors(&report.file, &report.refused[refused_before..]);
     }
     if verbose && (other_count > 0 || planner.options.statuses.is_none()) {
         let done = report.done - done_before;
-        let seconds = began.elapsed().as_secs_f64();
+        let seconds = started_at.elapsed().as_secs_f64();
         let rate = done as f64 / seconds.max(0.001);
         let other = if status_count > 0 { "other " } else { "" };
         output::line(format_args!(
@@ -134,30 +140,33 @@ impl Writer<'_> {
     /// Sends rows until each is done or refused.
     async fn send_until_done(mut self, mut pending_rows: Vec<PendingRow>) -> anyhow::Result<()> {
         let mut failed = Vec::<FailedRow>::new();
-        let mut stalled = 0;
-        while stalled <= MAX_STALLED_ROUNDS {
+        let mut stalled_rounds = 0;
+        while stalled_rounds <= MAX_STALLED_ROUNDS {
             let remaining_before = pending_rows.len() + failed.len();
             failed.extend(self.send(std::mem::take(&mut pending_rows)).await?);
             if failed.is_empty() {
                 return Ok(());
             }
-            if failed.iter().any(|it| it.1.is_none()) || stalled > 0 {
+            if failed.iter().any(|row| row.problem.is_none()) || stalled_rounds > 0 {
                 tokio::time::sleep(PAUSE).await;
             }
-            let indexes = failed.iter().map(|it| it.0.index).collect::<Vec<_>>();
+            let indexes = failed.iter().map(|row| row.pending.index).collect::<Vec<_>>();
             let mut plans = Vec::new();
             match self.planner.each(&indexes, |_, planned| plans.push(planned)).await {
                 Ok(()) => pending_rows.extend(
                     failed
                         .drain(..)
                         .zip(plans)
-                        .filter_map(|(it, planned)| self.review(it, planned)),
+                        .filter_map(|(row, planned)| self.reconcile_with_plan(row, planned)),
                 ),
                 Err(error) if error.downcast_ref().is_some_and(ClientError::retryable) => {}
                 Err(error) => return Err(error),
             }
-            stalled =
-                if pending_rows.len() + failed.len() < remaining_before { 0 } else { stalled + 1 };
+            stalled_rounds = if pending_rows.len() + failed.len() < remaining_before {
+                0
+            } else {
+                stalled_rounds + 1
+            };
         }
         self.report.unfinished += pending_rows.len() + failed.len();
         Ok(())
@@ -166,32 +175,33 @@ impl Writer<'_> {
     /// Compares a failed row with its new plan, and returns the row if it must be sent again. The
     /// change may already be on the ledger, written by another import or by an attempt whose
     /// response was lost.
-    fn review(
+    fn reconcile_with_plan(
         &mut self,
-        (mut pending, mut problem): FailedRow,
+        FailedRow { mut pending, mut problem }: FailedRow,
         mut planned: PlannedRow,
     ) -> Option<PendingRow> {
         planned.errors.retain(|it| Some(kind(it)) != pending.conflict.as_ref());
         let text = |request: Option<&Box<RawValue>>| request.map(|it| it.get().to_owned());
-        let status = text(planned.status_change.as_ref().and_then(|it| it.request.as_ref()));
+        let planned_status_request =
+            text(planned.status_change.as_ref().and_then(|it| it.request.as_ref()));
         if planned.errors.is_empty() && planned.request.is_none() {
             if pending.request.is_some() {
                 problem = None;
                 self.mark_committed(&mut pending);
             }
-            if status.is_none() {
+            if planned_status_request.is_none() {
                 self.mark_committed(&mut pending);
             }
         }
         if pending.request.is_none() && pending.status.is_none() {
             return None;
         }
-        let is_same = text(planned.request.as_ref()) == text(pending.request.as_ref())
-            && status == text(pending.status.as_ref().map(|it| &it.1));
+        let is_plan_unchanged = text(planned.request.as_ref()) == text(pending.request.as_ref())
+            && planned_status_request == text(pending.status.as_ref().map(|(_, request)| request));
         let (detail, code, hint) = match (problem, planned.errors.into_iter().next()) {
-            (None, None) if is_same => return Some(pending),
-            (Some(it), _) => (it.detail, it.code, it.hint),
-            (None, Some(it)) => (it.reason, it.code, it.hint),
+            (None, None) if is_plan_unchanged => return Some(pending),
+            (Some(refusal), _) => (refusal.detail, refusal.code, refusal.hint),
+            (None, Some(error)) => (error.reason, error.code, error.hint),
             (None, None) => (
                 "the authorization changed during the import".into(),
                 "not-newest".into(),
@@ -200,7 +210,7 @@ impl Writer<'_> {
         };
         let status_note = match pending
             .status
-            .and_then(|it| self.report.statuses.as_ref()?.get(it.0))
+            .and_then(|(index, _)| self.report.statuses.as_ref()?.get(index))
             .map(|it| it.has_terms)
         {
             None => "",
@@ -224,7 +234,7 @@ impl Writer<'_> {
         let statuses = self.report.statuses.as_deref_mut().unwrap_or_default();
         if pending.request.take().is_some() {
             self.report.done += 1;
-            pending.status.iter().for_each(|it| statuses[it.0].has_terms = true);
+            pending.status.iter().for_each(|(index, _)| statuses[*index].has_terms = true);
         } else if let Some((status_index, _)) = pending.status.take() {
             statuses[status_index].done = true;
         } else {
@@ -242,10 +252,11 @@ impl Writer<'_> {
         let mut failed = Vec::new();
         let has_statuses = pending_rows.first().is_some_and(|it| it.status.is_some());
         let (size, in_flight) =
-            if has_statuses { (1, STATUSES_IN_FLIGHT) } else { (BATCH, IN_FLIGHT) };
-        let mut rest = pending_rows.drain(..);
+            if has_statuses { (1, STATUSES_IN_FLIGHT) } else { (BATCH_SIZE, BATCHES_IN_FLIGHT) };
+        let mut unsent_rows = pending_rows.drain(..);
         let batches = std::iter::from_fn(|| {
-            Some(rest.by_ref().take(size).collect::<Vec<PendingRow>>()).filter(|it| !it.is_empty())
+            Some(unsent_rows.by_ref().take(size).collect::<Vec<PendingRow>>())
+                .filter(|it| !it.is_empty())
         });
         let send = |batch: Vec<PendingRow>| async move {
             let outcomes = if has_statuses {
@@ -268,7 +279,7 @@ impl Writer<'_> {
                 }
                 failed.extend(
                     (pending.request.is_some() || pending.status.is_some())
-                        .then_some((pending, problem)),
+                        .then_some(FailedRow { pending, problem }),
                 );
             }
         }
@@ -286,7 +297,7 @@ async fn send_status_change(
         Ok(client.aeo_send(&request, Some(WAIT)).await?.status == Status::Committed)
     };
     let mut outcomes = Vec::new();
-    for request in pending.request.iter().chain(pending.status.iter().map(|it| &it.1)) {
+    for request in pending.request.iter().chain(pending.status.iter().map(|(_, request)| request)) {
         outcomes.push(Outcome::from(send(request).await));
         if !matches!(outcomes.last(), Some(Outcome::Done)) {
             break;
@@ -314,7 +325,7 @@ async fn write_batch(
             .map(ItemAnswer::into_result)
             .transpose()
             .map_err(ClientError::Problem);
-        vec![result.map(|it| it.is_some_and(|it| it.height.is_some())).into()]
+        vec![result.map(|item| item.is_some_and(|transaction| transaction.height.is_some())).into()]
     };
     Ok(batch.iter().map(outcome).collect())
 }

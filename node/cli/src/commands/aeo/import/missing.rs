@@ -25,7 +25,7 @@ use crate::{
 };
 
 /// The largest page size that the API allows.
-const PAGE: u32 = 100;
+const PAGE_SIZE: u32 = 100;
 
 /// The authorizations that are on the ledger, but missing from the import file.
 #[derive(Debug, Default, Serialize)]
@@ -42,51 +42,55 @@ pub struct MissingFromFile {
     #[serde(skip)]
     prints_each: bool,
     #[serde(skip)]
-    listed: ListedNumbers,
+    file_numbers: ListedNumbers,
+    /// The result of the node's comparison of the file with the ledger.
     #[serde(skip)]
-    found: MissingAuthorizations,
+    comparison: MissingAuthorizations,
     /// The number of suspensions that failed, and the last error.
     #[serde(skip)]
     failed: Option<(usize, Option<ClientError>)>,
 }
 
-fn number(it: &MissingAuthorization) -> String {
-    it.authorization.number.clone()
+fn number_of(missing: &MissingAuthorization) -> String {
+    missing.authorization.number.clone()
 }
 
 impl MissingFromFile {
     /// Asks the node to compare the file's authorization numbers with the ledger.
     pub(super) async fn read(
         client: &Client,
-        listed: ListedNumbers,
+        file_numbers: ListedNumbers,
         with_suspended: bool,
     ) -> anyhow::Result<MissingFromFile> {
-        let mut found = match OPERATORS.with_progress(client, client.aeo_missing(&listed)).await {
-            Err(error)
-                if error.code() == Some("unknown-path") && listed.suspend_missing.is_none() =>
-            {
-                let missing = Some(find_missing_by_listing(client, &listed, with_suspended).await?);
-                return Ok(MissingFromFile {
-                    missing,
-                    prints_each: true,
-                    ..MissingFromFile::default()
-                });
-            }
-            found => found?,
-        };
-        found
+        let mut comparison =
+            match OPERATORS.with_progress(client, client.aeo_missing(&file_numbers)).await {
+                Err(error)
+                    if error.code() == Some("unknown-path")
+                        && file_numbers.suspend_missing.is_none() =>
+                {
+                    let missing =
+                        Some(find_missing_by_listing(client, &file_numbers, with_suspended).await?);
+                    return Ok(MissingFromFile {
+                        missing,
+                        prints_each: true,
+                        ..MissingFromFile::default()
+                    });
+                }
+                comparison => comparison?,
+            };
+        comparison
             .authorizations
             .retain(|it| with_suspended || it.authorization.standing != "suspended");
-        let to_suspend = found.authorizations.iter().filter(|it| it.request.is_some());
+        let to_suspend = comparison.authorizations.iter().filter(|it| it.request.is_some());
         Ok(MissingFromFile {
-            missing: Some(found.authorizations.iter().map(number).collect()),
-            missing_suspended: listed
+            missing: Some(comparison.authorizations.iter().map(number_of).collect()),
+            missing_suspended: file_numbers
                 .suspend_missing
                 .as_ref()
-                .map(|_| to_suspend.map(number).collect()),
+                .map(|_| to_suspend.map(number_of).collect()),
             prints_each: with_suspended,
-            listed,
-            found,
+            file_numbers,
+            comparison,
             failed: None,
         })
     }
@@ -95,13 +99,13 @@ impl MissingFromFile {
     pub(super) fn print(&self, file: &str) {
         let numbers = self.missing.iter().flatten().enumerate().collect::<Vec<_>>();
         let line = |(index, number): &(usize, &String)| {
-            let found = self.found.authorizations.get(*index);
-            let name = found
+            let entry = self.comparison.authorizations.get(*index);
+            let name = entry
                 .and_then(|it| it.authorization.name.as_deref())
                 .map(|it| format!(" ({})", output::plain(it)));
-            let change = found.map(|it| match it.request {
+            let change = entry.map(|entry| match entry.request {
                 Some(_) => ": to suspend".to_owned(),
-                None => format!(": stays {}", it.authorization.standing),
+                None => format!(": stays {}", entry.authorization.standing),
             });
             format!(
                 "{number}: on the ledger, but not in the file{}{}",
@@ -113,12 +117,12 @@ impl MissingFromFile {
             print_limited(&numbers, line, output::line);
         }
         let in_force = self
-            .found
+            .comparison
             .authorizations
             .iter()
             .filter(|it| it.authorization.standing != "suspended")
             .count();
-        match (&self.missing_suspended, &self.found.problem) {
+        match (&self.missing_suspended, &self.comparison.problem) {
             (None, _) if in_force > 0 => output::notice(format_args!(
                 "warning: {file} lacks {in_force} authorizations in force, which --report-missing lists; if it is the whole list, suspend them with --suspend-missing REASON"
             )),
@@ -140,9 +144,9 @@ impl MissingFromFile {
         let Some(suspended) = self.missing_suspended.as_mut().filter(|it| !it.is_empty()) else {
             return Ok(());
         };
-        let mut pending = self.found.authorizations.clone();
+        let mut pending = self.comparison.authorizations.clone();
         pending.retain(|it| it.request.is_some());
-        let planned = pending.len();
+        let planned_count = pending.len();
         let mut error = None;
         for attempt in 0..MAX_STALLED_ROUNDS {
             let requests = pending
@@ -151,17 +155,20 @@ impl MissingFromFile {
                 .collect::<Vec<_>>();
             let results: Vec<_> =
                 stream::iter(requests).buffer_unordered(STATUSES_IN_FLIGHT).collect().await;
-            if results.iter().all(|it| it.as_ref().is_ok_and(|it| it.height.is_some())) {
+            if results
+                .iter()
+                .all(|result| result.as_ref().is_ok_and(|transaction| transaction.height.is_some()))
+            {
                 pending.clear();
                 break;
             }
             error = results.into_iter().filter_map(Result::err).max_by_key(ClientError::retryable);
             tokio::time::sleep(PAUSE).await;
-            let still_missing = client.aeo_missing(&self.listed).await?.authorizations;
+            let still_missing = client.aeo_missing(&self.file_numbers).await?.authorizations;
             let in_force: BTreeSet<_> = still_missing
                 .iter()
                 .filter(|it| it.authorization.standing != "suspended")
-                .map(number)
+                .map(number_of)
                 .collect();
             pending.retain(|it| in_force.contains(&it.authorization.number));
             if pending.is_empty()
@@ -170,11 +177,11 @@ impl MissingFromFile {
                 break;
             }
         }
-        let not_suspended: BTreeSet<_> = pending.iter().map(number).collect();
+        let not_suspended: BTreeSet<_> = pending.iter().map(number_of).collect();
         suspended.retain(|it| !not_suspended.contains(it));
         if verbose {
             output::line(format_args!(
-                "Missing authorizations suspended: {} of {planned}",
+                "Missing authorizations suspended: {} of {planned_count}",
                 suspended.len()
             ));
         }
@@ -184,7 +191,7 @@ impl MissingFromFile {
 
     /// Fails if a suspension that the user asked for is not on the ledger.
     pub(super) fn conclude(&self) -> anyhow::Result<()> {
-        if let Some(PlannedRefusal { detail, hint, remedy, .. }) = &self.found.problem {
+        if let Some(PlannedRefusal { detail, hint, remedy, .. }) = &self.comparison.problem {
             let remedy =
                 remedy.clone().map(|it| Remedy { option: it.option.into(), values: it.values });
             let message = format!("no missing authorization was suspended: {detail}");
@@ -206,7 +213,7 @@ impl MissingFromFile {
 /// fallback for an older node that cannot do the comparison.
 async fn find_missing_by_listing(
     client: &Client,
-    listed: &ListedNumbers,
+    file_numbers: &ListedNumbers,
     with_suspended: bool,
 ) -> Result<Vec<String>, ClientError> {
     let asked = Asked { consistency: Consistency::Linearizable, ..Asked::default() };
@@ -215,9 +222,9 @@ async fn find_missing_by_listing(
     let mut missing = BTreeSet::new();
     let mut cursor = None::<String>;
     loop {
-        let page = client.aeo_list(&filter, cursor.as_deref(), Some(PAGE)).await?;
-        let is_reportable = |it: &str| {
-            matches!(it, "not-yet-valid" | "valid") || (with_suspended && it == "suspended")
+        let page = client.aeo_list(&filter, cursor.as_deref(), Some(PAGE_SIZE)).await?;
+        let is_reportable = |status: &str| {
+            matches!(status, "not-yet-valid" | "valid") || (with_suspended && status == "suspended")
         };
         missing.extend(
             page.authorizations
@@ -227,7 +234,7 @@ async fn find_missing_by_listing(
         );
         cursor = page.next;
         if cursor.is_none() {
-            for number in &listed.numbers {
+            for number in &file_numbers.numbers {
                 missing.remove(number);
             }
             return Ok(missing.into_iter().collect());

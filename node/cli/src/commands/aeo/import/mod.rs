@@ -163,7 +163,7 @@ pub async fn run(
     if json {
         output::json(&report);
     }
-    conclude(&report)
+    fail_if_incomplete(&report)
 }
 
 /// Imports a file like [`run`], but returns the report instead of failing for refused or
@@ -194,13 +194,13 @@ async fn import_table(
     options: &Options,
     verbose: bool,
 ) -> anyhow::Result<Report> {
-    let offer_draft = || {
+    let offer_draft_mapping = || {
         if verbose {
             table.offer(options.reading.has_mapping())
         }
     };
     let (mut list, mapping) =
-        read_with_prompts(table, options, verbose).inspect_err(|_| offer_draft())?;
+        read_with_prompts(table, options, verbose).inspect_err(|_| offer_draft_mapping())?;
     let name = table.path.display().to_string();
     if options.statuses.is_some() && list.columns.iter().all(|(field, _)| field != "status") {
         let message = format!("{name} has no statuses to apply");
@@ -220,7 +220,7 @@ async fn import_table(
     }
     reading::print_notices(&name, &list.notices);
     report::print_unread(&name, &list);
-    let unreadable = list.bad();
+    let unreadable_rows = list.bad();
     let total_rows = list.bad() + list.rows.len();
     let List {
         rows,
@@ -250,25 +250,31 @@ async fn import_table(
     };
     let rows = Arc::new(rows);
     let mut write_plan = WritePlan::new(&rows, options);
-    let planned =
-        plan(target, (table.input, &mapping, sender), &rows, &mut write_plan, &mut report, verbose)
-            .await;
+    let planned = plan_rows(
+        target,
+        (table.input, &mapping, sender),
+        &rows,
+        &mut write_plan,
+        &mut report,
+        verbose,
+    )
+    .await;
     report.errors.sort_by_key(RowError::place);
     if let Some(errors) = &options.errors {
         report::write_errors(errors, &report.errors)?;
     }
     report::print_errors(&report.file, &report.errors);
-    // Report invalid rows even if planning failed, unless the node refused the file as a partner's
-    // message.
-    let is_partner_message = |it: &anyhow::Error| {
-        it.downcast_ref().and_then(ClientError::code) == Some("partner-message")
+    // Report invalid rows even if planning failed, unless the node refused the file because it is
+    // a WCO message that a partner sent.
+    let is_partner_message = |error: &anyhow::Error| {
+        error.downcast_ref().and_then(ClientError::code) == Some("partner-message")
     };
     if report.rows < total_rows
         && !options.skip_bad
         && !planned.as_ref().is_err_and(is_partner_message)
     {
-        if unreadable > 0 {
-            offer_draft();
+        if unreadable_rows > 0 {
+            offer_draft_mapping();
         }
         let message = format!(
             "nothing was imported: {} of {total_rows} rows are invalid",
@@ -278,13 +284,14 @@ async fn import_table(
         return Err(Failure::failed("bad-rows", message, hint).into());
     }
     let planner = planned?;
-    let mut listed = ListedNumbers::default();
-    listed.numbers = rows.iter().map(|it| it.number.clone()).collect();
-    listed.unread_rows = unreadable;
-    listed.partial = is_partial;
-    listed.suspend_missing = planner.options.suspend_missing.clone();
-    listed.expect_missing = options.expect_missing;
-    report.absence = MissingFromFile::read(&planner.client, listed, options.report_missing).await?;
+    let mut file_numbers = ListedNumbers::default();
+    file_numbers.numbers = rows.iter().map(|it| it.number.clone()).collect();
+    file_numbers.unread_rows = unreadable_rows;
+    file_numbers.partial = is_partial;
+    file_numbers.suspend_missing = planner.options.suspend_missing.clone();
+    file_numbers.expect_missing = options.expect_missing;
+    report.absence =
+        MissingFromFile::read(&planner.client, file_numbers, options.report_missing).await?;
     if verbose {
         report.print_difference();
     }
@@ -315,7 +322,7 @@ async fn import_table(
 }
 
 /// Requests the plan of every row from the node, and adds the plans to `write_plan` and `report`.
-async fn plan<'a>(
+async fn plan_rows<'a>(
     target: &Target,
     (input, mapping, sender): (&'a File, &'a Mapping, Option<String>),
     rows: &'a [precinto_import::aeo::Row],
@@ -358,9 +365,9 @@ fn read_with_prompts(
             Ok(list) => return Ok((list, mapping)),
             Err(error) => error,
         };
-        match error.remedy.as_ref().filter(|it| verbose && it.option == "harmless") {
-            Some(it) if prompts::are_harmless(&it.values)? => {
-                mapping.harmless.extend_from_slice(&it.values)
+        match error.remedy.as_ref().filter(|remedy| verbose && remedy.option == "harmless") {
+            Some(remedy) if prompts::are_harmless(&remedy.values)? => {
+                mapping.harmless.extend_from_slice(&remedy.values)
             }
             _ => return Err(reading::failure(table.path, error)),
         }
@@ -374,10 +381,10 @@ fn read(
     mapping: &Mapping,
     accept_irregular_rfc: bool,
 ) -> Result<List, Error> {
-    let has_objects = input.fill_buf().is_ok_and(|it| it.trim_ascii_start().starts_with(b"{"));
+    let is_json_lines = input.fill_buf().is_ok_and(|it| it.trim_ascii_start().starts_with(b"{"));
     List::read(input, mapping, accept_irregular_rfc).map_err(|error| {
         let code = match error.code {
-            "bad-columns" if has_objects => "bad-rows",
+            "bad-columns" if is_json_lines => "bad-rows",
             "bad-rows" | "mixed-cells" | "other-sheets" => error.code,
             _ => "failed",
         };
@@ -386,7 +393,7 @@ fn read(
 }
 
 /// Fails if any part of the import was refused, is in conflict or is unconfirmed.
-fn conclude(report: &Report) -> anyhow::Result<()> {
+fn fail_if_incomplete(report: &Report) -> anyhow::Result<()> {
     let retry_hint = "run the same import again: it resumes where it stopped";
     if report.unfinished > 0 {
         let message = format!("the import of {} rows is not confirmed", report.unfinished);

@@ -18,10 +18,10 @@ use super::apply::{MAX_STALLED_ROUNDS, PAUSE};
 use crate::{WAIT, output::progress::Progress};
 
 /// Type of the records that hold names.
-const AEO: &str = "aeo";
+const AEO_RECORD_TYPE: &str = "aeo";
 
 /// Number of records in one filing request.
-const BATCH: usize = 100;
+const BATCH_SIZE: usize = 100;
 
 /// The names that an import found and filed.
 #[derive(Debug, Default, Serialize)]
@@ -78,7 +78,7 @@ pub(super) struct NameToFile<'a> {
     pub row: &'a Row,
     /// The record version that the document replaces, or 0 for a new record. `None` if the node
     /// does not compare documents.
-    follows: Option<u32>,
+    expected_version: Option<u32>,
     document: Box<RawValue>,
 }
 
@@ -91,20 +91,27 @@ impl Names {
         planned: PlannedRow,
         restore: bool,
     ) -> Option<NameToFile<'a>> {
-        let follows = planned.comparison.map(|it| it.follows(restore));
+        let expected_version = planned.comparison.map(|it| it.follows(restore));
         let renaming = planned
             .differences
             .into_iter()
             .find(|it| it.field == "name" || it.field == "identifier");
         match (planned.name_status.as_deref(), planned.name_refusal, renaming) {
-            (_, Some(it), _) => self.skip(row, &it.code, &it.detail, &it.hint),
-            (Some("proposed"), ..) => self.proposed += 1,
-            (Some(status), ..) => {
-                self.skip(row, status, &planned.change.unwrap_or_default(), "correct the file")
+            (_, Some(refusal), _) => {
+                self.record_unfiled(row, &refusal.code, &refusal.detail, &refusal.hint)
             }
-            _ if follows == Some(None) => {
+            (Some("proposed"), ..) => self.proposed += 1,
+            (Some(status), ..) => self.record_unfiled(
+                row,
+                status,
+                &planned.change.unwrap_or_default(),
+                "correct the file",
+            ),
+            // `Some(None)` means that the document repeats a replaced version of the record, and
+            // `--restore` was not specified.
+            _ if expected_version == Some(None) => {
                 let reason = "the name may undo a later change of the operator's record";
-                self.skip(
+                self.record_unfiled(
                     row,
                     reason,
                     reason,
@@ -112,17 +119,21 @@ impl Names {
                 );
                 return None;
             }
-            (_, _, Some(it)) => self.to_amend.push(Renaming {
+            (_, _, Some(difference)) => self.to_amend.push(Renaming {
                 place: row.place,
                 number: row.number.clone(),
-                field: it.field,
-                from: it.from,
-                to: it.to,
+                field: difference.field,
+                from: difference.from,
+                to: difference.to,
             }),
             _ if planned.document.is_some() => self.new += 1,
             _ => self.unchanged += 1,
         }
-        planned.document.map(|document| NameToFile { row, follows: follows.flatten(), document })
+        planned.document.map(|document| NameToFile {
+            row,
+            expected_version: expected_version.flatten(),
+            document,
+        })
     }
 
     /// Submits the names as records, in batches.
@@ -133,7 +144,7 @@ impl Names {
         verbose: bool,
     ) {
         let mut progress = Progress::new("Filing names", Some(names.len()), verbose);
-        for batch in names.chunks(BATCH) {
+        for batch in names.chunks(BATCH_SIZE) {
             if self.unfinished > 0 {
                 self.unfinished += batch.len();
             } else {
@@ -149,9 +160,10 @@ impl Names {
         for _ in 0..=MAX_STALLED_ROUNDS {
             let documents: Vec<Box<RawValue>> =
                 pending.iter().map(|it| it.document.clone()).collect();
-            let follows = pending.iter().map(|it| it.follows).collect();
-            let options = FilingOptions::new(BatchMode::SkipBad, follows);
-            match client.file_records_with(AEO, &documents, &options, Some(WAIT)).await {
+            let expected_versions = pending.iter().map(|it| it.expected_version).collect();
+            let options = FilingOptions::new(BatchMode::SkipBad, expected_versions);
+            match client.file_records_with(AEO_RECORD_TYPE, &documents, &options, Some(WAIT)).await
+            {
                 Ok(results) => {
                     let mut results = results.into_iter().map(|it| it.filing);
                     pending.retain(|name| {
@@ -159,7 +171,9 @@ impl Names {
                     });
                 }
                 Err(error) if error.retryable() => {}
-                Err(error) => return self.fail(pending.iter().map(|it| it.row), &error),
+                Err(error) => {
+                    return self.record_failed_request(pending.iter().map(|it| it.row), &error);
+                }
             }
             if pending.is_empty() {
                 return;
@@ -176,9 +190,9 @@ impl Names {
         if let Some(fault) = filing.faults.first() {
             let NameRefusal { reason, hint, .. } =
                 NameRefusal::of_invalid(&fault.pointer, &fault.hint);
-            self.skip(row, &fault.pointer, &reason, hint);
+            self.record_unfiled(row, &fault.pointer, &reason, hint);
         } else if let Some(problem) = filing.error.as_ref().filter(|it| !it.retryable) {
-            self.skip(row, &problem.code, &problem.detail, &problem.hint);
+            self.record_unfiled(row, &problem.code, &problem.detail, &problem.hint);
         } else if filing.outcome == "proposed" {
             self.proposed += 1;
         } else if filing.outcome == "unchanged" || is_committed {
@@ -190,7 +204,11 @@ impl Names {
     }
 
     /// Counts the rows of a request that failed as a whole.
-    fn fail<'a>(&mut self, rows: impl Iterator<Item = &'a Row>, error: &ClientError) {
+    fn record_failed_request<'a>(
+        &mut self,
+        rows: impl Iterator<Item = &'a Row>,
+        error: &ClientError,
+    ) {
         if error.retryable() {
             self.unfinished += rows.count();
             return;
@@ -200,12 +218,12 @@ impl Names {
             other => (other.to_string(), "import the file again"),
         };
         for row in rows {
-            self.skip(row, &reason, &reason, hint);
+            self.record_unfiled(row, &reason, &reason, hint);
         }
     }
 
     /// Records that a row's name is not filed. Rows with the same `cause` are reported together.
-    fn skip(&mut self, row: &Row, cause: &str, reason: &str, hint: &str) {
+    fn record_unfiled(&mut self, row: &Row, cause: &str, reason: &str, hint: &str) {
         match self.not_kept.iter_mut().find(|it| it.cause == cause) {
             Some(group) => group.lines.push(row.place.line),
             None => self.not_kept.push(UnfiledNames {

@@ -16,10 +16,10 @@ use precinto_import::{Mapping, Place, aeo::Row};
 use crate::exit::Failure;
 
 /// Number of rows in one request. A node plans this many well within a request's deadline.
-const BATCH: usize = 500;
+const BATCH_SIZE: usize = 500;
 
 /// Number of concurrent requests.
-const IN_FLIGHT: usize = 2;
+const BATCHES_IN_FLIGHT: usize = 2;
 
 /// Largest file that an older node accepts for a preview, in bytes.
 const MAX_PREVIEW_BYTES: u64 = 32 << 20;
@@ -36,7 +36,7 @@ pub(super) struct Planner<'a> {
     pub accept_irregular_rfc: bool,
 }
 
-fn outdated(cause: &str) -> Failure {
+fn outdated_node_error(cause: &str) -> Failure {
     let message = format!("the node's release cannot plan this import: {cause}");
     let hint = "upgrade the node, or use the command of the node's release";
     Failure::failed("node-outdated", message, hint)
@@ -53,27 +53,29 @@ impl Planner<'_> {
             let rows: Vec<&Row> = batch.iter().map(|index| &self.rows[*index]).collect();
             self.client.aeo_plan(&rows, &self.options).await
         };
-        let requests: Vec<_> = indexes.chunks(BATCH).map(plan).collect();
-        let mut responses = stream::iter(requests).buffered(IN_FLIGHT);
-        let mut done = 0;
+        let requests: Vec<_> = indexes.chunks(BATCH_SIZE).map(plan).collect();
+        let mut responses = stream::iter(requests).buffered(BATCHES_IN_FLIGHT);
+        let mut planned_count = 0;
         while let Some(response) = responses.next().await {
             let code = response.as_ref().err().and_then(ClientError::code);
             if matches!(code, Some("unknown-path" | "invalid-field"))
                 && self.rows.iter().any(|it| it.decision.is_some())
             {
-                return Err(outdated("it lacks --reinstate and --keep-suspended").into());
+                return Err(outdated_node_error("it lacks --reinstate and --keep-suspended").into());
             }
             if code == Some("unknown-path") {
-                return self.plan_by_preview(&indexes[done..], on_plan).await;
+                return self.plan_by_preview(&indexes[planned_count..], on_plan).await;
             }
             for planned in response? {
-                on_plan(indexes[done], planned);
-                done += 1;
+                on_plan(indexes[planned_count], planned);
+                planned_count += 1;
             }
         }
         Ok(())
     }
 
+    /// Plans the rows by sending the whole file for a preview. This is the fallback for an older
+    /// node, which cannot plan parsed rows.
     async fn plan_by_preview(
         &self,
         indexes: &[usize],
@@ -83,23 +85,26 @@ impl Planner<'_> {
         let mut file = Vec::new();
         input.rewind()?;
         if input.take(MAX_PREVIEW_BYTES + 1).read_to_end(&mut file)? as u64 > MAX_PREVIEW_BYTES {
-            return Err(outdated("the file is too large").into());
+            return Err(outdated_node_error("the file is too large").into());
         }
         let planned = match self
             .client
             .aeo_preview(&file, self.mapping, self.accept_irregular_rfc, &self.options)
             .await
         {
-            Err(ClientError::Problem(it)) if !it.retryable && !matches!(it.status, 401 | 403) => {
-                return Err(outdated(&it.detail).into());
+            Err(ClientError::Problem(problem))
+                if !problem.retryable && !matches!(problem.status, 401 | 403) =>
+            {
+                return Err(outdated_node_error(&problem.detail).into());
             }
             Err(ClientError::Unexpected { reason, status: 200 }) => {
-                return Err(outdated(&reason).into());
+                return Err(outdated_node_error(&reason).into());
             }
             other => other?,
         };
-        let with_place =
-            |it: PlannedRow| Some((Place { line: *it.lines.first()?, position: it.position }, it));
+        let with_place = |row: PlannedRow| {
+            Some((Place { line: *row.lines.first()?, position: row.position }, row))
+        };
         let mut planned: BTreeMap<Place, PlannedRow> =
             planned.into_iter().filter_map(with_place).collect();
         for &index in indexes {
@@ -107,7 +112,7 @@ impl Planner<'_> {
                 index,
                 planned
                     .remove(&self.rows[index].place)
-                    .ok_or_else(|| outdated("it reads other rows from the file"))?,
+                    .ok_or_else(|| outdated_node_error("it reads other rows from the file"))?,
             );
         }
         Ok(())

@@ -23,14 +23,14 @@ pub(super) fn confirm(columns: &[UnknownColumn]) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// If the reply is not yes.
-pub(super) fn confirm_partners(rows: usize) -> anyhow::Result<()> {
-    if rows == 0 || !is_interactive() {
+pub(super) fn confirm_partners(row_count: usize) -> anyhow::Result<()> {
+    if row_count == 0 || !is_interactive() {
         return Ok(());
     }
     output::notice(format_args!(
-        "Grant these {rows} authorizations in your own administration's name? [y/N]"
+        "Grant these {row_count} authorizations in your own administration's name? [y/N]"
     ));
-    if is_yes(&mut io::stdin().lock())? {
+    if read_confirmation(&mut io::stdin().lock())? {
         return Ok(());
     }
     let hint = "import only your own administration's list";
@@ -52,7 +52,7 @@ fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal()
 }
 
-fn is_yes(replies: &mut impl BufRead) -> io::Result<bool> {
+fn read_confirmation(replies: &mut impl BufRead) -> io::Result<bool> {
     let mut reply = String::new();
     replies.take(MAX_REPLY_BYTES).read_line(&mut reply)?;
     Ok(matches!(reply.trim().to_lowercase().as_str(), "y" | "yes"))
@@ -64,7 +64,7 @@ fn ask_remarks(remarks: &[String], mut replies: impl BufRead) -> io::Result<bool
             "The remark {remark:?} may state a status.\n\
              If it marks an operator as suspended, that operator would become valid. Is the remark harmless? [y/N]"
         ));
-        if !is_yes(&mut replies)? {
+        if !read_confirmation(&mut replies)? {
             return Ok(false);
         }
     }
@@ -77,7 +77,7 @@ fn ask_columns(columns: &[UnknownColumn], mut replies: impl BufRead) -> anyhow::
             "The column {heading:?} is not read. Its first values are {samples:?}.\n\
              If it marks an operator as suspended, that operator would become valid. Ignore the column? [y/N]"
         ));
-        if !is_yes(&mut replies)? {
+        if !read_confirmation(&mut replies)? {
             let message = format!("nothing was imported: the column {heading:?} needs a decision");
             let hint =
                 format!("assign it to a field with --mapping, or use --ignore-column {heading:?}");

@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// Maximum number of printed lines of each kind. `--errors` and `--json` have no limit.
-const MAX_SHOWN: usize = 50;
+const MAX_SHOWN_LINES: usize = 50;
 
 /// A row as the import interpreted it. Its text is built only for output, because a file may have a
 /// million rows.
@@ -49,10 +49,10 @@ impl InterpretedRow {
 impl Serialize for InterpretedRow {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let row = self.row();
-        let understood = self.values();
+        let values = self.values();
         let mut value = serde_json::json!(row.place);
         value["number"] = row.number.as_str().into();
-        value["understood"] = serde_json::json!(understood);
+        value["understood"] = serde_json::json!(values);
         value.serialize(serializer)
     }
 }
@@ -60,18 +60,30 @@ impl Serialize for InterpretedRow {
 impl fmt::Display for InterpretedRow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let values = self.values();
-        let get = |field: &str| values.get(field).map_or("", String::as_str);
-        write!(f, "{}", get("identifier"))?;
+        let value_or_empty = |field: &str| values.get(field).map_or("", String::as_str);
+        write!(f, "{}", value_or_empty("identifier"))?;
         if let Some(name) = values.get("name") {
             write!(f, " {name:?}")?;
         }
-        write!(f, ", {}, {}, from {}", get("types"), get("roles"), get("valid_from"))?;
-        match get("valid_until") {
+        write!(
+            f,
+            ", {}, {}, from {}",
+            value_or_empty("types"),
+            value_or_empty("roles"),
+            value_or_empty("valid_from")
+        )?;
+        match value_or_empty("valid_until") {
             "" => f.write_str(" without an end")?,
             last => write!(f, " until {last}")?,
         }
-        let stated = |field: &str| values.get(field).map_or("not stated", String::as_str);
-        write!(f, ", consent {}, publish {}", stated("consent"), stated("publish"))?;
+        let value_or_not_stated =
+            |field: &str| values.get(field).map_or("not stated", String::as_str);
+        write!(
+            f,
+            ", consent {}, publish {}",
+            value_or_not_stated("consent"),
+            value_or_not_stated("publish")
+        )?;
         values.get("status").map_or(Ok(()), |status| write!(f, ", {status}"))
     }
 }
@@ -215,17 +227,17 @@ impl Report {
     /// Prints every change of status, starting with those that undo a decision. Then prints the
     /// rows whose status differs but is not changed.
     fn print_statuses(&self, statuses: &[StatusRow]) {
-        let text = |it: &&StatusRow| {
-            let mark = if it.undoes.is_some() { "CHECK: " } else { "" };
-            format!("{}:{}: {}: {mark}{}", self.file, it.place, it.number, it.detail)
+        let text = |row: &&StatusRow| {
+            let mark = if row.undoes.is_some() { "CHECK: " } else { "" };
+            format!("{}:{}: {}: {mark}{}", self.file, row.place, row.number, row.detail)
         };
-        let (mut to_change, others): (Vec<&StatusRow>, Vec<&StatusRow>) =
-            statuses.iter().partition(|it| it.is_due);
-        to_change.sort_by_key(|it| it.undoes.is_none());
-        to_change.iter().for_each(|it| output::line(format_args!("{}", text(it))));
-        print_limited(&others, text, output::line);
+        let (mut to_change, unchanged): (Vec<&StatusRow>, Vec<&StatusRow>) =
+            statuses.iter().partition(|row| row.is_due);
+        to_change.sort_by_key(|row| row.undoes.is_none());
+        to_change.iter().for_each(|row| output::line(format_args!("{}", text(row))));
+        print_limited(&unchanged, text, output::line);
         let count = |codes: &[&str]| {
-            to_change.iter().filter(|it| codes.contains(&it.code.as_str())).count()
+            to_change.iter().filter(|row| codes.contains(&row.code.as_str())).count()
         };
         output::line(format_args!(
             "{}: statuses: {} to suspend, {} to reinstate, {} revocations to propose, {} without a change",
@@ -233,9 +245,9 @@ impl Report {
             count(&["suspend", "grant-suspended"]),
             count(&["reinstate"]),
             count(&["revoke"]),
-            others.len()
+            unchanged.len()
         ));
-        if let undone @ 1.. = to_change.iter().filter(|it| it.undoes.is_some()).count() {
+        if let undone @ 1.. = to_change.iter().filter(|row| row.undoes.is_some()).count() {
             output::notice(format_args!(
                 "warning: {undone} rows end a suspension or a reinstatement that is on the ledger; check that the file is newer"
             ));
@@ -302,58 +314,67 @@ impl Report {
             self.print_statuses(statuses);
         }
         let file = &self.file;
-        let place = |position: Place, number: &str| format!("{file}:{position}: {number}");
-        let successor = |it: &Successor| {
-            format!("{}: applies to its successor {}", place(it.place, &it.number), it.successor)
+        let row_label = |position: Place, number: &str| format!("{file}:{position}: {number}");
+        let successor = |entry: &Successor| {
+            format!(
+                "{}: applies to its successor {}",
+                row_label(entry.place, &entry.number),
+                entry.successor
+            )
         };
         print_limited(&self.successors, successor, output::line);
         if self.dry_run {
-            let new = |it: &InterpretedRow| {
-                format!("{}: new: {it}", place(it.row().place, &it.row().number))
+            let new = |entry: &InterpretedRow| {
+                format!("{}: new: {entry}", row_label(entry.row().place, &entry.row().number))
             };
             print_limited(&self.new, new, output::line);
         }
-        let amendment = |it: &Amendment| {
-            let changes = it.changes.iter().map(|change| match &*change.field {
+        let amendment = |entry: &Amendment| {
+            let changes = entry.changes.iter().map(|change| match &*change.field {
                 "status_since" => {
                     format!("valid again from {} (earlier days stay a gap)", change.to)
                 }
                 field => format!("{field} {:?} -> {:?}", change.from, change.to),
             });
             let changes = changes.collect::<Vec<_>>().join(", ");
-            let row = it.row.row();
+            let row = entry.row.row();
             let result =
-                if self.dry_run { format!("\n  becomes {}", it.row) } else { String::new() };
-            let action = match it.amendment.as_deref() {
+                if self.dry_run { format!("\n  becomes {}", entry.row) } else { String::new() };
+            let action = match entry.amendment.as_deref() {
                 Some("renewal") => "to renew",
                 Some("extension") => "to extend after its expiry",
                 Some("correction") => "to correct",
                 _ => "to amend",
             };
-            format!("{}: {action}: {changes}{result}", place(row.place, &row.number))
+            format!("{}: {action}: {changes}{result}", row_label(row.place, &row.number))
         };
         print_limited(&self.to_amend, amendment, output::line);
         // Print the periods that keep their status as a separate list, so that ordinary amendments
         // cannot use up the line limit.
         let mut kept_period_lines = Vec::new();
-        for it in &self.to_amend {
-            let row = place(it.row.row().place, &it.row.row().number);
+        for entry in &self.to_amend {
+            let row = row_label(entry.row.row().place, &entry.row.row().number);
             kept_period_lines
-                .extend(it.kept.iter().map(|span| format!("{row} {}", describe_kept(span))));
+                .extend(entry.kept.iter().map(|span| format!("{row} {}", describe_kept(span))));
         }
         print_limited(&kept_period_lines, String::clone, output::line);
-        let conflict = |it: &Conflict| {
-            format!("{}: conflict: {}; {}", place(it.place, &it.number), it.reason, it.hint)
+        let conflict = |entry: &Conflict| {
+            format!(
+                "{}: conflict: {}; {}",
+                row_label(entry.place, &entry.number),
+                entry.reason,
+                entry.hint
+            )
         };
         print_limited(&self.conflicts, conflict, output::notice);
         self.absence.print(file);
         let counted = self.new.len() + self.to_amend.len() + self.unchanged + self.conflicts.len();
-        let others = match self.rows.saturating_sub(counted) {
+        let status_only_suffix = match self.rows.saturating_sub(counted) {
             0 => String::new(),
             count => format!(", {count} with only another status"),
         };
         output::line(format_args!(
-            "{file}: {} rows: {} new, {} to amend, {} unchanged, {} in conflict{others}",
+            "{file}: {} rows: {} new, {} to amend, {} unchanged, {} in conflict{status_only_suffix}",
             self.rows,
             self.new.len(),
             self.to_amend.len(),
@@ -391,16 +412,17 @@ pub fn print_errors(file: &str, errors: &[RowError]) {
     print_limited(errors, text, output::notice);
 }
 
+/// Prints a line for each of the first [`MAX_SHOWN_LINES`] items, then the number of omitted items.
 pub(super) fn print_limited<T>(
     items: &[T],
     text: impl Fn(&T) -> String,
     print: impl Fn(fmt::Arguments<'_>),
 ) {
-    for item in items.iter().take(MAX_SHOWN) {
+    for item in items.iter().take(MAX_SHOWN_LINES) {
         print(format_args!("{}", text(item)));
     }
-    if items.len() > MAX_SHOWN {
-        print(format_args!("... and {} more", items.len() - MAX_SHOWN));
+    if items.len() > MAX_SHOWN_LINES {
+        print(format_args!("... and {} more", items.len() - MAX_SHOWN_LINES));
     }
 }
 

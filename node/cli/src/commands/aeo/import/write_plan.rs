@@ -26,12 +26,14 @@ impl<'a> WritePlan<'a> {
         WritePlan { rows, options, pending: Vec::new(), names: Vec::new() }
     }
 
+    /// Adds the node's plan for the row at `index` to `report`. Unless this is a dry run, also
+    /// queues the row's requests and its company name for writing.
     pub(super) fn add(&mut self, index: usize, mut planned: PlannedRow, report: &mut Report) {
         let row = &self.rows[index];
         let conflict = planned.errors.first().map(kind).cloned();
         let is_refused = !planned.errors.is_empty();
         if is_refused {
-            self.refuse(
+            self.report_refusal(
                 row,
                 planned.errors.swap_remove(0),
                 planned.status_change.is_some(),
@@ -44,11 +46,11 @@ impl<'a> WritePlan<'a> {
             number: row.number.clone(),
             member,
         }));
-        let successor = planned.differences.iter().find(|it| it.field == "number");
-        report.successors.extend(successor.map(|it| Successor {
+        let successor = planned.differences.iter().find(|difference| difference.field == "number");
+        report.successors.extend(successor.map(|difference| Successor {
             place: row.place,
             number: row.number.clone(),
-            successor: it.to.clone(),
+            successor: difference.to.clone(),
         }));
         let standing = planned.standing.as_ref().and_then(|it| it.parse().ok());
         let interpreted = InterpretedRow { rows: Arc::clone(self.rows), index, standing };
@@ -69,16 +71,16 @@ impl<'a> WritePlan<'a> {
         }
         let mut status = None;
         let mut is_granted = true;
-        if let Some(it) = planned.status_change.take() {
+        if let Some(status_change) = planned.status_change.take() {
             let status_rows = report.statuses.get_or_insert_default();
-            status = it.request.map(|request| (status_rows.len(), request));
-            is_granted = it.code != "not-granted";
+            status = status_change.request.map(|request| (status_rows.len(), request));
+            is_granted = status_change.code != "not-granted";
             status_rows.push(StatusRow {
                 place: row.place,
                 number: row.number.clone(),
-                code: it.code,
-                detail: it.detail,
-                undoes: it.undoes,
+                code: status_change.code,
+                detail: status_change.detail,
+                undoes: status_change.undoes,
                 is_due: status.is_some(),
                 has_terms: false,
                 done: false,
@@ -98,23 +100,29 @@ impl<'a> WritePlan<'a> {
 
     /// Reports a refused row, either as invalid or as a conflict. A conflict does not stop the
     /// import of the other rows.
-    fn refuse(&self, row: &Row, error: PlannedError, suspends: bool, report: &mut Report) {
+    fn report_refusal(
+        &self,
+        row: &Row,
+        error: PlannedError,
+        changes_status: bool,
+        report: &mut Report,
+    ) {
         let PlannedError { field, value, mut reason, mut hint, code, cause, remedy, .. } = error;
         let remedy =
             remedy.map(|it| Box::new(Remedy { option: it.option.into(), values: it.values }));
-        let is_rejected = cause.as_deref() == Some("rejected");
+        let is_rejected_by_ledger = cause.as_deref() == Some("rejected");
         if code == "status-undated" {
             hint += &format!(" with --reinstate={0} or --keep-suspended={0}", row.number);
         } else if cause.as_deref() == Some("number-taken") {
             hint += " (see `precinto aeo alias declare --mode sender` and `precinto aeo annul --reason correction`)";
         }
-        if self.options.statuses.is_some() && !is_rejected && code.contains("status") {
+        if self.options.statuses.is_some() && !is_rejected_by_ledger && code.contains("status") {
             return report.add_conflict(row, format!("{field} {value:?} {reason}"), hint);
         }
-        if code == "conflict" || suspends {
+        if code == "conflict" || changes_status {
             return report.add_conflict(row, reason, with_flags(&hint, remedy.as_deref()));
         }
-        if is_rejected {
+        if is_rejected_by_ledger {
             reason = format!("is refused by the ledger: {reason} [{code}]");
         }
         let error = RowError {
@@ -124,7 +132,7 @@ impl<'a> WritePlan<'a> {
             remedy,
             ..RowError::of_row(row.place, reason, hint)
         };
-        report.refused.extend(is_rejected.then(|| error.clone()));
+        report.refused.extend(is_rejected_by_ledger.then(|| error.clone()));
         report.errors.push(error);
         report.rows -= 1;
     }
