@@ -14,24 +14,24 @@ import { Day, Hash, Time, useMembers } from "../ui/marks";
 import css from "./proof.module.css";
 
 /** Characters in the largest QR code (version 40, level L, alphanumeric mode). */
-const CAPACITY = 4_296;
+const MAX_QR_CHARACTERS = 4_296;
 /**
  * The number of characters per code (QR version 30) when a proof is split across several codes. With two codes side by
  * side on A4, each QR module is 0.5 mm wide.
  */
-const PART_CAPACITY = 2_520;
+const SPLIT_QR_CHARACTERS = 2_520;
 const MAX_CODES = 12;
 
-const split = (proof: Uint8Array): string[] =>
-  toQrTexts(proof, toQrText(proof).length <= CAPACITY ? CAPACITY : PART_CAPACITY);
+const splitIntoQrTexts = (proof: Uint8Array): string[] =>
+  toQrTexts(proof, toQrText(proof).length <= MAX_QR_CHARACTERS ? MAX_QR_CHARACTERS : SPLIT_QR_CHARACTERS);
 
 /**
  * Returns the texts of the proof's QR codes. Uses the short form of the proof if that needs fewer codes. Returns no
  * texts if more than `MAX_CODES` are needed.
  */
 function qrTextsOf(proof: Uint8Array): { texts: string[]; isShort: boolean } {
-  const full = split(proof);
-  const short = split(shorten(proof));
+  const full = splitIntoQrTexts(proof);
+  const short = splitIntoQrTexts(shorten(proof));
   if (short.length > MAX_CODES) return { texts: [], isShort: false };
   return short.length < full.length ? { texts: short, isShort: true } : { texts: full, isShort: false };
 }
@@ -71,18 +71,21 @@ export function QrCodes({ proof }: { proof: Uint8Array }): ReactElement {
 interface ExtractProps {
   bytes: Uint8Array<ArrayBuffer>;
   proven: Proven;
-  /** When this browser verified the proof. */
-  checkedMs: number;
+  /** The time at which this browser verified the proof. */
+  verifiedAtMs: number;
   /** The file name under which the proof is downloaded. */
   file: string;
+  /** A description of the facts that the proof covers. */
   covers?: string;
+  /** A description of the parts of the page that the proof does not cover. */
   limits?: string;
-  aboutMs?: number;
+  /** The point in time that the page describes. */
+  effectiveMs?: number;
 }
 
 /** Adds two parts to the printed page: the verification details below the seal, and the proof at the end. */
 export function Extract(props: ExtractProps): ReactElement {
-  const { bytes, proven, checkedMs, file, covers, limits, aboutMs } = props;
+  const { bytes, proven, verifiedAtMs, file, covers, limits, effectiveMs } = props;
   const t = useText("proof");
   const c = useText("common");
   const format = useFormat();
@@ -128,8 +131,8 @@ export function Extract(props: ExtractProps): ReactElement {
           items={[
             [t("proven"), covers],
             [t("notProven"), `${limits ?? ""} ${t("printedLimits")}`],
-            [t("about"), aboutMs !== undefined && <Day at={aboutMs} />],
-            [t("checkedAt"), <Time at={checkedMs} />],
+            [t("about"), effectiveMs !== undefined && <Day at={effectiveMs} />],
+            [t("checkedAt"), <Time at={verifiedAtMs} />],
             [t("provenAt"), time],
             [t("signers"), format.list(proven.signedBy.map((it) => members.name(it.member)))],
           ]}

@@ -25,7 +25,7 @@ const RETRY_DELAY_MS = 1_000;
 const MAX_ATTEMPTS = 6;
 
 /** Thrown if the proof is genuine, but does not match the page's content. */
-class Mismatch extends Error {}
+class ProofMismatch extends Error {}
 
 interface VerifiedProof {
   bytes: Uint8Array<ArrayBuffer>;
@@ -40,7 +40,7 @@ interface SealProps {
    * Loads a proof that also includes the operator's name. Only the download uses this proof: reading the name is
    * reported to the issuing member, and the name would enlarge the QR codes.
    */
-  loadNamed?: () => Promise<unknown>;
+  loadWithOperatorName?: () => Promise<unknown>;
   /** Whether the proof concerns the page's subject and agrees with the page. */
   supports: (proven: Proven) => boolean;
   /** Name of the file, without its extension. */
@@ -52,24 +52,24 @@ interface SealProps {
   /** A description of the facts that the proof covers, for the printed page. */
   covers?: string;
   /** The point in time that the page describes. Set by pages on which the user can choose that time. */
-  aboutMs?: number;
+  effectiveMs?: number;
 }
 
 /** Shows whether the page's proof is verified. `load` must return the proof as an `ArrayBuffer`. */
 export function Seal(props: SealProps): ReactElement {
-  const { queryKey, load, loadNamed, supports, name, covers, aboutMs } = props;
+  const { queryKey, load, loadWithOperatorName, supports, name, covers, effectiveMs } = props;
   const t = useText("proof");
   const c = useText("common");
   const format = useFormat();
   const { members } = useSession();
-  const [open, setOpen] = useState(false);
+  const [isDialogOpen, setDialogOpen] = useState(false);
   const pinned = useTrust().data;
   const fingerprints = useFingerprints(pinned?.trust);
   async function loadAndVerify(loadProof: SealProps["load"]): Promise<VerifiedProof> {
     const bytes = new Uint8Array((await loadProof()) as ArrayBuffer);
     const proven = verify(bytes, (await pinnedTrust()).trust);
     // A proof from signers who have since been replaced says nothing about the current state.
-    if (proven.signersReplaced || !supports(proven)) throw new Mismatch();
+    if (proven.signersReplaced || !supports(proven)) throw new ProofMismatch();
     return { bytes, proven };
   }
   const query = useQuery<VerifiedProof>({
@@ -77,7 +77,7 @@ export function Seal(props: SealProps): ReactElement {
     gcTime: 0,
     retryDelay: RETRY_DELAY_MS,
     retry: (count, error) =>
-      count < MAX_ATTEMPTS && (error instanceof Mismatch || (error instanceof ApiError && error.retryable)),
+      count < MAX_ATTEMPTS && (error instanceof ProofMismatch || (error instanceof ApiError && error.retryable)),
     refetchInterval: ({ state }) =>
       state.data &&
       state.data.proven.signedBy.length < members.length &&
@@ -93,7 +93,7 @@ export function Seal(props: SealProps): ReactElement {
   const file = `${name}.precinto`;
   const save = useMutation({
     mutationFn: async (shown: VerifiedProof) =>
-      download(file, (loadNamed ? await loadAndVerify(loadNamed) : shown).bytes),
+      download(file, (loadWithOperatorName ? await loadAndVerify(loadWithOperatorName) : shown).bytes),
   });
   const hasSigned = members.map(({ id }) => data?.proven.signedBy.some((it) => it.member === id) ?? false);
   const summary = data
@@ -107,7 +107,7 @@ export function Seal(props: SealProps): ReactElement {
           data-tone={data ? "valid" : error ? "ended" : "neutral"}
           data-loading={query.isPending || undefined}
           aria-haspopup="dialog"
-          onClick={() => setOpen(true)}
+          onClick={() => setDialogOpen(true)}
         >
           <Ring arcs={hasSigned} size={56} />
           <span>
@@ -115,10 +115,10 @@ export function Seal(props: SealProps): ReactElement {
             {!query.isPending && <small>{t(data ? "verified" : "why")}</small>}
           </span>
         </button>
-        {data && <Extract {...data} {...{ covers, limits, aboutMs, file }} checkedMs={query.dataUpdatedAt} />}
-        {open && (
-          <Dialog title={`${t("proof")}: ${summary}`} onClose={() => setOpen(false)}>
-            {error && <Refusal error={error} retry={query.refetch} />}
+        {data && <Extract {...data} {...{ covers, limits, effectiveMs, file }} verifiedAtMs={query.dataUpdatedAt} />}
+        {isDialogOpen && (
+          <Dialog title={`${t("proof")}: ${summary}`} onClose={() => setDialogOpen(false)}>
+            {error && <VerificationError error={error} retry={query.refetch} />}
             {data && (
               <>
                 <p>{t("checks", { time: format.time(Number(data.proven.timeMs)) })}</p>
@@ -150,14 +150,14 @@ export function Seal(props: SealProps): ReactElement {
                 {t("downloadVerifier")}
               </a>
             </Actions>
-            {data && save.error && <Refusal error={save.error} retry={() => save.mutate(data)} />}
+            {data && save.error && <VerificationError error={save.error} retry={() => save.mutate(data)} />}
             <Actions>
               {data && (
                 <Button kind="primary" disabled={save.isPending} onClick={() => save.mutate(data)}>
                   {c("downloadProof")}
                 </Button>
               )}
-              <Button onClick={() => setOpen(false)}>{c("close")}</Button>
+              <Button onClick={() => setDialogOpen(false)}>{c("close")}</Button>
             </Actions>
           </Dialog>
         )}
@@ -172,9 +172,9 @@ export function Seal(props: SealProps): ReactElement {
   );
 }
 
-function Refusal({ error, retry }: { error: Error; retry: () => unknown }): ReactElement {
+function VerificationError({ error, retry }: { error: Error; retry: () => unknown }): ReactElement {
   const t = useText("proof");
-  if (error instanceof Mismatch) return <Note tone="ended">{t("mismatch")}</Note>;
+  if (error instanceof ProofMismatch) return <Note tone="ended">{t("mismatch")}</Note>;
   if (!(error instanceof Refused)) return <ErrorNote error={error} retry={() => retry()} />;
   return (
     <Note tone="ended">

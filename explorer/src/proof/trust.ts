@@ -1,12 +1,12 @@
 /**
  * The trust file against which this browser verifies proofs. It is pinned on first use. Each later use adds any new
- * seals and contracts.
+ * contracts and seals. A seal is the proof with which one set of signers hands over to the next.
  */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { newestSigners, readTrust, toHex, type Trust } from "precinto";
 import { api, channel, ok, queries } from "../api/client";
 
-const KEY = `trust:${channel ?? "main"}`;
+const STORAGE_KEY = `trust:${channel ?? "main"}`;
 
 export interface PinnedTrust {
   trust: Trust;
@@ -33,32 +33,32 @@ async function extendTrust(text: string): Promise<string> {
   const nodeSeals = current.seals ?? [];
   const extendsPinned = pinnedSeals.every((it, index) => it.seal === nodeSeals[index]?.seal);
   const seals = extendsPinned ? [...pinnedSeals, ...nodeSeals.slice(pinnedSeals.length)] : pinnedSeals;
-  const ids = [...contracts.values()];
+  const pinnedContractIds = [...contracts.values()];
   const newContracts = Object.entries(current.contracts ?? {}).filter(
-    ([name, id]) => !contracts.has(name) && !ids.includes(id),
+    ([name, id]) => !contracts.has(name) && !pinnedContractIds.includes(id),
   );
   return serializeTrust({ ...file, contracts: Object.fromEntries([...contracts, ...newContracts]), seals });
 }
 
-async function load(): Promise<PinnedTrust> {
-  const stored = localStorage.getItem(KEY);
+async function loadAndPin(): Promise<PinnedTrust> {
+  const stored = localStorage.getItem(STORAGE_KEY);
   const text = stored ? await extendTrust(stored) : serializeTrust(await fetchCurrent());
   const trust = parseTrust(text);
   if (text !== stored) {
     // Throws if a seal is invalid, so that such a seal is never pinned.
     newestSigners(trust);
-    localStorage.setItem(KEY, text);
+    localStorage.setItem(STORAGE_KEY, text);
   }
   return { trust, text };
 }
 
-const QUERY = { queryKey: ["governance", "trust"], queryFn: load };
+const QUERY = { queryKey: ["governance", "trust"], queryFn: loadAndPin };
 
 export const pinnedTrust = (): Promise<PinnedTrust> => queries.fetchQuery(QUERY);
 export const useTrust = (): UseQueryResult<PinnedTrust> => useQuery(QUERY);
 
 /** Deletes the pinned trust file and reloads the page, which pins the node's current file. */
 export function forgetTrust(): void {
-  localStorage.removeItem(KEY);
+  localStorage.removeItem(STORAGE_KEY);
   location.reload();
 }

@@ -35,7 +35,7 @@ export function Approvals(props: Props): ReactElement {
   const c = useText("common");
   const person = usePerson();
   const { account, can } = useSession();
-  const [open, setOpen] = useState<{ dialog: typeof Review; entry: Proposal }>();
+  const [openDialog, setOpenDialog] = useState<{ dialog: typeof Review; entry: Proposal }>();
   return (
     <>
       <List<Proposal>
@@ -64,16 +64,16 @@ export function Approvals(props: Props): ReactElement {
             title: c("actions"),
             cell: (entry) => (
               <Actions>
-                <Button onClick={() => setOpen({ dialog: Review, entry })}>{c("review")}</Button>
+                <Button onClick={() => setOpenDialog({ dialog: Review, entry })}>{c("review")}</Button>
                 {(can("supervisor") || entry.proposed_by === account.pseudonym) && (
-                  <Button onClick={() => setOpen({ dialog: Decline, entry })}>{c("decline")}</Button>
+                  <Button onClick={() => setOpenDialog({ dialog: Decline, entry })}>{c("decline")}</Button>
                 )}
               </Actions>
             ),
           },
         ]}
       />
-      {open && <open.dialog {...props} entry={open.entry} onClose={() => setOpen(undefined)} />}
+      {openDialog && <openDialog.dialog {...props} entry={openDialog.entry} onClose={() => setOpenDialog(undefined)} />}
     </>
   );
 }

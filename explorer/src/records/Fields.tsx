@@ -6,9 +6,9 @@ import { Button } from "../ui/fields";
 import { Table } from "../ui/tables";
 import css from "./records.module.css";
 
-const FIRST_ROWS = 50;
+const INITIAL_ROW_COUNT = 50;
 
-function Value({ of: value }: { of: Scalar }): ReactElement {
+function Value({ value }: { value: Scalar }): ReactElement {
   const c = useText("common");
   if (typeof value === "boolean") return <>{c(value ? "yes" : "no")}</>;
   return <span className={css.value}>{typeof value === "object" ? "–" : value}</span>;
@@ -17,16 +17,16 @@ function Value({ of: value }: { of: Scalar }): ReactElement {
 export function Fields({ of: fields }: { of: Map<string, Scalar> }): ReactElement {
   const t = useText("audit", "common");
   const rows = [...fields];
-  const [showsAll, setShowsAll] = useState(rows.length <= FIRST_ROWS);
+  const [showsAll, setShowsAll] = useState(rows.length <= INITIAL_ROW_COUNT);
   return (
     <>
       <Table
         label={t("field")}
-        rows={showsAll ? rows : rows.slice(0, FIRST_ROWS)}
+        rows={showsAll ? rows : rows.slice(0, INITIAL_ROW_COUNT)}
         empty=""
         columns={[
           { title: t("field"), text: ([pointer]) => fieldPath(pointer) },
-          { title: t("value"), cell: ([, value]) => <Value of={value} /> },
+          { title: t("value"), cell: ([, value]) => <Value value={value} /> },
         ]}
       />
       {!showsAll && (

@@ -19,10 +19,10 @@ export type Version = Schemas["VersionAnswer"];
 
 interface Props extends RecordProps {
   /** Describes a version that is neither the first nor a withdrawal. */
-  change: (version: Version, before: Version) => ReactNode;
+  change: (version: Version, previous: Version) => ReactNode;
 }
 
-export function Versions({ subject, record, change }: Props): ReactElement {
+export function Versions({ subject, record, change: describeChange }: Props): ReactElement {
   const { type, section } = subject;
   const { member, id } = record;
   const session = useSession();
@@ -41,9 +41,9 @@ export function Versions({ subject, record, change }: Props): ReactElement {
         return { rows: page.versions, next: page.next?.toString() };
       }),
   });
-  function describe(version: Version, before: Version | undefined): ReactNode {
+  function describe(version: Version, previous: Version | undefined): ReactNode {
     if (version.withdrawn) return withdrawnLabel(version.withdrawn);
-    return before ? change(version, before) : t("firstVersion");
+    return previous ? describeChange(version, previous) : t("firstVersion");
   }
   function author(version: Version): string {
     const pseudonym = version.withdrawn ? "" : textAt(version.author as Json, "/pseudonym");

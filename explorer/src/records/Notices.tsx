@@ -19,7 +19,9 @@ export function Notices({
   const [path] = useLocation();
   const format = useFormat();
   const withheld = useFieldNames()(subject.type, record.withheld ?? []);
-  const isFinal = isGone(record) || record.state === "replaced";
+  const isPermanentlyUnavailable = isGone(record) || record.state === "replaced";
+  // Set if the owner has corrected the record, but this node still holds only the version with this number.
+  const outdatedVersion = record.replaces_held;
   return (
     <>
       {children}
@@ -32,18 +34,16 @@ export function Notices({
       {record.partial && (
         <p>{withheld.length > 0 ? t("withheldFields", { list: format.list(withheld) }) : t("partial")}</p>
       )}
-      {record.replaces_held && (
+      {outdatedVersion && (
         <Note tone="suspended">
-          {t("replacesHeld", { version: record.replaces_held })}{" "}
-          <Link href={`${path}?version=${record.replaces_held}`}>
-            {t("showHeld", { version: record.replaces_held })}
-          </Link>
+          {t("replacesHeld", { version: outdatedVersion })}{" "}
+          <Link href={`${path}?version=${outdatedVersion}`}>{t("showHeld", { version: outdatedVersion })}</Link>
         </Note>
       )}
       {!record.record && (
         <Note>
-          <p>{isFinal ? t.code("gone", record.state ?? "") : t(record.lost ? "lost" : "notHeld")}</p>
-          {!isFinal && !record.withdrawn && !record.lost && (
+          <p>{isPermanentlyUnavailable ? t.code("gone", record.state ?? "") : t(record.lost ? "lost" : "notHeld")}</p>
+          {!isPermanentlyUnavailable && !record.withdrawn && !record.lost && (
             <Button kind="link" onClick={() => reload(subject)}>
               {c("retry")}
             </Button>

@@ -13,15 +13,16 @@ import { ResultList } from "./ResultList";
 import { type } from "./results";
 
 export function OperatorResults({
-  of: identifiers,
+  identifiers,
   number,
 }: {
   /** The authorization number. The search uses it if none of the operator's identifiers is known. */
   number: string;
-  of: ({ scheme: string; value: string } | null | undefined)[];
+  identifiers: ({ scheme: string; value: string } | null | undefined)[];
 }): ReactElement | null {
   const t = useText("resultLinks");
   const session = useSession();
+  // `recordPath` returns no path if the account may not read control results.
   if (!recordPath(session, { type, member: "", id: "" })) return null;
   const searchTerms = new Set(identifiers.flatMap((it) => (it ? `${it.scheme} ${it.value}` : [])));
   const operator = [...searchTerms].join(",") || `aeo ${number}`;

@@ -9,9 +9,9 @@ import { LinkButton } from "../../ui/fields";
 import { Columns, Facts, Page } from "../../ui/layout";
 import { Hash, Time } from "../../ui/marks";
 import { List, type Rows } from "../../ui/tables";
-import { useColumns } from "./Transactions";
+import { useTransactionColumns } from "./Transactions";
 
-type Summary = Schemas["BlockAnswer"];
+type BlockSummary = Schemas["BlockAnswer"];
 
 const PAGE_SIZE = 50;
 
@@ -19,7 +19,7 @@ const PAGE_SIZE = 50;
  * Loads a page of blocks, newest first, although the API lists them oldest first. The page contains the blocks below
  * the height `cursor`.
  */
-async function loadBlocks(cursor: string | undefined): Promise<Rows<Summary>> {
+async function loadBlocks(cursor: string | undefined): Promise<Rows<BlockSummary>> {
   const endHeight = cursor ? Number(cursor) : Infinity;
   const from = cursor ? Math.max(1, endHeight - PAGE_SIZE) : undefined;
   const { blocks } = await ok(api.GET("/v1/blocks", { params: { query: { from, limit: PAGE_SIZE } } }));
@@ -28,7 +28,7 @@ async function loadBlocks(cursor: string | undefined): Promise<Rows<Summary>> {
   return { rows, next: oldest > 1 ? String(oldest) : undefined };
 }
 
-const counts = ({ committed, rejected }: Summary): Record<string, number> => ({
+const transactionCounts = ({ committed, rejected }: BlockSummary): Record<string, number> => ({
   count: committed + rejected,
   rejected,
 });
@@ -37,14 +37,14 @@ export function Blocks(): ReactElement {
   const t = useText("ledger");
   const c = useText("common");
   return (
-    <List<Summary>
+    <List<BlockSummary>
       label={t("blocks")}
       queryKey={["blocks"]}
       empty={t("noBlocks")}
       load={loadBlocks}
       columns={[
         { title: c("block"), cell: (it) => <BlockLink height={it.height} /> },
-        { title: t("content"), text: (it) => t("blockContent", counts(it)) },
+        { title: t("content"), text: (it) => t("blockContent", transactionCounts(it)) },
         { title: c("recorded"), cell: (it) => <Time at={it.time_ms} /> },
         { title: t("hash"), cell: (it) => <Hash value={it.content} /> },
       ]}
@@ -62,7 +62,7 @@ export function Block({ height }: { height: number }): ReactElement {
   return (
     <Page
       title={t("blockTitle", { height })}
-      lead={query.data && `${t("blockContent", counts(query.data))} · ${format.time(query.data.time_ms)}`}
+      lead={query.data && `${t("blockContent", transactionCounts(query.data))} · ${format.time(query.data.time_ms)}`}
       actions={height > 1 && <LinkButton href={`/ledger/blocks/${height - 1}`}>{t("previous")}</LinkButton>}
     >
       <Loaded query={query}>
@@ -81,7 +81,11 @@ export function Block({ height }: { height: number }): ReactElement {
               />
             }
           >
-            {block.committed + block.rejected === 0 ? <Empty>{t("emptyBlock")}</Empty> : <Content of={block} />}
+            {block.committed + block.rejected === 0 ? (
+              <Empty>{t("emptyBlock")}</Empty>
+            ) : (
+              <BlockTransactions block={block} />
+            )}
           </Columns>
         )}
       </Loaded>
@@ -93,14 +97,14 @@ export function Block({ height }: { height: number }): ReactElement {
  * Lists a block's transactions. They are queried separately, by the block's time, because the API's block response
  * omits their authors and calls.
  */
-function Content({ of: { height, time_ms } }: { of: Summary }): ReactElement {
+function BlockTransactions({ block: { height, time_ms } }: { block: BlockSummary }): ReactElement {
   const t = useText("ledger");
   return (
     <List<ListedTransaction>
       label={t("transactions")}
       queryKey={["block", height, "transactions"]}
       empty={t("noTransactions")}
-      columns={useColumns()}
+      columns={useTransactionColumns()}
       load={async (cursor) => {
         const query = { from_ms: time_ms, until_ms: time_ms, cursor, names: true };
         const page = await ok(api.GET("/v1/transactions", { params: { query } }));

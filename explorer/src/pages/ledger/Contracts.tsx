@@ -16,7 +16,7 @@ export const useContracts = (): UseQueryResult<Schemas["ContractsAnswer"]> =>
 export function Contracts(): ReactElement {
   const t = useText("ledger", "common");
   const describeCall = useCallText();
-  const policy = usePolicy();
+  const describePolicy = usePolicy();
   return (
     <Loaded query={useContracts()}>
       {({ contracts }) => (
@@ -33,7 +33,7 @@ export function Contracts(): ReactElement {
                 empty=""
                 columns={[
                   { title: t("memberDoes"), text: (it) => describeCall({ contract: name, method: it.name }) },
-                  { title: t("policy"), text: (it) => policy(it.policy) },
+                  { title: t("policy"), text: (it) => describePolicy(it.policy) },
                   { title: t("method"), cell: (it) => <code>{it.name}</code> },
                 ]}
               />

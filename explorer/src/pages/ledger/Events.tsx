@@ -25,22 +25,24 @@ export function Events({ events }: { events: Event[] }): ReactElement {
         empty={t("noEvents")}
         columns={[
           { title: t("event"), text: (it) => t.code("event", it.topic.slice(it.topic.indexOf(".") + 1)) },
-          { title: t("concerns"), cell: (it) => <Subject of={it} /> },
+          { title: t("concerns"), cell: (it) => <Subject event={it} /> },
         ]}
       />
     </Section>
   );
 }
 
-function Subject({ of: event }: { of: Event }): ReactNode {
+function Subject({ event }: { event: Event }): ReactNode {
   const t = useText("ledger");
-  const aeo = useText("operators");
+  const operatorsText = useText("operators");
   const session = useSession();
   const decisionText = useDecisionText();
   const authorization = event.transition?.authorization ?? event.pending;
   if (authorization) {
     const change = event.transition ?? event.pending;
-    const reason = [change?.class && aeo.code("class", change.class), change?.reference].filter(Boolean).join(", ");
+    const reason = [change?.class && operatorsText.code("class", change.class), change?.reference]
+      .filter(Boolean)
+      .join(", ");
     return (
       <>
         <OperatorLink of={authorization} /> {reason && `(${reason})`}
@@ -67,7 +69,7 @@ function Subject({ of: event }: { of: Event }): ReactNode {
       </>
     );
   }
-  return fromPayload(event) ?? t.code("contract", event.contract);
+  return subjectLinkFromPayload(event) ?? t.code("contract", event.contract);
 }
 
 /**
@@ -80,7 +82,7 @@ function WithheldOperator({ operator }: { operator: string }): ReactElement {
 }
 
 /** Links to the subject of an event that the API does not decode. */
-function fromPayload({ topic, payload }: Event): ReactNode {
+function subjectLinkFromPayload({ topic, payload }: Event): ReactNode {
   const subject = eventSubject(topic, hexToBytes(payload));
   if (!subject) return undefined;
   if (subject.kind === "document") return <Hash value={subject.digest} href={`/documents/${subject.digest}`} />;

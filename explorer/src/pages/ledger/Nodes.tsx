@@ -62,20 +62,22 @@ export function Nodes(): ReactElement {
 
 function HealthSummary({ nodes, status, problems }: Network): ReactElement {
   const t = useText("ledger");
-  const active = nodes.filter((it) => !it.retired_ms);
-  const offlineCount = active.filter((it) => !it.this && !it.connected).length;
+  const activeNodes = nodes.filter((it) => !it.retired_ms);
+  const offlineCount = activeNodes.filter((it) => !it.this && !it.connected).length;
   const isReady = !problems.some((it) => it.stops_service);
-  const gaps = Object.entries({
-    history: active.every((it) => it.history_from),
-    historyUnknown: active.every((it) => it.history_from !== 0) && active.some((it) => !it.history_from),
+  // Warn if no node is known to hold the whole history. `history_from` is 0 for a node that holds all blocks, the
+  // height of its first block otherwise, and absent if unknown.
+  const historyWarnings = Object.entries({
+    history: activeNodes.every((it) => it.history_from),
+    historyUnknown: activeNodes.every((it) => it.history_from !== 0) && activeNodes.some((it) => !it.history_from),
   }).filter(([, present]) => present);
   return (
     <>
       <Verdict
-        tone={offlineCount === 0 && problems.length + gaps.length === 0 ? "valid" : "suspended"}
+        tone={offlineCount === 0 && problems.length + historyWarnings.length === 0 ? "valid" : "suspended"}
         then={t(isReady ? "writable" : "notReady")}
       >
-        {t(offlineCount === 0 ? "allConnected" : "someOffline", { count: offlineCount, total: active.length })}
+        {t(offlineCount === 0 ? "allConnected" : "someOffline", { count: offlineCount, total: activeNodes.length })}
       </Verdict>
       {problems.map(({ code, severity, channel, detail, action, commands }, index) => (
         <Note key={index} tone={severity === "critical" ? "ended" : "suspended"}>
@@ -96,7 +98,7 @@ function HealthSummary({ nodes, status, problems }: Network): ReactElement {
           ))}
         </Note>
       ))}
-      {gaps.map(([gap]) => (
+      {historyWarnings.map(([gap]) => (
         <Note key={gap} tone="ended">
           {t.code("gap", gap)}
         </Note>

@@ -34,14 +34,14 @@ export function Transaction({ id }: { id: string }): ReactElement {
       <Loaded query={query}>
         {(transaction) =>
           transaction.height ? (
-            <Columns margin={<Provenance of={transaction} height={transaction.height} />}>
-              <TransactionVerdict of={transaction} />
+            <Columns margin={<Provenance transaction={transaction} height={transaction.height} />}>
+              <TransactionVerdict transaction={transaction} />
               {transaction.status === "committed" && transaction.events && <Events events={transaction.events} />}
-              <Details of={transaction} />
+              <Details transaction={transaction} />
             </Columns>
           ) : (
             <>
-              <TransactionVerdict of={transaction} />
+              <TransactionVerdict transaction={transaction} />
               <Hash value={id} whole />
             </>
           )
@@ -51,7 +51,11 @@ export function Transaction({ id }: { id: string }): ReactElement {
   );
 }
 
-function TransactionVerdict({ of: { status, time_ms, code, message } }: { of: TransactionDetails }): ReactElement {
+function TransactionVerdict({
+  transaction: { status, time_ms, code, message },
+}: {
+  transaction: TransactionDetails;
+}): ReactElement {
   const t = useText("ledger");
   const format = useFormat();
   if (status === "unknown" && code) return <ErrorNote error={new ApiError(code, message ?? "")} />;
@@ -73,7 +77,7 @@ function TransactionVerdict({ of: { status, time_ms, code, message } }: { of: Tr
   );
 }
 
-function Details({ of: { id, call, author, fuel } }: { of: TransactionDetails }): ReactElement {
+function Details({ transaction: { id, call, author, fuel } }: { transaction: TransactionDetails }): ReactElement {
   const t = useText("ledger", "common");
   const format = useFormat();
   return (
@@ -96,7 +100,7 @@ function Details({ of: { id, call, author, fuel } }: { of: TransactionDetails })
 }
 
 /** Whether the proof contains this transaction, with the same author, call and outcome as on the page. */
-function supports({ claims }: Proven, transaction: TransactionDetails): boolean {
+function proofMatchesPage({ claims }: Proven, transaction: TransactionDetails): boolean {
   const { call } = transaction;
   return claims.some(
     (claim) =>
@@ -115,14 +119,16 @@ function supports({ claims }: Proven, transaction: TransactionDetails): boolean 
   );
 }
 
-function Provenance({ of: transaction, height }: { of: TransactionDetails; height: number }): ReactElement {
+function Provenance({ transaction, height }: { transaction: TransactionDetails; height: number }): ReactElement {
   const t = useText("ledger");
   const c = useText("common");
   const person = usePerson();
   const path = { id: transaction.id };
   const actor = transaction.call?.on_behalf;
-  const withholding = useText("withholding");
-  const hasGrounds = transaction.events?.some((it) => it.withholding && !it.withholding.grounds);
+  const withholdingText = useText("withholding");
+  // The field `grounds` says where a withholding's grounds are stored. If the field is absent, the grounds are on the
+  // ledger, so the proof contains them.
+  const proofDisclosesGrounds = transaction.events?.some((it) => it.withholding && !it.withholding.grounds);
   return (
     <>
       <Seal
@@ -130,9 +136,9 @@ function Provenance({ of: transaction, height }: { of: TransactionDetails; heigh
         name={`transaction-${transaction.id.slice(0, 8)}`}
         limits={t("proofLimits")}
         load={() => ok(api.GET("/v1/transactions/{id}/proof", { params: { path }, parseAs: "arrayBuffer" }))}
-        supports={(proven) => supports(proven, transaction)}
+        supports={(proven) => proofMatchesPage(proven, transaction)}
       />
-      {hasGrounds && <Note tone="suspended">{withholding("proofDiscloses")}</Note>}
+      {proofDisclosesGrounds && <Note tone="suspended">{withholdingText("proofDiscloses")}</Note>}
       <Facts
         items={[
           [c("administration"), transaction.member && <Member id={transaction.member} />],

@@ -12,7 +12,7 @@ import { type Column, List } from "../../ui/tables";
 import { useContracts } from "./Contracts";
 
 /** The columns that the ledger's list and a block's list share. */
-export function useColumns(): Column<ListedTransaction>[] {
+export function useTransactionColumns(): Column<ListedTransaction>[] {
   const t = useText("ledger");
   const c = useText("common");
   const sentence = useSentence();
@@ -31,17 +31,17 @@ export function Transactions(): ReactElement {
   const t = useText("ledger");
   const c = useText("common");
   const members = useMembers();
-  const columns = useColumns();
+  const columns = useTransactionColumns();
   const filters = useFilters("member", "contract", "status", "from", "until");
   const [historyStart, setHistoryStart] = useState(0);
   const contracts = useContracts().data?.contracts.map(({ name }) => [name, t.code("contract", name)] as const) ?? [];
   const statuses = ["committed", "rejected"].map((it) => [it, t.code("status", it)] as const);
   const { from, until, ...otherFilters } = filters.value;
-  const lastDay = startOf(until);
+  const lastDayStartMs = startOf(until);
   const query = {
     ...otherFilters,
     from_ms: startOf(from),
-    until_ms: lastDay === undefined ? undefined : lastDay + DAY_MS - 1,
+    until_ms: lastDayStartMs === undefined ? undefined : lastDayStartMs + DAY_MS - 1,
   };
   return (
     <>

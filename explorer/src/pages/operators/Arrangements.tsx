@@ -14,15 +14,15 @@ import { Member, Status, useMembers } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { Table } from "../../ui/tables";
 
-function useWords(): { covers: (mra: Mra) => string; period: (mra: Mra) => string } {
+function useArrangementText(): { coverageText: (mra: Mra) => string; periodText: (mra: Mra) => string } {
   const t = useText("operators", "common");
   const format = useFormat();
   const roles = useText("operators").options("role");
   const members = useMembers();
   return {
-    covers: (it) =>
+    coverageText: (it) =>
       `${it.types.join(", ")}: ${it.roles.length === roles.length ? t("allRoles") : it.roles.map((role) => t.code("role", role)).join(", ")}${it.needs_consent ? `. ${t("needsConsent")}` : ""}`,
-    period: (mra) =>
+    periodText: (mra) =>
       [
         `${format.day(mra.valid_from)} – ${mra.valid_until ? format.day(mra.valid_until) : t("noEnd")}`,
         ...mra.activations.map(
@@ -36,10 +36,10 @@ export function Arrangements(): ReactElement {
   const t = useText("operators");
   const c = useText("common");
   const { member, can } = useSession();
-  const { covers, period } = useWords();
+  const { coverageText, periodText } = useArrangementText();
   const [dialog, setDialog] = useState<{ mra: Mra; step: Step }>();
   const query = useQuery(ARRANGEMENTS);
-  const action = (mra: Mra): ReactElement | undefined => {
+  const nextStepButton = (mra: Mra): ReactElement | undefined => {
     const step = nextStep(mra, member);
     return step && <Button onClick={() => setDialog({ mra, step })}>{t(`mra.${step}`)}</Button>;
   };
@@ -55,9 +55,9 @@ export function Arrangements(): ReactElement {
             columns={[
               { title: t("arrangement"), cell: (it) => <code>{it.id}</code> },
               { title: c("parties"), cell: (it) => <Parties mra={it} /> },
-              { title: t("covers"), text: covers },
-              { title: t("period"), text: period },
-              can("supervisor") && { title: c("actions"), cell: action },
+              { title: t("covers"), text: coverageText },
+              { title: t("period"), text: periodText },
+              can("supervisor") && { title: c("actions"), cell: nextStepButton },
             ]}
           />
         )}
@@ -74,6 +74,7 @@ function Parties({ mra }: { mra: Mra }): ReactElement[] {
   return mra.parties.map((member) => {
     const departure = mra.departures.find((it) => it.member === member);
     const removalText = members.left(member);
+    // A party can leave an arrangement only after accepting it.
     const accepted = nextStep(mra, member) === "leave";
     return (
       <div key={member}>
@@ -91,7 +92,7 @@ function Parties({ mra }: { mra: Mra }): ReactElement[] {
 
 function StepDialog({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () => void }): ReactElement {
   const t = useText("operators", "common");
-  const { covers, period } = useWords();
+  const { coverageText, periodText } = useArrangementText();
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { id: mra.id } };
     requireCommitted(
@@ -115,8 +116,8 @@ function StepDialog({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () 
       <Facts
         items={[
           [t("parties"), <Parties mra={mra} />],
-          [t("covers"), covers(mra)],
-          [t("period"), period(mra)],
+          [t("covers"), coverageText(mra)],
+          [t("period"), periodText(mra)],
         ]}
       />
       <p>{t(`confirm.${step}`)}</p>

@@ -13,7 +13,7 @@ import type { DetailsRecord, OtherAuthorization } from "./Company";
 import { Correct } from "./Correct";
 import { Period, type PeriodChange } from "./Period";
 import { Renew } from "./Renew";
-import { Schedule, scheduledOf, useChangeDraft, type Version } from "./Schedule";
+import { Schedule, scheduledVersions, useChangeDraft, type Version } from "./Schedule";
 import { Amend } from "./TermsForms";
 
 type Change = "suspend" | "reinstate" | "revoke" | "withdraw" | "annul";
@@ -31,14 +31,14 @@ export function Changes({
   versions,
   name,
   details,
-  others,
+  otherAuthorizations,
 }: {
   authorization: Schemas["StandingAnswer"];
   versions: Version[];
   name: string;
   /** The operator's private record; null if there is none, and undefined while it is loading. */
   details: DetailsRecord | null | undefined;
-  others: OtherAuthorization[];
+  otherAuthorizations: OtherAuthorization[];
 }): ReactElement | null {
   const t = useText("operators");
   const { can } = useSession();
@@ -56,20 +56,20 @@ export function Changes({
   if (!can("officer")) return null;
   const isAmendable = CHANGES_BY_STATUS[authorization.standing]?.includes("amend");
   const isRenewable = isAmendable || authorization.standing === "expired";
-  function renew(): void {
+  function openRenewal(): void {
     // A renewal copies the private record. Refetch the record, so that the copy includes any correction made since the
     // page was opened.
     void refresh("details-record");
     setForm("renew");
   }
-  function extend(): void {
+  function openAmendment(): void {
     setForm(undefined);
     setOpenChange("amend");
   }
   return (
     <Actions>
       {details !== undefined && (!isAmendable || authorization.valid_until) && (
-        <Button onClick={renew}>{companyText("renew")}</Button>
+        <Button onClick={openRenewal}>{companyText("renew")}</Button>
       )}
       {CHANGES_BY_STATUS[authorization.standing]?.map((change) => (
         <Button
@@ -100,10 +100,10 @@ export function Changes({
       )}
       {form === "renew" && (
         <Renew
-          {...{ authorization, name, others }}
+          {...{ authorization, name, otherAuthorizations }}
           details={details?.document}
-          onExtend={isRenewable ? extend : undefined}
-          onPeriod={() => setForm("period")}
+          onExtend={isRenewable ? openAmendment : undefined}
+          onAddPeriod={() => setForm("period")}
           onClose={() => setForm(undefined)}
         />
       )}
@@ -143,7 +143,7 @@ function ChangeStatus({
   const initial = { class: change === "withdraw" ? "holder-request" : "", reference: "", effective: "" };
   const { draft, notice, send } = useChangeDraft(`${change}:${number}`, initial, versions);
   const replacesScheduled =
-    change === "suspend" && scheduledOf(versions).some((it) => ["suspend", "reinstate"].includes(it.action));
+    change === "suspend" && scheduledVersions(versions).some((it) => ["suspend", "reinstate"].includes(it.action));
   async function submit(): Promise<void> {
     const body = {
       number,

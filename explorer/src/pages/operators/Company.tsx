@@ -56,23 +56,23 @@ export function useOtherAuthorizations(
   const currentQuery = useQuery({ ...queryForDay(), enabled: Boolean(authorization) });
   // Query the chosen day only if other authorizations exist. Most operators have none, and each read of a name is
   // reported to its owner.
-  const isDated = Boolean(day && currentQuery.data?.rows.length);
-  const datedQuery = useQuery({ ...queryForDay(day), enabled: isDated });
-  return isDated ? datedQuery : currentQuery;
+  const needsDatedQuery = Boolean(day && currentQuery.data?.rows.length);
+  const datedQuery = useQuery({ ...queryForDay(day), enabled: needsDatedQuery });
+  return needsDatedQuery ? datedQuery : currentQuery;
 }
 
 /**
- * If the authorization on the page is not eligible or not valid, links to another authorization of the same operator
- * that is.
+ * Links to a better authorization of the same operator, if there is one. An authorization is better if it is eligible,
+ * or valid, while the authorization on the page is not.
  */
 export function BetterAuthorization(props: {
-  others: OtherAuthorization[];
+  otherAuthorizations: OtherAuthorization[];
   isValid: boolean;
   isEligible: boolean;
 }): ReactElement | null {
   const t = useText("company");
-  const eligible = props.others.find((it) => it.eligible && !props.isEligible);
-  const other = eligible ?? props.others.find((it) => it.standing === "valid" && !props.isValid);
+  const eligible = props.otherAuthorizations.find((it) => it.eligible && !props.isEligible);
+  const other = eligible ?? props.otherAuthorizations.find((it) => it.standing === "valid" && !props.isValid);
   if (!other) return null;
   return (
     <>

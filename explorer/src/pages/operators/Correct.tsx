@@ -16,7 +16,7 @@ import { Row, Stack } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { type DetailsRecord, useAddressText } from "./Company";
 
-const MAX_TEXT = 500;
+const MAX_TEXT_LENGTH = 500;
 
 export function Correct(props: { number: string; record: DetailsRecord; onClose: () => void }): ReactElement {
   const t = useText("company", "operators", "common");
@@ -32,23 +32,27 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
     "began",
   );
   const { edits, began: baseVersion } = draft.value;
-  const pending = useQuery({ queryKey: ["record-proposals", "aeo"], queryFn: () => allPending("aeo"), gcTime: 0 });
+  const proposalsQuery = useQuery({
+    queryKey: ["record-proposals", "aeo"],
+    queryFn: () => allPending("aeo"),
+    gcTime: 0,
+  });
   const country = members.find((it) => it.id === member)?.country ?? "";
   const hasAddress = Boolean(document.addresses?.length);
   const addsAddress =
     !hasAddress && Object.entries(edits).some(([pointer, it]) => pointer.startsWith("/addresses") && it.trim());
   const addresses = document.addresses?.length ? document.addresses : [{ kind: "registered", city: "", country }];
-  const base = { ...document, addresses } as unknown as JsonObject;
+  const baseDocument = { ...document, addresses } as unknown as JsonObject;
   const bind = (pointer: string) => ({
-    maxLength: MAX_TEXT,
-    value: edits[pointer] ?? textAt(base, pointer),
+    maxLength: MAX_TEXT_LENGTH,
+    value: edits[pointer] ?? textAt(baseDocument, pointer),
     onChange: (it: string) => draft.set({ edits: { ...edits, [pointer]: it } }),
   });
 
   async function submit(): Promise<void> {
     const edited = Object.entries(edits).reduce(
-      (it, [pointer, text]) => put(it, pointer, text.trim() || undefined),
-      base,
+      (result, [pointer, text]) => put(result, pointer, text.trim() || undefined),
+      baseDocument,
     );
     const record = hasAddress || addsAddress ? edited : put(edited, "/addresses", undefined);
     if (isEqual(record, document as JsonObject)) throw new Error(t("unchanged"));
@@ -68,7 +72,9 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
       onSubmit={submit}
       onClose={props.onClose}
     >
-      {pending.data?.some((it) => it.record?.number === props.number) && <Note tone="suspended">{t("pending")}</Note>}
+      {proposalsQuery.data?.some((it) => it.record?.number === props.number) && (
+        <Note tone="suspended">{t("pending")}</Note>
+      )}
       <p>{t("privateHint")}</p>
       {document.names?.map((it, index) => (
         <Input key={index} label={t.code("name", it.kind)} required {...bind(`/names/${index}/name`)} />

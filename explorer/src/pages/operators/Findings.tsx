@@ -40,7 +40,7 @@ export function Findings(props: { query: FindingsQuery; onWithhold?: (result: st
   const members = useMembers();
   const findingText = useFoundText();
   const { findings = [], total = 0 } = query.data ?? {};
-  const notPermitted = useNotPermitted(query.data);
+  const notPermittedText = useNotPermitted(query.data);
   return (
     <div className={css.findings}>
       {query.error && (
@@ -65,7 +65,7 @@ export function Findings(props: { query: FindingsQuery; onWithhold?: (result: st
           ))}
         </Note>
       )}
-      {notPermitted && <small>{notPermitted}</small>}
+      {notPermittedText && <small>{notPermittedText}</small>}
     </div>
   );
 }

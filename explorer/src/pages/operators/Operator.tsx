@@ -38,13 +38,14 @@ async function load(path: Id, day: string | undefined) {
   const { authorization, ...asOf } = await ok(
     api.GET("/v1/aeo/numbers/{member}/{number}", { params: { path, query: { effective: day } } }),
   );
+  // The parameter `known` is the recorded time. Passing the same value makes all requests see the same ledger state.
   const known = String(asOf.time_ms);
   const { arrangements, withheld } = await ok(
     api.GET("/v1/aeo/numbers/{member}/{number}/eligibility", {
       params: { path, query: { date: String(asOf.effective_ms), known } },
     }),
   );
-  const { versions, kept = [] } = await ok(
+  const { versions, kept: unchangedPeriods = [] } = await ok(
     api.GET("/v1/aeo/numbers/{member}/{number}/versions", { params: { path, query: { known } } }),
   );
   const history: Schemas["HistoryEntry"][] = [];
@@ -54,7 +55,8 @@ async function load(path: Id, day: string | undefined) {
         params: { path, query: { from: history.length, known } },
       }),
     );
-    if (entries.length === 0) return { authorization, asOf, arrangements, withheld, history, versions, kept, day };
+    if (entries.length === 0)
+      return { authorization, asOf, arrangements, withheld, history, versions, unchangedPeriods, day };
     history.push(...entries);
   }
 }
@@ -84,11 +86,11 @@ export function Operator(path: Id): ReactElement {
   const identifiers = (details?.identifiers ?? (publishedIdentifier ? [publishedIdentifier] : [])).map(
     format.identifier,
   );
-  const record = useDetails(path.member, details?.record);
+  const recordQuery = useDetails(path.member, details?.record);
   const otherQuery = useOtherAuthorizations(query.data?.authorization, query.data?.day);
-  const others = otherQuery.data?.rows ?? [];
+  const otherAuthorizations = otherQuery.data?.rows ?? [];
   // Prefer the name in the record. After a correction, the node's name index is updated later than the record.
-  const title = record.data?.document.names?.[0]?.name ?? details?.name ?? path.number;
+  const title = recordQuery.data?.document.names?.[0]?.name ?? details?.name ?? path.number;
   return (
     <div className={day && css.otherDay}>
       <Page
@@ -113,7 +115,7 @@ export function Operator(path: Id): ReactElement {
           {(state) => (
             <Columns margin={<Provenance state={state} />}>
               <Stack>
-                <OperatorVerdict state={state} others={others} />
+                <OperatorVerdict state={state} otherAuthorizations={otherAuthorizations} />
                 {state.day && (
                   <Note tone="suspended">{t("otherDay", { day: format.day(state.asOf.effective_ms) })}</Note>
                 )}
@@ -124,7 +126,7 @@ export function Operator(path: Id): ReactElement {
                   withheld={state.withheld}
                   hasArrangement={state.arrangements.length > 0}
                 />
-                {state.kept.map((period) => (
+                {state.unchangedPeriods.map((period) => (
                   <Note key={period.from_ms} tone="suspended">
                     {unchangedPeriodText(period)}
                   </Note>
@@ -132,7 +134,7 @@ export function Operator(path: Id): ReactElement {
                 {!state.day && !state.authorization.issuer_left_ms && (
                   <Schedule
                     versions={state.versions}
-                    own={path.member === member && can("officer") ? path.number : undefined}
+                    cancellableNumber={path.member === member && can("officer") ? path.number : undefined}
                   />
                 )}
                 <div className={css.day}>
@@ -147,19 +149,23 @@ export function Operator(path: Id): ReactElement {
                     versions={state.versions}
                     authorization={state.authorization}
                     name={title}
-                    details={details ? record.data : nameQuery.data && null}
-                    others={others}
+                    details={details ? recordQuery.data : nameQuery.data && null}
+                    otherAuthorizations={otherAuthorizations}
                   />
                 )}
               </Stack>
               {path.member === member ? <Approvals number={path.number} /> : <Eligibility state={state} />}
               <OtherAuthorizations query={otherQuery} />
-              <Terms of={state.authorization} />
-              <CompanyFacts query={record} member={path.member} id={details?.record} />
+              <Terms authorization={state.authorization} />
+              <CompanyFacts query={recordQuery} member={path.member} id={details?.record} />
               {nameQuery.data && (
                 <OperatorResults
                   number={path.number}
-                  of={[...(details?.identifiers ?? []), publishedIdentifier, ...others.map((it) => it.identifier)]}
+                  identifiers={[
+                    ...(details?.identifiers ?? []),
+                    publishedIdentifier,
+                    ...otherAuthorizations.map((it) => it.identifier),
+                  ]}
                 />
               )}
               <History state={state} />
@@ -181,7 +187,7 @@ function EligibilityProof({ state: { authorization, asOf } }: { state: State }):
   const { member, number } = authorization;
   const rows = [{ number, country: members.find(member)?.country }];
   const body = { rows, date: String(asOf.effective_ms), known: String(asOf.time_ms) };
-  const withholding = useText("withholding");
+  const withholdingText = useText("withholding");
   const [disclosesGrounds, setDisclosesGrounds] = useState(false);
   async function load(): Promise<ArrayBuffer> {
     const proof = await listProof(body);
@@ -198,7 +204,7 @@ function EligibilityProof({ state: { authorization, asOf } }: { state: State }):
       />
       {disclosesGrounds && (
         <div role="alert" className={css.belowActions}>
-          <Note tone="suspended">{withholding("proofDiscloses")}</Note>
+          <Note tone="suspended">{withholdingText("proofDiscloses")}</Note>
         </div>
       )}
     </>
@@ -207,10 +213,10 @@ function EligibilityProof({ state: { authorization, asOf } }: { state: State }):
 
 function OperatorVerdict({
   state: { authorization, arrangements, withheld },
-  others,
+  otherAuthorizations,
 }: {
   state: State;
-  others: OtherAuthorization[];
+  otherAuthorizations: OtherAuthorization[];
 }): ReactElement {
   const t = useText("operators");
   const format = useFormat();
@@ -230,7 +236,11 @@ function OperatorVerdict({
     <>
       {authorization.member !== member && t(isEligible ? "eligibleVerdict" : "notEligibleVerdict")}
       {withheld && ` ${decisionText(withheld)}`}
-      <BetterAuthorization others={others} isValid={standing === "valid"} isEligible={isEligible} />
+      <BetterAuthorization
+        otherAuthorizations={otherAuthorizations}
+        isValid={standing === "valid"}
+        isEligible={isEligible}
+      />
     </>
   );
   return (
@@ -274,7 +284,7 @@ function Eligibility({ state }: { state: State }): ReactElement {
   );
 }
 
-function Terms({ of: authorization }: { of: Schemas["StandingAnswer"] }): ReactElement {
+function Terms({ authorization }: { authorization: Schemas["StandingAnswer"] }): ReactElement {
   const t = useText("operators");
   const c = useText("common");
   return (
@@ -295,9 +305,9 @@ function Terms({ of: authorization }: { of: Schemas["StandingAnswer"] }): ReactE
 function History({ state: { authorization, history, versions } }: { state: State }): ReactElement {
   const t = useText("operators");
   const c = useText("common");
-  const text = useVersionText();
+  const versionText = useVersionText();
   const entries = history.flatMap((it, index) => (versions[index] ? [{ ...it, ...versions[index] }] : []));
-  const isMarked = (phase: string): boolean => phase === "scheduled" || phase === "replaced";
+  const showsPhase = (phase: string): boolean => phase === "scheduled" || phase === "replaced";
   return (
     <Section title={c("history")}>
       <Table
@@ -307,7 +317,7 @@ function History({ state: { authorization, history, versions } }: { state: State
         columns={[
           {
             title: c("change"),
-            text: (it) => text(it) + (isMarked(it.phase) ? ` (${t.code("phase", it.phase)})` : ""),
+            text: (it) => versionText(it) + (showsPhase(it.phase) ? ` (${t.code("phase", it.phase)})` : ""),
           },
           { title: t("effective"), cell: (it) => it.phase !== "cancellation" && <Day at={it.effective_ms} /> },
           {
@@ -323,7 +333,7 @@ function History({ state: { authorization, history, versions } }: { state: State
 }
 
 /** Whether the proof contains the same history as the page, and yields the same status and terms. */
-function supports({ claims }: Proven, { authorization: shown, asOf, history }: State): boolean {
+function proofMatchesPage({ claims }: Proven, { authorization: shown, asOf, history }: State): boolean {
   const provenAuthorizations = claims.flatMap(
     (claim) => (claim.kind === "listing" && claim.authorizations?.found) || [],
   );
@@ -358,7 +368,7 @@ function Provenance({ state }: { state: State }): ReactElement {
   const person = usePerson();
   const members = useMembers();
   const { member, number, standing, issuer_left_ms } = state.authorization;
-  const last = state.history.at(-1);
+  const lastEntry = state.history.at(-1);
   const times = { effective: String(state.asOf.effective_ms), known: String(state.asOf.time_ms) };
   const load = (names: boolean): Promise<unknown> =>
     ok(
@@ -370,14 +380,14 @@ function Provenance({ state }: { state: State }): ReactElement {
   return (
     <>
       <Seal
-        queryKey={[member, number, last?.transaction, isoDay(state.asOf.effective_ms), standing, issuer_left_ms]}
+        queryKey={[member, number, lastEntry?.transaction, isoDay(state.asOf.effective_ms), standing, issuer_left_ms]}
         name={`${member}-${number}`}
         limits={t("proofLimits")}
         covers={t("proofCovers")}
-        aboutMs={state.asOf.effective_ms}
+        effectiveMs={state.asOf.effective_ms}
         load={() => load(false)}
-        loadNamed={() => load(true)}
-        supports={(proven) => supports(proven, state)}
+        loadWithOperatorName={() => load(true)}
+        supports={(proven) => proofMatchesPage(proven, state)}
       />
       <Facts
         items={[
@@ -391,18 +401,20 @@ function Provenance({ state }: { state: State }): ReactElement {
           ],
           [
             t("lastChange"),
-            last && (
+            lastEntry && (
               <>
-                {state.versions.at(-1)?.phase === "cancellation" ? t("cancellation") : t.code("action", last.action)},{" "}
-                <Time at={last.recorded_ms} />
+                {state.versions.at(-1)?.phase === "cancellation"
+                  ? t("cancellation")
+                  : t.code("action", lastEntry.action)}
+                , <Time at={lastEntry.recorded_ms} />
               </>
             ),
           ],
-          [c("proposedBy"), person(last?.proposed_by?.pseudonym)],
-          [t("by"), person(last?.by.pseudonym)],
+          [c("proposedBy"), person(lastEntry?.proposed_by?.pseudonym)],
+          [t("by"), person(lastEntry?.by.pseudonym)],
         ]}
       />
-      {last && <TechnicalDetails items={[[c("transaction"), <TransactionId id={last.transaction} />]]} />}
+      {lastEntry && <TechnicalDetails items={[[c("transaction"), <TransactionId id={lastEntry.transaction} />]]} />}
     </>
   );
 }

@@ -10,7 +10,7 @@ import { type Draft, useDraft } from "../../ui/state";
 
 export type Version = Schemas["AuthorizationVersion"];
 
-export const scheduledOf = (versions: Version[]): Version[] =>
+export const scheduledVersions = (versions: Version[]): Version[] =>
   versions.filter((it) => it.phase === "scheduled").sort((one, other) => one.effective_ms - other.effective_ms);
 
 /** Returns a function that describes changed terms, with their values before and after. */
@@ -18,26 +18,26 @@ export function useChangeText(): (changes: Version["changes"]) => string {
   const t = useText("operators");
   const c = useText("common");
   const format = useFormat();
-  const list = (prefix: string) => (value: string) =>
+  const codeListFormatter = (prefix: string) => (value: string) =>
     value
       .split("+")
       .map((it) => t.code(prefix, it))
       .join(", ");
-  const flag = (value: string): string => c(value === "true" ? "yes" : "no");
+  const formatFlag = (value: string): string => c(value === "true" ? "yes" : "no");
   const terms: Record<string, [string, (value: string) => string]> = {
-    types: [t("types"), list("type")],
-    roles: [t("roles"), list("role")],
+    types: [t("types"), codeListFormatter("type")],
+    roles: [t("roles"), codeListFormatter("role")],
     valid_from: [t("validFrom"), (value) => format.day(value)],
     valid_until: [t("validUntil"), (value) => (value ? format.day(value) : c("noEnd"))],
-    consent: [t("consent"), flag],
-    publish: [t("published"), flag],
+    consent: [t("consent"), formatFlag],
+    publish: [t("published"), formatFlag],
     record: [t("privateRecord"), (value) => value.slice(0, 12) || "–"],
   };
   return (changes) =>
     changes
       .map(({ term, from, to }) => {
-        const [label, show] = terms[term] ?? [term, String];
-        return `${label}: ${show(from)} → ${show(to)}`;
+        const [label, formatValue] = terms[term] ?? [term, String];
+        return `${label}: ${formatValue(from)} → ${formatValue(to)}`;
       })
       .join("; ");
 }
@@ -52,15 +52,22 @@ export function useVersionText(): (version: Version) => string {
       : [t.code("action", action), changeText(changes)].filter(Boolean).join(". ");
 }
 
-/** Lists the scheduled changes. To let the user cancel them, pass the authorization's number as `own`. */
-export function Schedule({ versions, own }: { versions: Version[]; own?: string }): ReactElement {
+/** Lists the scheduled changes. To let the user cancel them, pass the authorization's number as `cancellableNumber`. */
+export function Schedule({
+  versions,
+  cancellableNumber,
+}: {
+  versions: Version[];
+  cancellableNumber?: string;
+}): ReactElement {
   const t = useText("operators", "common");
   const format = useFormat();
-  const text = useVersionText();
+  const versionText = useVersionText();
   const [versionToCancel, setVersionToCancel] = useState<Version>();
-  const line = (it: Version): string => `${t("scheduled", { time: format.time(it.effective_ms) })} ${text(it)}`;
+  const scheduledChangeText = (it: Version): string =>
+    `${t("scheduled", { time: format.time(it.effective_ms) })} ${versionText(it)}`;
   // Only the last scheduled amendment can be cancelled, because each amendment builds on the one before it.
-  const lastAmendment = scheduledOf(versions).findLast((it) => it.action === "amend");
+  const lastAmendment = scheduledVersions(versions).findLast((it) => it.action === "amend");
   async function cancel(number: string, { version }: Version): Promise<void> {
     const body = { number, version, follows: versions.length };
     requireCommitted(
@@ -70,25 +77,25 @@ export function Schedule({ versions, own }: { versions: Version[]; own?: string 
   }
   return (
     <>
-      {scheduledOf(versions).map((version) => (
+      {scheduledVersions(versions).map((version) => (
         <Note key={version.version} tone="suspended">
-          <p>{line(version)}</p>
-          {own && (version === lastAmendment || ["suspend", "reinstate"].includes(version.action)) && (
+          <p>{scheduledChangeText(version)}</p>
+          {cancellableNumber && (version === lastAmendment || ["suspend", "reinstate"].includes(version.action)) && (
             <Button kind="link" onClick={() => setVersionToCancel(version)}>
               {t("do.cancel")}
             </Button>
           )}
         </Note>
       ))}
-      {own && versionToCancel && (
+      {cancellableNumber && versionToCancel && (
         <FormDialog
           title={t("cancellation")}
           submit={t("do.cancel")}
           cancel={t("keep")}
-          onSubmit={() => cancel(own, versionToCancel)}
+          onSubmit={() => cancel(cancellableNumber, versionToCancel)}
           onClose={() => setVersionToCancel(undefined)}
         >
-          <p>{line(versionToCancel)}</p>
+          <p>{scheduledChangeText(versionToCancel)}</p>
           <p>{t("cancellationReason", { reason: t("class.correction") })}</p>
         </FormDialog>
       )}
@@ -97,6 +104,7 @@ export function Schedule({ versions, own }: { versions: Version[]; own?: string 
 }
 
 interface ChangeDraft<T> {
+  /** The form's input. `began` is the authorization's version at the time when the user began to edit. */
   draft: Draft<T & { began: number }>;
   /** A notice with the changes that were recorded since the user began to edit. */
   notice: ReactNode;
@@ -111,10 +119,10 @@ interface ChangeDraft<T> {
 export function useChangeDraft<T extends object>(name: string, initial: T, versions: Version[]): ChangeDraft<T> {
   const t = useText("operators");
   const format = useFormat();
-  const text = useVersionText();
+  const versionText = useVersionText();
   const [openedVersion] = useState(versions.length);
   const draft = useDraft(name, { ...initial, began: openedVersion }, "began");
-  const [wasRefused, setRefused] = useState(false);
+  const [hadConflict, setHadConflict] = useState(false);
   const [isSent, setSent] = useState(false);
   const newerVersions = isSent ? [] : versions.slice(draft.value.began);
   return {
@@ -124,7 +132,7 @@ export function useChangeDraft<T extends object>(name: string, initial: T, versi
         <p>{t("changedMeanwhile")}</p>
         {newerVersions.map((version) => (
           <p key={version.version}>
-            <strong>{text(version)}</strong>{" "}
+            <strong>{versionText(version)}</strong>{" "}
             {version.phase !== "cancellation" && `(${t("from", { day: format.day(version.effective_ms) })})`}
           </p>
         ))}
@@ -132,10 +140,10 @@ export function useChangeDraft<T extends object>(name: string, initial: T, versi
     ),
     async send(write) {
       try {
-        requireCommitted(await write(wasRefused ? versions.length : draft.value.began));
+        requireCommitted(await write(hadConflict ? versions.length : draft.value.began));
       } catch (error) {
         await refresh("aeo");
-        if (error instanceof ApiError && error.code === "not-newest") setRefused(true);
+        if (error instanceof ApiError && error.code === "not-newest") setHadConflict(true);
         throw error;
       }
       setSent(true);

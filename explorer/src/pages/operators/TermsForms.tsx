@@ -50,7 +50,7 @@ interface Renewal {
   values: Partial<Terms & Record<"name" | "street" | "city" | "scheme" | "identifier" | "valid_from", string>>;
 }
 
-export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => void }): ReactElement {
+export function Certify({ renewal, onClose }: { renewal?: Renewal; onClose: () => void }): ReactElement {
   const companyText = useText("company");
   const format = useFormat();
   const t = useText("operators", "common");
@@ -58,21 +58,22 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
   const [, navigate] = useLocation();
   const { country, scheme } = useHomeCountry();
   const schemes = useSchemeOptions();
-  const draft = useDraft(renews ? `renewal:${renews.old.number}` : "certify", {
+  const draft = useDraft(renewal ? `renewal:${renewal.old.number}` : "certify", {
     ...{ name: "", street: "", city: "", identifier: "", number: "", valid_from: isoDay(), valid_until: "" },
     ...{ types: [] as string[], roles: [] as string[], consent: false, publish: false, granted: false },
     irregular: false,
     scheme,
-    ...renews?.values,
+    ...renewal?.values,
   });
   const { name, street, city, granted, irregular, ...form } = draft.value;
+  // The RFC is the Mexican tax identifier.
   const isRfc = form.scheme === "mx-rfc";
   // An imported record may have no address. Its renewal needs a city only if the user starts to enter an address.
-  const needsCity = Boolean(!renews || renews.details?.addresses?.length || street.trim() || city.trim());
-  const isIdentified = Boolean(renews?.values.identifier);
+  const needsCity = Boolean(!renewal || renewal.details?.addresses?.length || street.trim() || city.trim());
+  const hasKnownIdentifier = Boolean(renewal?.values.identifier);
   async function submit(): Promise<void> {
     const { number, scheme, identifier } = form;
-    const { names = [], addresses = [], identifiers = [], ...unchanged } = renews?.details ?? {};
+    const { names = [], addresses = [], identifiers = [], ...unchanged } = renewal?.details ?? {};
     const address = {
       kind: "registered",
       country,
@@ -86,7 +87,9 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
       names: [{ kind: "legal", ...names[0], name: name.trim() }, ...names.slice(1)],
       addresses: needsCity ? [address, ...addresses.slice(1)] : undefined,
       identifiers:
-        isIdentified && identifiers.length > 0 ? identifiers : [{ scheme, value: identifier.trim() }, ...identifiers],
+        hasKnownIdentifier && identifiers.length > 0
+          ? identifiers
+          : [{ scheme, value: identifier.trim() }, ...identifiers],
     };
     const submitRecord = async (mode: Schemas["BatchMode"]): Promise<Schemas["FilingAnswer"]> => {
       const body = { mode, records: [record] };
@@ -94,12 +97,12 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
         (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type: "aeo" } }, body }))).results[0],
       );
     };
-    // The grant and the private record are two transactions. If the second fails, the next attempt repeats only that
-    // one.
+    // Granting the authorization and filing the private record are two transactions. If the filing fails, the draft
+    // remembers that the authorization is granted, and the next attempt only files the record.
     if (!granted) {
-      if (renews && !isIdentified) {
+      if (renewal && !hasKnownIdentifier) {
         const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [{ scheme, identifier }] } }));
-        if (tags[0] !== renews.old.operator) throw new Error(companyText("otherOperator"));
+        if (tags[0] !== renewal.old.operator) throw new Error(companyText("otherOperator"));
       }
       await submitRecord("check");
       requireCommitted(
@@ -127,13 +130,13 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
   }
   return (
     <FormDialog
-      title={renews?.title ?? t("do.certify")}
-      submit={renews ? companyText("renew") : t("do.certify")}
+      title={renewal?.title ?? t("do.certify")}
+      submit={renewal ? companyText("renew") : t("do.certify")}
       draft={draft}
       onSubmit={submit}
       onClose={onClose}
     >
-      {renews && <p>{companyText("newHint", { number: renews.old.number })}</p>}
+      {renewal && <p>{companyText("newHint", { number: renewal.old.number })}</p>}
       {granted && <Note tone="suspended">{t("onlyDetailsLeft")}</Note>}
       <Input label={t("legalName")} hint={t("privateHint")} required {...draft.bind("name")} />
       <Row>
@@ -143,8 +146,14 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
       <fieldset disabled={granted}>
         <Stack>
           <Row>
-            <Select label={t("scheme")} options={schemes} disabled={isIdentified} required {...draft.bind("scheme")} />
-            <Input label={t("identifier")} required readOnly={isIdentified} {...draft.bind("identifier")} />
+            <Select
+              label={t("scheme")}
+              options={schemes}
+              disabled={hasKnownIdentifier}
+              required
+              {...draft.bind("scheme")}
+            />
+            <Input label={t("identifier")} required readOnly={hasKnownIdentifier} {...draft.bind("identifier")} />
           </Row>
           {isRfc && (
             <Check label={t("irregularRfc")} checked={irregular} onChange={(irregular) => draft.set({ irregular })} />
@@ -162,8 +171,8 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
               type="date"
               label={t("validUntil")}
               hint={
-                renews?.old.valid_until
-                  ? companyText("previousEnd", { day: format.day(renews.old.valid_until) })
+                renewal?.old.valid_until
+                  ? companyText("previousEnd", { day: format.day(renewal.old.valid_until) })
                   : undefined
               }
               optional
@@ -201,17 +210,17 @@ export function Amend(props: {
   const initial = { ticks: {} as Record<string, boolean>, until: null as string | null, effective: "" };
   const { draft, notice, send } = useChangeDraft(`amendment:${number}`, initial, props.versions);
   const { ticks, until, effective } = draft.value;
-  const before = termsOn(effective, props.versions, props.authorization);
+  const previousTerms = termsOn(effective, props.versions, props.authorization);
   const codes = (prefix: string): string[] => t.options(prefix).map(([code]) => code);
-  const ticked = (prefix: string, previousCodes: string[]): string[] =>
+  const selectedCodes = (prefix: string, previousCodes: string[]): string[] =>
     [...new Set([...previousCodes, ...codes(prefix)])].filter((it) => ticks[it] ?? previousCodes.includes(it));
   const terms = {
-    types: ticked("type", before.types),
-    roles: ticked("role", before.roles),
-    valid_until: (until ?? before.valid_until) || undefined,
-    consent: ticks.consent ?? before.consent,
+    types: selectedCodes("type", previousTerms.types),
+    roles: selectedCodes("role", previousTerms.roles),
+    valid_until: (until ?? previousTerms.valid_until) || undefined,
+    consent: ticks.consent ?? previousTerms.consent,
   };
-  function tick(changes: Partial<Terms>): void {
+  function saveCheckboxChanges(changes: Partial<Terms>): void {
     const checkedCodes = (source: Terms): string[] => [
       ...source.types,
       ...source.roles,
@@ -223,10 +232,10 @@ export function Amend(props: {
     draft.set({ ticks: { ...ticks, ...Object.fromEntries(toggled.map((it) => [it, next.includes(it)])) } });
   }
   const changes = (["types", "roles", "valid_until", "consent"] as const)
-    .map((term) => ({ term, from: [before[term]].flat().join("+"), to: [terms[term]].flat().join("+") }))
+    .map((term) => ({ term, from: [previousTerms[term]].flat().join("+"), to: [terms[term]].flat().join("+") }))
     .filter(({ from, to }) => from !== to);
   async function submit(): Promise<void> {
-    const body = { ...terms, number, record: before.record, effective: effective || undefined };
+    const body = { ...terms, number, record: previousTerms.record, effective: effective || undefined };
     await send((follows) => ok(api.POST("/v1/aeo/authorizations/amend", { params: WAIT, body: { ...body, follows } })));
     announce(t("done"));
   }
@@ -239,7 +248,7 @@ export function Amend(props: {
       onClose={props.onClose}
     >
       <Schedule versions={props.versions} />
-      <TermsFields value={terms} set={tick} />
+      <TermsFields value={terms} set={saveCheckboxChanges} />
       <Row>
         <Input
           type="date"

@@ -21,7 +21,7 @@ export function WatchedFirms(): ReactElement {
     mutationFn: (operator: string) => changeWatchList({ remove: [operator] }),
     onSuccess: () => announce(t("removed")),
   });
-  function name({ operator, identifier }: Schemas["WatchedFirm"]): string {
+  function firmLabel({ operator, identifier }: Schemas["WatchedFirm"]): string {
     const [scheme, value] = identifier?.split(" ") ?? [];
     return value ? format.identifier({ scheme, value }) : `${operator.slice(0, 8)}…`;
   }
@@ -39,12 +39,12 @@ export function WatchedFirms(): ReactElement {
             rowKey={(it) => it.operator}
             empty={t("noFirms")}
             columns={[
-              { title: t("firmIdentifier"), text: name },
+              { title: t("firmIdentifier"), text: firmLabel },
               {
                 title: t("actions"),
                 numeric: true,
                 cell: (firm) => (
-                  <Button aria-label={`${t("stop")}: ${name(firm)}`} onClick={() => mutate(firm.operator)}>
+                  <Button aria-label={`${t("stop")}: ${firmLabel(firm)}`} onClick={() => mutate(firm.operator)}>
                     {t("stop")}
                   </Button>
                 ),

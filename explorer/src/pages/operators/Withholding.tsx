@@ -46,21 +46,21 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
   const { authorization, name, isToday, withheld } = props;
   const t = useText("withholding");
   const { member, can } = useSession();
-  const text = useDecisionText();
+  const decisionText = useDecisionText();
   const { operator } = authorization;
   const findings = useFindings(operator);
   const query = useWithholdings({ operator, lifted: true });
   const sameFirmQuery = useWithholdings({ same_firm: operator });
   const linkedOperators =
     sameFirmQuery.data?.filter(() => isToday).flatMap((it) => it.authorizations.slice(0, 1)) ?? [];
-  const source = linkedOperators.find((it) => it.operator === withheld?.extends);
+  const inheritedFrom = linkedOperators.find((it) => it.operator === withheld?.extends);
   const [openedForm, setForm] = useState<{ action: Action; result?: string }>();
   const actions = isToday && can("supervisor") ? availableActions(props) : [];
   const canWithhold = actions.includes("withhold");
   // The page "Today" uses this parameter to open the form for a specific finding.
   const filters = useFilters("withhold_for");
-  const linked = canWithhold && !findings.isPending ? filters.value.withhold_for : undefined;
-  const form = openedForm ?? (linked ? { action: "withhold" as const, result: linked } : undefined);
+  const resultIdInUrl = canWithhold && !findings.isPending ? filters.value.withhold_for : undefined;
+  const form = openedForm ?? (resultIdInUrl ? { action: "withhold" as const, result: resultIdInUrl } : undefined);
   function close(): void {
     setForm(undefined);
     if (filters.value.withhold_for) filters.set({ withhold_for: "" });
@@ -78,14 +78,14 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
       )}
       {linkedOperators.length > 0 && (
         <Note tone="suspended">
-          {source && (
+          {inheritedFrom && (
             <p>
-              {t("source")} <OperatorLink of={source} /> {source.name}
+              {t("source")} <OperatorLink of={inheritedFrom} /> {inheritedFrom.name}
             </p>
           )}
-          {linkedOperators.some((it) => it !== source) && <p>{t("relatives")}</p>}
+          {linkedOperators.some((it) => it !== inheritedFrom) && <p>{t("relatives")}</p>}
           {linkedOperators
-            .filter((it) => it !== source)
+            .filter((it) => it !== inheritedFrom)
             .map((linked) => (
               <p key={linked.operator}>
                 <OperatorLink of={linked} /> {linked.name}
@@ -97,7 +97,7 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
       {authorization.member === member &&
         activeWithholdings.map((decision) => (
           <Note key={decision.party} tone="suspended">
-            {text(decision)} <ResultLink of={decision} />
+            {decisionText(decision)} <ResultLink of={decision} />
           </Note>
         ))}
       {actions.length > 0 && (
@@ -152,7 +152,7 @@ function DecisionDialog({
     const { reference, effective, result } = draft.value;
     const body = {
       ...{ member, number, class: draft.value.class, reference: reference.trim(), effective: effective || undefined },
-      // Send the control result only if the form still offers it. A restored draft may contain one that it does not.
+      // A restored draft may name a control result that the form no longer offers. Omit the result in that case.
       result: results.find((it) => it.id === result)?.id,
     };
     const path = action === "withhold" ? "/v1/aeo/withholdings" : "/v1/aeo/withholdings/lift";
@@ -191,13 +191,13 @@ function DecisionDialog({
 /** All parties' decisions on an operator, newest first. */
 export function Decisions({ operator }: { operator: string }): ReactElement | false {
   const t = useText("withholding", "operators", "common");
-  const grounds = useGrounds();
+  const groundsText = useGrounds();
   const { data = [] } = useWithholdings({ operator, lifted: true });
   const rows = data.flatMap((it): Decision[] => [it, ...it.earlier.toReversed()]);
   const { member } = useSession();
   const ownDecision = data.find((it) => it.party === member);
   const groundsLocations = ownDecision ? [ownDecision, ...ownDecision.earlier].map((it) => it.grounds ?? "ledger") : [];
-  const erasable = groundsLocations.includes("private") ? ownDecision?.authorizations[0] : undefined;
+  const authorizationForErasure = groundsLocations.includes("private") ? ownDecision?.authorizations[0] : undefined;
   return (
     rows.length > 0 && (
       <>
@@ -213,18 +213,18 @@ export function Decisions({ operator }: { operator: string }): ReactElement | fa
               title: t("reason"),
               cell: (decision) => (
                 <>
-                  {grounds(decision)} <ResultLink of={decision} />
+                  {groundsText(decision)} <ResultLink of={decision} />
                 </>
               ),
             },
             { title: t("recorded"), cell: (it) => <Time at={it.recorded_ms} /> },
           ]}
         />
-        {erasable && (
+        {authorizationForErasure && (
           <Actions>
             <EraseGrounds
-              member={erasable.member}
-              number={erasable.number}
+              member={authorizationForErasure.member}
+              number={authorizationForErasure.number}
               hasPermanent={groundsLocations.includes("ledger")}
             />
           </Actions>

@@ -22,8 +22,9 @@ type SearchResults = Awaited<ReturnType<typeof search>>;
 
 export default function Search(): ReactElement {
   const t = useText("search");
-  const check = useText("listCheck");
+  const checkText = useText("listCheck");
   const { q = "" } = useFilters("q").value;
+  // A search needs at least two characters, or a single digit, which can be the height of a block.
   const enabled = /^(\d|.{2,})$/s.test(q);
   const query = useQuery({
     ...useListQuery(["search", q]),
@@ -31,10 +32,14 @@ export default function Search(): ReactElement {
     enabled,
   });
   return (
-    <Page key={q} title={t("title", { q })} actions={<LinkButton href="/operators/check">{check("title")}</LinkButton>}>
+    <Page
+      key={q}
+      title={t("title", { q })}
+      actions={<LinkButton href="/operators/check">{checkText("title")}</LinkButton>}
+    >
       <Outdated list={["search", q]} />
       {enabled ? (
-        <Loaded query={query}>{(results) => <Results found={results} q={q} />}</Loaded>
+        <Loaded query={query}>{(results) => <Results results={results} q={q} />}</Loaded>
       ) : (
         <Empty>{t("short")}</Empty>
       )}
@@ -42,12 +47,12 @@ export default function Search(): ReactElement {
   );
 }
 
-function Results({ found: results, q }: { found: SearchResults; q: string }): ReactElement {
+function Results({ results, q }: { results: SearchResults; q: string }): ReactElement {
   const t = useText("search");
-  const o = useText("operators");
+  const operatorsText = useText("operators");
   const c = useText("common");
   const session = useSession();
-  const controls = useText("controls");
+  const controlsText = useText("controls");
   const flawText = useFlawText();
   const otherResults: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
     ...results.records.map(({ type, member, id, reference, state, withdrawn, replaces_held }) => ({
@@ -76,7 +81,7 @@ function Results({ found: results, q }: { found: SearchResults; q: string }): Re
       )}
       {results.operators.length > 0 && (
         <Section title={t("operators")}>
-          <Operators label={o("authorizations")} rows={results.operators} />
+          <Operators label={operatorsText("authorizations")} rows={results.operators} />
         </Section>
       )}
       {results.similar.length > 0 && (
@@ -108,7 +113,7 @@ function Results({ found: results, q }: { found: SearchResults; q: string }): Re
         </Section>
       )}
       {results.indexing && <Note tone="suspended">{t("indexing")}</Note>}
-      {results.unknown_identifiers && <Note tone="suspended">{controls("unknownIdentifiers")}</Note>}
+      {results.unknown_identifiers && <Note tone="suspended">{controlsText("unknownIdentifiers")}</Note>}
       {results.more && <Note>{t("more")}</Note>}
       {session.can(...READERS) && (
         <p>
@@ -122,7 +127,7 @@ function Results({ found: results, q }: { found: SearchResults; q: string }): Re
 /** The table of matching authorizations, with the valid ones first. */
 function Operators({ label, rows }: { label: string; rows: SearchResults["operators"] }): ReactElement {
   const t = useText("operators", "common");
-  const text = useDecisionText();
+  const decisionText = useDecisionText();
   return (
     <Table
       label={label}
@@ -135,7 +140,7 @@ function Operators({ label, rows }: { label: string; rows: SearchResults["operat
           cell: (row) => (
             <>
               <Standing standing={row.standing} isRefused={Boolean(row.withheld)} />
-              {row.withheld && <div>{text(row.withheld)}</div>}
+              {row.withheld && <div>{decisionText(row.withheld)}</div>}
             </>
           ),
         },

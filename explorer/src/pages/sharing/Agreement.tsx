@@ -37,9 +37,9 @@ export function Agreement({ id }: { id: string }): ReactElement {
           const agreement = agreements.find((it) => it.id === id);
           if (!agreement) return <Empty>{t("unknown")}</Empty>;
           return (
-            <Columns margin={<Parties agreement={agreement} all={agreements} />}>
+            <Columns margin={<Parties agreement={agreement} agreements={agreements} />}>
               <Stack>
-                <AgreementVerdict agreement={agreement} all={agreements} />
+                <AgreementVerdict agreement={agreement} agreements={agreements} />
                 <Steps agreement={agreement} />
               </Stack>
               <Changes agreement={agreement} />
@@ -55,13 +55,13 @@ export function Agreement({ id }: { id: string }): ReactElement {
   );
 }
 
-type Props = { agreement: AgreementData; all: AgreementData[] };
+type Props = { agreement: AgreementData; agreements: AgreementData[] };
 
 function Changes({ agreement: { terms, changes } }: { agreement: AgreementData }): ReactElement | null {
-  return terms.replaces && changes ? <TermChanges old={terms.replaces} changes={changes} /> : null;
+  return terms.replaces && changes ? <TermChanges replacedId={terms.replaces} changes={changes} /> : null;
 }
 
-function AgreementVerdict({ agreement, all: agreements }: Props): ReactElement {
+function AgreementVerdict({ agreement, agreements }: Props): ReactElement {
   const t = useText("sharing");
   const format = useFormat();
   const { name } = useMembers();
@@ -87,7 +87,7 @@ function AgreementVerdict({ agreement, all: agreements }: Props): ReactElement {
   );
 }
 
-function Parties({ agreement, all: agreements }: Props): ReactElement {
+function Parties({ agreement, agreements }: Props): ReactElement {
   const t = useText("sharing", "common");
   const successors = agreements.filter((it) => it.terms.replaces === agreement.id);
   return (

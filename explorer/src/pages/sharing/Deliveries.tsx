@@ -14,6 +14,11 @@ import { AgreementLink } from "./parts";
 
 type Partner = Schemas["Partner"];
 type DeliveryRow = Schemas["Deliveries"] & { member: string; agreement: string };
+/**
+ * The API's counts of records. This member's records are `given` (delivered) or `owed` (pending delivery), and
+ * `refused` counts the pending records that the partner rejected. The partner's records are `held` (stored at this
+ * node) or `lacking` (missing).
+ */
 type Count = "given" | "owed" | "held" | "lacking" | "refused";
 
 export function Deliveries(): ReactElement {
@@ -25,8 +30,8 @@ export function Deliveries(): ReactElement {
         <>
           {recovery && <Recovery {...recovery} />}
           <Counts partners={partners} hasNoLosses={lost.length === 0 && !recovery} />
-          {lost.length > 0 && <Losses of={lost} kind="records" />}
-          {lost_files && <Losses of={[lost_files]} kind="files" />}
+          {lost.length > 0 && <Losses losses={lost} kind="records" />}
+          {lost_files && <Losses losses={[lost_files]} kind="files" />}
           <Erasures of={erasures} />
           <Reports partners={partners} />
           {can("supervisor") && (
@@ -47,13 +52,13 @@ function Counts({ partners, hasNoLosses }: { partners: Partner[]; hasNoLosses: b
   const t = useText("sharing");
   const c = useText("common");
   const format = useFormat();
-  const lines = partners.flatMap(({ member, agreements }) =>
+  const rows = partners.flatMap(({ member, agreements }) =>
     Object.entries(agreements).map(([agreement, counts]): DeliveryRow => ({ ...counts, member, agreement })),
   );
-  const total = (key: Count): number => lines.reduce((sum, it) => sum + it[key], 0);
-  const sentence = (key: "owed" | "lacking" | "refused"): string =>
+  const total = (key: Count): number => rows.reduce((sum, it) => sum + it[key], 0);
+  const totalText = (key: "owed" | "lacking" | "refused"): string =>
     total(key) > 0 ? t(`total.${key}`, { count: total(key) }) : "";
-  const outstanding = `${sentence("owed")} ${sentence("lacking")}`.trim();
+  const outstandingText = `${totalText("owed")} ${totalText("lacking")}`.trim();
   const column = (key: Exclude<Count, "refused">): Column<DeliveryRow> => ({
     title: t(`count.${key}`),
     numeric: true,
@@ -63,13 +68,13 @@ function Counts({ partners, hasNoLosses }: { partners: Partner[]; hasNoLosses: b
     Math.min(it.owed_since_ms ?? Infinity, it.lacking_since_ms ?? Infinity);
   return (
     <Stack>
-      {lines.length > 0 && (outstanding || hasNoLosses) && (
-        <Verdict tone={outstanding ? "suspended" : "valid"}>{outstanding || t("upToDate")}</Verdict>
+      {rows.length > 0 && (outstandingText || hasNoLosses) && (
+        <Verdict tone={outstandingText ? "suspended" : "valid"}>{outstandingText || t("upToDate")}</Verdict>
       )}
-      {total("refused") > 0 && <Note tone="ended">{sentence("refused")}</Note>}
+      {total("refused") > 0 && <Note tone="ended">{totalText("refused")}</Note>}
       <Table
         label={t("deliveries")}
-        rows={lines}
+        rows={rows}
         empty={t("noDeliveries")}
         columns={[
           { title: t("partner"), cell: (it) => <Member id={it.member} /> },

@@ -22,14 +22,14 @@ export function Recovery({ missing, awaited }: Schemas["RecordRecovery"]): React
 }
 
 export function Losses({
-  of: losses,
+  losses,
   kind,
 }: {
-  of: Schemas["LostRecords"][];
+  losses: Schemas["LostRecords"][];
   kind: "records" | "files";
 }): ReactElement {
   const t = useText("sharing");
-  const words = useText("ledger");
+  const ledgerText = useText("ledger");
   const members = useMembers();
   const session = useSession();
   return (
@@ -43,7 +43,7 @@ export function Losses({
           <ul>
             {records.map(({ type, id }) => (
               <li key={id}>
-                {words.code("record", type)} <Hash value={id} href={recordPath(session, { type, member, id })} />
+                {ledgerText.code("record", type)} <Hash value={id} href={recordPath(session, { type, member, id })} />
               </li>
             ))}
           </ul>

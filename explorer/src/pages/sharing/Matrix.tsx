@@ -19,7 +19,7 @@ type Pair = { members: string[]; grants: Grant[] };
  * Loads the grants for each pair of members that has an agreement. Agreements are mutual, so one request covers both
  * directions.
  */
-function load(members: string[], agreements: Agreement[]): Promise<Pair[]> {
+function loadGrants(members: string[], agreements: Agreement[]): Promise<Pair[]> {
   const pairs = pairsOf(members).filter((pair) => agreements.some((it) => pair.every((id) => partyOf(it, id))));
   return Promise.all(
     pairs.map(async ([owner, receiver]) => ({
@@ -44,7 +44,7 @@ function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
   // contract's events would be wasteful, because every access report emits one.
   const query = useQuery({
     queryKey: ["grants", agreements],
-    queryFn: () => load(ids, agreements),
+    queryFn: () => loadGrants(ids, agreements),
     placeholderData: keepPreviousData,
   });
   const grantsBetween = (one: string, other: string): Grant[] =>
@@ -86,7 +86,7 @@ function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
  * The temporary reasons for not sharing a record type. A type that is not shared for any other reason is omitted from
  * the matrix.
  */
-const WAITING: Record<string, "suspended" | "unsigned" | "not-yet-valid"> = {
+const STATE_BY_TEMPORARY_REASON: Record<string, "suspended" | "unsigned" | "not-yet-valid"> = {
   "agreement-suspended": "suspended",
   "not-signed": "unsigned",
   "not-yet-valid": "not-yet-valid",
@@ -94,22 +94,22 @@ const WAITING: Record<string, "suspended" | "unsigned" | "not-yet-valid"> = {
 
 function Cell({ grants }: { grants: Grant[] }): ReactElement {
   const t = useText("sharing");
-  const shownGrants = grants.filter((it) => it.agreement || it.reason in WAITING);
+  const shownGrants = grants.filter((it) => it.agreement || it.reason in STATE_BY_TEMPORARY_REASON);
   if (shownGrants.length === 0) return <small>{t("nothing")}</small>;
   return (
     <ul>
       {shownGrants.map(({ type, reason, agreement, share }) => {
         const label = t.code("type", type);
-        const waiting = WAITING[reason];
+        const temporaryState = STATE_BY_TEMPORARY_REASON[reason];
         const limits = [share?.chapters, share?.categories, share?.aeo_types, share?.aeo_roles];
         const notes = [
-          waiting && t(`state.${waiting}`),
+          temporaryState && t(`state.${temporaryState}`),
           limits.some((it) => it?.length) && t("someRecords"),
           share?.withheld?.length && t("withheldCount", { count: share.withheld.length }),
         ];
         return (
           <li key={type}>
-            <Status tone={agreement ? "valid" : waiting === "suspended" ? "suspended" : "neutral"}>
+            <Status tone={agreement ? "valid" : temporaryState === "suspended" ? "suspended" : "neutral"}>
               {agreement ? <Link href={agreementPath(agreement)}>{label}</Link> : label}
             </Status>
             <small>{notes.filter(Boolean).join(" · ")}</small>

@@ -27,9 +27,9 @@ export function Propose(): ReactElement {
   const { can, member } = useSession();
   const filters = useFilters("replaces");
   const query = useQuery(AGREEMENTS);
-  function form(agreements: Agreement[]): ReactElement {
+  function renderForm(agreements: Agreement[]): ReactElement {
     const replaceable = agreements.filter((it) => partyOf(it, member));
-    const old = replaceable.find((it) => it.id === filters.value.replaces);
+    const predecessor = replaceable.find((it) => it.id === filters.value.replaces);
     return (
       <Stack>
         <Select
@@ -39,7 +39,7 @@ export function Propose(): ReactElement {
           options={replaceable.map((it) => [it.id, it.id])}
           {...filters.bind("replaces")}
         />
-        <Proposal key={old?.id} old={old} />
+        <Proposal key={predecessor?.id} predecessor={predecessor} />
       </Stack>
     );
   }
@@ -47,7 +47,7 @@ export function Propose(): ReactElement {
     <Page title={t("propose")} lead={t("termsLead")}>
       <div className={css.form}>
         {can("supervisor") ? (
-          <Loaded query={query}>{form}</Loaded>
+          <Loaded query={query}>{renderForm}</Loaded>
         ) : (
           <ErrorNote error={new ApiError("role-required")} />
         )}
@@ -56,30 +56,30 @@ export function Propose(): ReactElement {
   );
 }
 
-function ruleOf({ type, chapters, ...rule }: Schemas["ShareForm"]): [string, Rule] {
+function toRuleEntry({ type, chapters, ...rule }: Schemas["ShareForm"]): [string, Rule] {
   return [type, { ...rule, chapters: chapters?.join(", ") }];
 }
 
-/** The agreement form. If the new agreement replaces `old`, the form starts with the terms of `old`. */
-function Proposal({ old }: { old?: Agreement }): ReactElement {
+/** The agreement form. If the new agreement replaces `predecessor`, the form starts with the predecessor's terms. */
+function Proposal({ predecessor }: { predecessor?: Agreement }): ReactElement {
   const t = useText("sharing", "common");
   const members = useMembers();
   const { member } = useSession();
   const [, navigate] = useLocation();
   const partnerOptions = members.options.filter(([it]) => it !== member);
-  const oldTerms = old?.terms;
-  const draft = useDraft(old ? `agreement:${old.id}` : "agreement", {
+  const oldTerms = predecessor?.terms;
+  const draft = useDraft(predecessor ? `agreement:${predecessor.id}` : "agreement", {
     id: "",
-    partners: partnerOptions.map(([it]) => it).filter((it) => old && partyOf(old, it)),
+    partners: partnerOptions.map(([it]) => it).filter((it) => predecessor && partyOf(predecessor, it)),
     types: oldTerms?.shares.map((it) => it.type) ?? [],
-    rules: { ...DEFAULT_RULES, ...Object.fromEntries(oldTerms?.shares.map(ruleOf) ?? []) },
+    rules: { ...DEFAULT_RULES, ...Object.fromEntries(oldTerms?.shares.map(toRuleEntry) ?? []) },
     purposes: oldTerms?.purposes ?? [],
     from: isoDay(),
     until: oldTerms?.valid_until && oldTerms.valid_until >= isoDay() ? oldTerms.valid_until : "",
     keep: String(oldTerms?.keep_days ?? ""),
     onward: oldTerms?.onward ?? "none",
-    text: (old && oldTerms?.text
-      ? { name: t("textOf", { id: old.id }), digest: oldTerms.text }
+    text: (predecessor && oldTerms?.text
+      ? { name: t("textOf", { id: predecessor.id }), digest: oldTerms.text }
       : null) as HashedFile | null,
     twoPersons: Boolean(oldTerms?.two_persons),
   });
@@ -108,7 +108,7 @@ function Proposal({ old }: { old?: Agreement }): ReactElement {
     valid_until: until || undefined,
     keep_days: retentionDays ? Number(retentionDays) : undefined,
     onward: onward === "none" ? undefined : onward,
-    replaces: old?.id,
+    replaces: predecessor?.id,
     text: text?.digest,
     two_persons: twoPersons,
   };
@@ -176,7 +176,7 @@ function Proposal({ old }: { old?: Agreement }): ReactElement {
         </Actions>
       )}
       <Check label={t("twoPersons")} checked={twoPersons} onChange={(twoPersons) => draft.set({ twoPersons })} />
-      {old && <ProposedChanges old={old.id} body={{ parties, terms }} />}
+      {predecessor && <ProposedChanges replacedId={predecessor.id} body={{ parties, terms }} />}
       <Note>{t(twoPersons ? "effect.initial" : "effect.sign")}</Note>
     </Form>
   );

@@ -19,29 +19,31 @@ interface Props {
 function SharedFields({ type, rule, onChange }: Props): ReactElement {
   const t = useText("sharing");
   const format = useFormat();
-  const names = useFieldNames();
+  const fieldNames = useFieldNames();
   const groups = GROUPS[type] ?? [];
   const withheld = rule.withheld ?? [];
   const sharedGroups = groups.filter((group) => !group.fields.every((it) => isWithheld(withheld, it)));
   /**
-   * Returns the checkbox label for a group of fields. If only some of them are withheld, as copied from the replaced
-   * agreement, the label lists those fields.
+   * Returns the checkbox label for a group of fields. Terms that were copied from a replaced agreement may withhold
+   * only a part of a group. The label then lists the withheld fields.
    */
   function label(group: Group): string {
     const isInOtherGroup = (field: string): boolean => groups.some((it) => it !== group && it.fields.includes(field));
     const withheldInGroup = withheld.filter(
       (it) => !isInOtherGroup(it) && group.fields.some((field) => covers(field, it)),
     );
-    const parts = [...new Set([...withheldInGroup, ...group.fields.filter((it) => isWithheld(withheld, it))])];
+    const withheldFields = [...new Set([...withheldInGroup, ...group.fields.filter((it) => isWithheld(withheld, it))])];
     const name = t(group.name as "group.notes");
-    return sharedGroups.includes(group) && parts.length > 0
-      ? t("without", { name, list: format.list(names(type, parts)) })
+    return sharedGroups.includes(group) && withheldFields.length > 0
+      ? t("without", { name, list: format.list(fieldNames(type, withheldFields)) })
       : name;
   }
-  function change(chosen: string[]): void {
-    const changed = groups.find((it) => chosen.includes(it.name) !== sharedGroups.includes(it));
+  function setSharedGroups(chosen: string[]): void {
+    const toggledGroup = groups.find((it) => chosen.includes(it.name) !== sharedGroups.includes(it));
     const photos = chosen.includes(PHOTOS);
-    const newWithheld = changed ? withGroup(groups, withheld, changed, chosen.includes(changed.name)) : withheld;
+    const newWithheld = toggledGroup
+      ? withGroup(groups, withheld, toggledGroup, chosen.includes(toggledGroup.name))
+      : withheld;
     onChange({ ...rule, withheld: newWithheld.filter((it) => !photos || it !== PHOTOS), photos: photos || undefined });
   }
   const photos: Options = type === "control-result" ? [[PHOTOS, t.code("field", PHOTOS)]] : [];
@@ -52,7 +54,7 @@ function SharedFields({ type, rule, onChange }: Props): ReactElement {
       options={[...groups.map((it) => [it.name, label(it)] as const), ...photos]}
       required
       value={[...sharedGroups.map((it) => it.name), ...(rule.photos ? [PHOTOS] : [])]}
-      onChange={change}
+      onChange={setSharedGroups}
     />
   );
 }
@@ -61,7 +63,10 @@ export function RuleFields(props: Props): ReactElement {
   const { type, rule, onChange } = props;
   const t = useText("sharing", "codes");
   const aeoOptions = useText("operators").options;
-  const checks = (key: Exclude<keyof Rule, "chapters" | "withheld" | "photos">, choices: Options): ReactElement => (
+  const checkboxGroup = (
+    key: Exclude<keyof Rule, "chapters" | "withheld" | "photos">,
+    choices: Options,
+  ): ReactElement => (
     <Checks
       label={t(`rule.${key}`)}
       options={choices}
@@ -89,11 +94,11 @@ export function RuleFields(props: Props): ReactElement {
           )}
           {type === "aeo" ? (
             <>
-              {checks("aeo_types", aeoOptions("type"))}
-              {checks("aeo_roles", aeoOptions("role"))}
+              {checkboxGroup("aeo_types", aeoOptions("type"))}
+              {checkboxGroup("aeo_roles", aeoOptions("role"))}
             </>
           ) : (
-            checks("categories", t.options("category"))
+            checkboxGroup("categories", t.options("category"))
           )}
         </details>
       )}

@@ -12,9 +12,9 @@ type Change = Schemas["TermChange"];
 
 const EFFECTS = ["adds", "removes", "omits", "changes"] as const;
 
-function useChangeText(old: string): (change: Change) => string {
+function useChangeText(replacedId: string): (change: Change) => string {
   const t = useText("sharing", "codes", "common");
-  const aeo = useText("operators");
+  const operatorsText = useText("operators");
   const format = useFormat();
   const members = useMembers();
   const fieldNames = useFieldNames();
@@ -23,8 +23,8 @@ function useChangeText(old: string): (change: Change) => string {
     purposes: (it) => t.code("purpose", it),
     records: (it) => t.code("type", it),
     categories: (it) => t.code("category", it),
-    aeo_types: (it) => aeo.code("type", it),
-    aeo_roles: (it) => aeo.code("role", it),
+    aeo_types: (it) => operatorsText.code("type", it),
+    aeo_roles: (it) => operatorsText.code("role", it),
   };
   const valueFormatters: Record<string, (value?: string) => string> = {
     valid_until: (it) => (it ? format.day(it) : t("noEnd")),
@@ -34,7 +34,7 @@ function useChangeText(old: string): (change: Change) => string {
     text: (it) => (it ? `${it.slice(0, 8)}…` : t("noText")),
   };
   return ({ effect, term, type, values = [], staying = [], except, before, after }) => {
-    if (effect === "omits") return t("omitted", { partners: format.list(values.map(members.name)), id: old });
+    if (effect === "omits") return t("omitted", { partners: format.list(values.map(members.name)), id: replacedId });
     const title = [type && t.code("type", type), t.code("term", term)].filter(Boolean).join(", ");
     const formatValue = valueFormatters[term];
     if (formatValue)
@@ -44,20 +44,20 @@ function useChangeText(old: string): (change: Change) => string {
       });
     const names = term === "fields" ? fieldNames(type ?? "", values) : values.map(listFormatters[term] ?? String);
     const list = except ? t("allExcept", { list: format.list(names) }) : format.list(names);
-    const rest = format.list(fieldNames(type ?? "", staying));
-    return t("termChange", { title, change: rest ? t("without", { name: list, list: rest }) : list });
+    const stillWithheld = format.list(fieldNames(type ?? "", staying));
+    return t("termChange", { title, change: stillWithheld ? t("without", { name: list, list: stillWithheld }) : list });
   };
 }
 
-export function TermChanges({ old, changes }: { old: string; changes: Change[] }): ReactElement {
+export function TermChanges({ replacedId, changes }: { replacedId: string; changes: Change[] }): ReactElement {
   const t = useText("sharing");
-  const text = useChangeText(old);
+  const changeText = useChangeText(replacedId);
   const lines = (effect: string): ReactElement[] | false => {
     const matchingChanges = changes.filter((it) => it.effect === effect);
-    return matchingChanges.length > 0 && matchingChanges.map((it, index) => <p key={index}>{text(it)}</p>);
+    return matchingChanges.length > 0 && matchingChanges.map((it, index) => <p key={index}>{changeText(it)}</p>);
   };
   return (
-    <Section title={t("comparedWith", { id: old })}>
+    <Section title={t("comparedWith", { id: replacedId })}>
       {changes.length === 0 ? (
         <p>{t("sameTerms")}</p>
       ) : (
@@ -68,16 +68,26 @@ export function TermChanges({ old, changes }: { old: string; changes: Change[] }
 }
 
 /**
- * Compares the form's current input with the `old` agreement. Renders nothing until the user has chosen a purpose and a
- * start date.
+ * Compares the form's current input with the agreement to be replaced. Renders nothing until the user has chosen a
+ * purpose and a start date.
  */
-export function ProposedChanges({ old, body }: { old: string; body: Schemas["SuccessorForm"] }): ReactElement | false {
+export function ProposedChanges({
+  replacedId,
+  body,
+}: {
+  replacedId: string;
+  body: Schemas["SuccessorForm"];
+}): ReactElement | false {
   const enabled = body.terms.purposes.length > 0 && body.terms.valid_from !== "";
   const query = useQuery({
-    queryKey: ["check", "successor", old, body],
-    queryFn: () => ok(api.POST("/v1/agreements/{id}/compare", { params: { path: { id: old } }, body })),
+    queryKey: ["check", "successor", replacedId, body],
+    queryFn: () => ok(api.POST("/v1/agreements/{id}/compare", { params: { path: { id: replacedId } }, body })),
     placeholderData: keepPreviousData,
     enabled,
   });
-  return enabled && <Loaded query={query}>{({ changes }) => <TermChanges old={old} changes={changes} />}</Loaded>;
+  return (
+    enabled && (
+      <Loaded query={query}>{({ changes }) => <TermChanges replacedId={replacedId} changes={changes} />}</Loaded>
+    )
+  );
 }

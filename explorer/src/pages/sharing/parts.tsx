@@ -41,26 +41,26 @@ export function Terms({ terms }: Pick<Agreement, "terms">): ReactElement {
 /** The records and fields of one type that an agreement covers. */
 function Share({ share }: { share: Schemas["ShareForm"] }): ReactElement {
   const t = useText("sharing", "codes");
-  const aeo = useText("operators");
+  const operatorsText = useText("operators");
   const format = useFormat();
   const limits = (
     [
       ["only.chapters", share.chapters?.map((it) => String(it).padStart(2, "0"))],
       ["only.categories", share.categories?.map((it) => t.code("category", it))],
-      ["only.types", share.aeo_types?.map((it) => aeo.code("type", it))],
-      ["only.roles", share.aeo_roles?.map((it) => aeo.code("role", it))],
+      ["only.types", share.aeo_types?.map((it) => operatorsText.code("type", it))],
+      ["only.roles", share.aeo_roles?.map((it) => operatorsText.code("role", it))],
     ] as const
   ).flatMap(([key, values]) => (values?.length ? [t(key, { list: values.join(", ") })] : []));
   const withheld = useFieldNames()(share.type, share.withheld ?? []);
-  const hasPhotos = share.type === "control-result";
+  const canHavePhotos = share.type === "control-result";
   return (
     <>
       <p>{limits.join(" ") || t("allRecords")}</p>
-      {hasPhotos && <p>{t(share.photos ? "withPhotos" : "withoutPhotos")}</p>}
+      {canHavePhotos && <p>{t(share.photos ? "withPhotos" : "withoutPhotos")}</p>}
       <p>
         {withheld.length > 0
           ? t("withheldList", { list: format.list(withheld) })
-          : t(hasPhotos ? "allOtherFields" : "allFields")}
+          : t(canHavePhotos ? "allOtherFields" : "allFields")}
       </p>
     </>
   );

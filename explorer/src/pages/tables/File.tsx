@@ -31,8 +31,8 @@ async function readChunk({ table, version }: Props, chunk: number, t: Text<"tabl
     // The client returns no data for an empty body.
     return new Uint8Array((await ok(request)) ?? new ArrayBuffer(0));
   } catch (error) {
-    const absent = error instanceof ApiError && ["file-not-here", "unknown-file"].includes(error.code);
-    throw absent ? new Error(t("notHere")) : error;
+    const isFileMissing = error instanceof ApiError && ["file-not-here", "unknown-file"].includes(error.code);
+    throw isFileMissing ? new Error(t("notHere")) : error;
   }
 }
 
@@ -47,16 +47,16 @@ function extensionOf(bytes = new Uint8Array()): string {
   return /^\s*[[{]/.test(start) ? "json" : "csv";
 }
 
-async function save(props: Props, t: Text<"tables" | "common">): Promise<void> {
-  const state = sha256.create();
+async function downloadVerified(props: Props, t: Text<"tables" | "common">): Promise<void> {
+  const hasher = sha256.create();
   const chunks = [] as Chunk[];
   do {
     if (chunks.length > MAX_CHUNKS) throw new Error(t("tooLarge"));
     const chunk = await readChunk(props, chunks.length, t);
-    state.update(chunk);
+    hasher.update(chunk);
     chunks.push(chunk);
   } while (chunks.at(-1)?.length === CHUNK_BYTES);
-  if (bytesToHex(state.digest()) !== props.version.digest) throw new Error(t("mismatch"));
+  if (bytesToHex(hasher.digest()) !== props.version.digest) throw new Error(t("mismatch"));
   const extension = extensionOf(chunks[0]);
   download(`${props.table.name}-${props.version.label}.${extension}`, new Blob(chunks));
   announce(t("matches"));
@@ -65,7 +65,7 @@ async function save(props: Props, t: Text<"tables" | "common">): Promise<void> {
 export function Download({ primary, ...props }: Props & { primary?: boolean }): ReactElement {
   const t = useText("tables", "common");
   const c = useText("common");
-  const { mutate, isPending, error } = useMutation({ mutationFn: () => save(props, t) });
+  const { mutate, isPending, error } = useMutation({ mutationFn: () => downloadVerified(props, t) });
   return (
     <div className={css.download}>
       <Button
@@ -85,7 +85,7 @@ export function Download({ primary, ...props }: Props & { primary?: boolean }): 
  * Returns the first rows as the node parses them. For a text file that is not a table, such as a schema, returns the
  * first lines.
  */
-async function readStart(props: Props, t: Text<"tables" | "common">): Promise<Schemas["TableRowsAnswer"] | string> {
+async function readPreview(props: Props, t: Text<"tables" | "common">): Promise<Schemas["TableRowsAnswer"] | string> {
   const start = (await readChunk(props, 0, t)).subarray(0, PREVIEW.bytes);
   const isText = ["csv", "json"].includes(extensionOf(start));
   const lines = new TextDecoder().decode(start, { stream: true }).split(/\r?\n/, PREVIEW.lines).join("\n");
@@ -111,7 +111,7 @@ export function Preview(props: Props): ReactElement {
     queryKey: ["table-preview", props.table, props.version.number],
     enabled: open,
     staleTime: Infinity,
-    queryFn: () => readStart(props, t),
+    queryFn: () => readPreview(props, t),
   });
   return (
     <details onToggle={(event) => setOpen(event.currentTarget.open)}>

@@ -21,7 +21,7 @@ export function Owner({ id }: { id: string }): ReactElement {
   return id === "common" ? <>{t("common")}</> : <Member id={id} />;
 }
 
-async function load(path: TableId, day: string): Promise<{ day: string; version?: Version }> {
+async function loadVersionInForce(path: TableId, day: string): Promise<{ day: string; version?: Version }> {
   try {
     const version = await ok(api.GET("/v1/tables/{owner}/{name}", { params: { path, query: { day } } }));
     return { day, version: version as Version };
@@ -38,7 +38,7 @@ export function ReferenceTable(table: TableId): ReactElement {
   const chosenDay = filters.value.on ?? isoDay();
   const query = useQuery({
     queryKey: ["reference-tables", table, chosenDay],
-    queryFn: () => load(table, chosenDay),
+    queryFn: () => loadVersionInForce(table, chosenDay),
     placeholderData: keepPreviousData,
   });
   return (
@@ -72,7 +72,7 @@ export function ReferenceTable(table: TableId): ReactElement {
                 </Stack>
               )}
             </Stack>
-            <Versions table={table} inForce={version?.number} />
+            <Versions table={table} numberInForce={version?.number} />
           </Columns>
         )}
       </Loaded>
@@ -80,7 +80,7 @@ export function ReferenceTable(table: TableId): ReactElement {
   );
 }
 
-function Versions({ table, inForce }: { table: TableId; inForce?: number }): ReactElement {
+function Versions({ table, numberInForce }: { table: TableId; numberInForce?: number }): ReactElement {
   const t = useText("tables");
   const c = useText("common");
   const status = ({ number, withdrawn }: Version): ReactElement =>
@@ -89,8 +89,8 @@ function Versions({ table, inForce }: { table: TableId; inForce?: number }): Rea
         <Status tone="ended">{t("withdrawn")}</Status> {withdrawn}
       </>
     ) : (
-      <Status tone={number === inForce ? "valid" : "neutral"}>
-        {t(number === inForce ? "current" : "notCurrent")}
+      <Status tone={number === numberInForce ? "valid" : "neutral"}>
+        {t(number === numberInForce ? "current" : "notCurrent")}
       </Status>
     );
   return (
@@ -118,7 +118,7 @@ function Versions({ table, inForce }: { table: TableId; inForce?: number }): Rea
 }
 
 /** Whether the proof and the page agree on which version, if any, is in force on the day. */
-function supports({ claims, timeMs }: Proven, { table, day, version }: VersionOnDay): boolean {
+function proofMatchesPage({ claims, timeMs }: Proven, { table, day, version }: VersionOnDay): boolean {
   const history = claims
     .map((it) => (it.kind === "listing" ? it.table : null))
     .find((it) => it?.name === table.name && (it.owner || "common") === table.owner);
@@ -154,7 +154,7 @@ function Provenance(shown: VersionOnDay): ReactElement {
         name={`table-${table.owner}-${table.name}`}
         limits={t("proofLimits")}
         load={() => ok(api.GET("/v1/tables/{owner}/{name}/proof", { params, parseAs: "arrayBuffer" }))}
-        supports={(proven) => supports(proven, shown)}
+        supports={(proven) => proofMatchesPage(proven, shown)}
       />
       <Facts
         items={[

@@ -9,7 +9,7 @@ import type { Dismiss } from "./notices";
 import css from "./today.module.css";
 
 /** A placeholder character that marks where the link goes in a translated sentence. */
-const LINK = "\uFFFC";
+const LINK_PLACEHOLDER = "\uFFFC";
 
 export function ArrangementNotices(props: { rows: Schemas["ArrangementNotice"][]; dismiss: Dismiss }): ReactElement {
   const t = useText("watch");
@@ -17,8 +17,8 @@ export function ArrangementNotices(props: { rows: Schemas["ArrangementNotice"][]
   return (
     <ul className={css.matters}>
       {props.rows.map(({ mra, partner, lost, changed_ms, authorizations: count }) => {
-        const values = { id: LINK, partner: members.name(partner), count };
-        const [before, after] = t(lost ? "arrangementEnded" : "arrangementBegan", values).split(LINK);
+        const values = { id: LINK_PLACEHOLDER, partner: members.name(partner), count };
+        const [before, after] = t(lost ? "arrangementEnded" : "arrangementBegan", values).split(LINK_PLACEHOLDER);
         return (
           <li key={`${mra}/${partner}`}>
             <div>

@@ -14,7 +14,7 @@ import { useMembers, Verdict } from "../../ui/marks";
 import { useProposalText } from "./proposalText";
 import {
   AEO_PROPOSALS,
-  candidateModels,
+  loadCandidateModels,
   EXPIRING_KEYS,
   hasEnded,
   RECORD_PROPOSALS,
@@ -46,18 +46,23 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
   const { account, member, can } = useSession();
   const members = useMembers();
   const proposalText = useProposalText();
-  const [open, setOpen] = useState<{ title: string; proposal: RecordProposal }>();
-  const enabled = can("supervisor");
-  const aeo = useQuery({ ...AEO_PROPOSALS, enabled: can("supervisor", "officer") });
-  const arrangements = useQuery({ ...ARRANGEMENTS, enabled });
-  const agreements = useQuery({ ...AGREEMENTS, enabled });
-  const records = useQuery({ ...RECORD_PROPOSALS, enabled });
-  const models = useQuery({ queryKey: ["candidates"], queryFn: () => candidateModels(member), enabled, gcTime: 0 });
+  const [openReview, setOpenReview] = useState<{ title: string; proposal: RecordProposal }>();
+  const isSupervisor = can("supervisor");
+  const aeoProposals = useQuery({ ...AEO_PROPOSALS, enabled: can("supervisor", "officer") });
+  const arrangements = useQuery({ ...ARRANGEMENTS, enabled: isSupervisor });
+  const agreements = useQuery({ ...AGREEMENTS, enabled: isSupervisor });
+  const recordProposals = useQuery({ ...RECORD_PROPOSALS, enabled: isSupervisor });
+  const models = useQuery({
+    queryKey: ["candidates"],
+    queryFn: () => loadCandidateModels(member),
+    enabled: isSupervisor,
+    gcTime: 0,
+  });
   const keys = useQuery({ ...EXPIRING_KEYS, enabled: can("admin") });
   const ballots = useQuery({ ...PENDING, enabled: can("admin") });
   const summary = useSummary();
 
-  const partners = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
+  const partnerNames = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
   const items: PendingItem[] = [
     // Check the role again. Other sections share these queries, so a query can have cached data even if it is disabled
     // here.
@@ -68,25 +73,25 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
         text: t("ballot", { id, summary: summary(changes), day: format.day(expires_ms) }),
         target: proposalPath(id),
       })),
-    ...((enabled && arrangements.data) || [])
+    ...((isSupervisor && arrangements.data) || [])
       .filter((it) => nextStep(it, member) === "accept" && !hasEnded(it))
       .map(({ id, parties }) => ({
         id: `arrangement-${id}`,
-        text: t("arrangement", { id, partners: partners(parties) }),
+        text: t("arrangement", { id, partners: partnerNames(parties) }),
         target: "/operators/arrangements",
       })),
-    ...((enabled && agreements.data) || []).flatMap(({ id, parties, terms }) => {
+    ...((isSupervisor && agreements.data) || []).flatMap(({ id, parties, terms }) => {
       const ownParty = parties.find((it) => it.member === member);
       const remainingPartners = parties.filter((it) => it !== ownParty && !it.left_ms).map((it) => it.member);
       if (!ownParty || ownParty.signed_ms || ownParty.left_ms || remainingPartners.length === 0 || hasEnded(terms))
         return [];
       const text = t(ownParty.initialled_ms ? "initialled" : "agreement", {
         id,
-        partners: partners(remainingPartners),
+        partners: partnerNames(remainingPartners),
       });
       return { id: `agreement-${id}`, text, target: `/sharing/agreements/${encodeURIComponent(id)}` };
     }),
-    ...(records.data ?? [])
+    ...(recordProposals.data ?? [])
       .filter((it) => it.proposed_by !== account.pseudonym)
       .map((proposal) => ({
         id: `proposal-${proposal.type}-${proposal.id}`,
@@ -101,25 +106,27 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
       }),
       target: `/analytics/models/${id}`,
     })),
-    ...(keys.data ?? []).map(({ id, roles, until }) => ({
+    ...(keys.data ?? []).map(({ id, roles, validUntilMs }) => ({
       id: `key-${id}`,
       text: t("key", {
         id: id.slice(0, 8),
         roles: format.list(roles.map((it) => c.code("accountRole", it))),
-        day: format.day(until),
+        day: format.day(validUntilMs),
       }),
       target: "/admin/keys",
     })),
   ];
-  const approvable = aeo.data?.filter((it) => enabled && !it.expired && it.proposed_by.pseudonym !== account.pseudonym);
+  const approvable = aeoProposals.data?.filter(
+    (it) => isSupervisor && !it.expired && it.proposed_by.pseudonym !== account.pseudonym,
+  );
   const count = items.length + (approvable?.length ?? 0);
-  const sources = [aeo, arrangements, agreements, records, models, keys, ballots];
-  const error = sources.find((it) => it.error)?.error;
-  if (sources.some((it) => it.isLoading)) return <Loading />;
+  const allQueries = [aeoProposals, arrangements, agreements, recordProposals, models, keys, ballots];
+  const error = allQueries.find((it) => it.error)?.error;
+  if (allQueries.some((it) => it.isLoading)) return <Loading />;
   return (
     <>
       {error ? (
-        <ErrorNote error={error} retry={() => sources.forEach((it) => it.error && void it.refetch())} />
+        <ErrorNote error={error} retry={() => allQueries.forEach((it) => it.error && void it.refetch())} />
       ) : (
         (count > 0 || !hasNotices) && <Verdict tone={count > 0 ? "neutral" : "valid"}>{t("awaits", { count })}</Verdict>
       )}
@@ -131,18 +138,18 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
               {typeof target === "string" ? (
                 <LinkButton href={target}>{c("review")}</LinkButton>
               ) : (
-                <Button onClick={() => setOpen({ title: text, proposal: target })}>{c("review")}</Button>
+                <Button onClick={() => setOpenReview({ title: text, proposal: target })}>{c("review")}</Button>
               )}
             </li>
           ))}
         </ul>
       )}
-      {Boolean(aeo.data?.length) && (
+      {Boolean(aeoProposals.data?.length) && (
         <Section title={t("approvals")}>
           <Approvals />
         </Section>
       )}
-      {open && <Review {...open} onClose={() => setOpen(undefined)} />}
+      {openReview && <Review {...openReview} onClose={() => setOpenReview(undefined)} />}
     </>
   );
 }

@@ -26,34 +26,35 @@ const hasArrangement = ({ decision }: Change): boolean =>
  * Returns a function that describes a change as a summary and an optional detail, such as the reason or the affected
  * benefits.
  */
-function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
+function useChangeDescription(): (change: Change) => [summary: string, detail?: ReactNode] {
   const t = useText("watch");
-  const o = useText("listCheck", "operators");
+  const operatorsText = useText("listCheck", "operators");
   const format = useFormat();
-  const refusal = useRefusalText();
+  const refusalText = useRefusalText();
   function formatBenefits(pairs: Schemas["TypeAndRole"][]): string {
-    const roles = (type: string): string[] => pairs.flatMap((it) => (it.type === type ? o.code("role", it.role) : []));
+    const roles = (type: string): string[] =>
+      pairs.flatMap((it) => (it.type === type ? operatorsText.code("role", it.role) : []));
     return format.list([...new Set(pairs.map((it) => it.type))].map((it) => `${it} (${roles(it).join(", ")})`));
   }
   return (change) => {
-    const { cause, lost, decision, scheduled, benefits = [], valid_instead: other } = change;
-    const reason = decision && refusal(decision);
+    const { cause, lost, decision, scheduled, benefits = [], valid_instead: validAlternative } = change;
+    const reason = decision && refusalText(decision);
     if (scheduled) {
-      const status = o.code("standing", scheduled.standing);
+      const status = operatorsText.code("standing", scheduled.standing);
       return [t("scheduled", { status, day: format.day(scheduled.effective_ms) })];
     }
     if (cause === "eligibility") {
       if (!lost) return [t("gained"), t("gainedFor", { benefits: formatBenefits(benefits) })];
-      if (change.reason) return [t("ineligible"), o.code("reason", change.reason)];
+      if (change.reason) return [t("ineligible"), operatorsText.code("reason", change.reason)];
       return [t("partlyLost"), t("lostFor", { benefits: formatBenefits(benefits) })];
     }
     if (cause === "backdated") return [t("pastLost")];
     if (!lost) return isRefused(change) ? [t("regainedOnly"), reason] : [t("regained")];
     return [
       t("lost"),
-      other && (
+      validAlternative && (
         <>
-          {o("validOther")} <OperatorLink of={other} />
+          {operatorsText("validOther")} <OperatorLink of={validAlternative} />
         </>
       ),
     ];
@@ -63,7 +64,7 @@ function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
 export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismiss }): ReactElement {
   const t = useText("watch", "operators", "common");
   const format = useFormat();
-  const wording = useWording();
+  const describeChange = useChangeDescription();
   return (
     <Table
       label={t("statusChanges")}
@@ -75,7 +76,7 @@ export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismis
         {
           title: t("change"),
           cell(change) {
-            const [summary, detail] = wording(change);
+            const [summary, detail] = describeChange(change);
             return (
               <>
                 <span className={change.lost ? css.loss : undefined}>{summary}</span>
@@ -113,7 +114,7 @@ export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismis
             const { cause, changed_ms } = change;
             return (
               <Button
-                aria-label={`${t("dismiss")}: ${name ?? number}, ${wording(change)[0]}`}
+                aria-label={`${t("dismiss")}: ${name ?? number}, ${describeChange(change)[0]}`}
                 {...dismiss({ changes: [{ member, number, cause, changed_ms }] })}
               >
                 {t("dismiss")}

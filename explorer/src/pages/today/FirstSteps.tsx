@@ -49,9 +49,11 @@ function Steps({ onHide }: { onHide: (isHidden: true) => void }): ReactElement |
       (user) => user.roles.includes("officer") && users.some((it) => it !== user && it.roles.includes("supervisor")),
     ),
     list: ownAuthorizations && ownAuthorizations.authorizations.length > 0,
-    arrangement: useQuery(ARRANGEMENTS).data?.some((it) => it.acceptances.some((it) => it.member === member)),
+    arrangement: useQuery(ARRANGEMENTS).data?.some((it) =>
+      it.acceptances.some((acceptance) => acceptance.member === member),
+    ),
     agreement: useQuery(AGREEMENTS).data?.some(
-      (it) => it.terms.shares.length > 0 && it.parties.some((it) => it.member === member && it.signed_ms),
+      (it) => it.terms.shares.length > 0 && it.parties.some((party) => party.member === member && party.signed_ms),
     ),
   };
   // Only an administrator can read the accounts.

@@ -21,24 +21,31 @@ export function Holder({ authorization, watched }: { authorization: Authorizatio
 }
 
 /**
- * The authorization's current status. An officer of the issuer also gets a link to suspend it, unless `isSettled` is
- * set.
+ * The authorization's current status. An officer of the issuer also gets a link to suspend the authorization, unless
+ * `hidesSuspendLink` is set.
  */
-export function HolderStatus(props: { of: Authorization; isRefused: boolean; isSettled?: boolean }): ReactElement {
+export function HolderStatus(props: {
+  authorization: Authorization;
+  isRefused: boolean;
+  hidesSuspendLink?: boolean;
+}): ReactElement {
   const t = useText("watch");
   const { member, can } = useSession();
-  const authorization = props.of;
+  const { authorization } = props;
   return (
     <div className={css.status}>
       <Standing standing={authorization.standing} isRefused={props.isRefused} />
-      {!props.isSettled && authorization.member === member && authorization.standing === "valid" && can("officer") && (
-        <Link
-          href={`${operatorPath(authorization)}?do=suspend`}
-          aria-label={`${t("suspend")} ${authorization.name ?? authorization.number}`}
-        >
-          {t("suspend")}
-        </Link>
-      )}
+      {!props.hidesSuspendLink &&
+        authorization.member === member &&
+        authorization.standing === "valid" &&
+        can("officer") && (
+          <Link
+            href={`${operatorPath(authorization)}?do=suspend`}
+            aria-label={`${t("suspend")} ${authorization.name ?? authorization.number}`}
+          >
+            {t("suspend")}
+          </Link>
+        )}
     </div>
   );
 }

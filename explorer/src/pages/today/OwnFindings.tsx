@@ -13,12 +13,12 @@ import { Button } from "../../ui/fields";
 import { Issuer } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Holder } from "./Holder";
-import { type Dismiss, ownDismissal } from "./notices";
+import { type Dismiss, ownFindingDismissal } from "./notices";
 import css from "./today.module.css";
 
 type Notice = Schemas["FindingNotice"];
 
-function Operators({ of: notice }: { of: Notice }): ReactElement[] {
+function Operators({ notice }: { notice: Notice }): ReactElement[] {
   const t = useText("withholding");
   // List each firm once, even if it is both exporter and importer.
   const holders = new Map(notice.operators.map((operator) => [operatorPath(operator.authorization), operator]));
@@ -56,14 +56,14 @@ export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
               </>
             ),
           },
-          { title: t("operator"), cell: (it) => <Operators of={it} /> },
+          { title: t("operator"), cell: (it) => <Operators notice={it} /> },
           {
             title: t("actions"),
             numeric: true,
             cell: (notice) => (
               <Button
                 aria-label={`${t("dismiss")}: ${findingText(notice)}, ${notice.operators[0]?.authorization.number ?? ""}`}
-                {...dismiss({ findings: [ownDismissal(notice)] })}
+                {...dismiss({ findings: [ownFindingDismissal(notice)] })}
               >
                 {t("dismiss")}
               </Button>

@@ -13,7 +13,7 @@ import { Button } from "../../ui/fields";
 import { Member, Status } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Holder, HolderStatus } from "./Holder";
-import { type Dismiss, dismissalOf, isRefused } from "./notices";
+import { type Dismiss, resultDismissal, isRefused } from "./notices";
 import css from "./today.module.css";
 
 type Notice = Schemas["ResultNotice"];
@@ -29,30 +29,33 @@ const shownFinding = ({ finding, before }: Notice): Finding | undefined =>
 
 function useFindingText(): (finding: Finding) => string {
   const outline = useOutlineWords();
-  const categories = useFoundText();
-  return (it) => (it.subject && outline.found(it.subject)) || categories(it);
+  const categoriesText = useFoundText();
+  return (it) => (it.subject && outline.found(it.subject)) || categoriesText(it);
 }
 
-function FindingCell({ of: notice }: { of: Notice }): ReactElement {
+function FindingCell({ notice }: { notice: Notice }): ReactElement {
   const t = useText("watch");
-  const records = useText("records");
-  const text = useFindingText();
+  const recordsText = useText("records");
+  const findingText = useFindingText();
   const { member } = useSession();
   const words = useWords();
   const { finding, before, change } = notice;
-  const status = [t.code("change", change), notice.withdrawn && records.code("withdrawal", notice.withdrawn)];
-  const isSame = finding && before && text(finding) === text(before) && finding.serious === before.serious;
+  const status = [t.code("change", change), notice.withdrawn && recordsText.code("withdrawal", notice.withdrawn)];
+  const isUnchanged =
+    finding && before && findingText(finding) === findingText(before) && finding.serious === before.serious;
   return (
     <>
       {change !== "new" && <div className={css.loss}>{status.filter(Boolean).join(": ")}</div>}
-      <Link href={pathOf(notice)}>{finding ? text(finding) : before && t("was", { found: text(before) })}</Link>{" "}
+      <Link href={pathOf(notice)}>
+        {finding ? findingText(finding) : before && t("was", { found: findingText(before) })}
+      </Link>{" "}
       {finding?.serious ? (
         <Status tone="ended">{t("serious")}</Status>
       ) : (
         words.value("/irregularities/0/severity", finding?.subject?.found?.[0]?.severity)
       )}
-      {finding && before && !isSame && (
-        <small className={css.detail}>{t(before.serious ? "wasSerious" : "was", { found: text(before) })}</small>
+      {finding && before && !isUnchanged && (
+        <small className={css.detail}>{t(before.serious ? "wasSerious" : "was", { found: findingText(before) })}</small>
       )}
       {!(finding ?? before)?.subject && (
         <small className={css.detail}>{t(notice.awaited ? "awaited" : "unreadable")}</small>
@@ -68,7 +71,7 @@ function FindingCell({ of: notice }: { of: Notice }): ReactElement {
   );
 }
 
-function Route({ of: notice }: { of: Notice }): ReactElement {
+function Route({ notice }: { notice: Notice }): ReactElement {
   const t = useText("watch");
   const outline = useOutlineWords();
   const subject = shownFinding(notice)?.subject;
@@ -84,7 +87,7 @@ function Route({ of: notice }: { of: Notice }): ReactElement {
 /**
  * Groups a notice's operators by authorization, because one firm often has several roles, such as exporter and seller.
  */
-function holders({ operators }: Notice): [NamedOperator, ...NamedOperator[]][] {
+function groupByAuthorization({ operators }: Notice): [NamedOperator, ...NamedOperator[]][] {
   const groups = new Map<string, [NamedOperator, ...NamedOperator[]]>();
   for (const operator of operators) {
     const key = operatorPath(operator.authorization);
@@ -94,17 +97,17 @@ function holders({ operators }: Notice): [NamedOperator, ...NamedOperator[]][] {
 }
 
 function NamedHolder({
-  of: entries,
-  holds: hasCurrentFinding,
+  entries,
+  hasCurrentFinding,
 }: {
-  of: [NamedOperator, ...NamedOperator[]];
-  holds: boolean;
+  entries: [NamedOperator, ...NamedOperator[]];
+  hasCurrentFinding: boolean;
 }): ReactElement {
   const t = useText("watch");
-  const fields = useText("resultFields");
+  const fieldText = useText("resultFields");
   const format = useFormat();
   const { member } = useSession();
-  const roles = entries.flatMap(({ role }) => (role ? fields.code("role", role) : []));
+  const roles = entries.flatMap(({ role }) => (role ? fieldText.code("role", role) : []));
   const [operator] = entries;
   return (
     <div className={css.firm}>
@@ -112,9 +115,9 @@ function NamedHolder({
       {roles.length > 0 && <small className={css.detail}>{t("inConsignment", { role: roles.join(", ") })}</small>}
       {operator.authorization.member === member && <b className={css.tag}>{t("ownAeo")}</b>}
       <HolderStatus
-        of={operator.authorization}
+        authorization={operator.authorization}
         isRefused={isRefused(operator)}
-        isSettled={operator.former || !hasCurrentFinding}
+        hidesSuspendLink={operator.former || !hasCurrentFinding}
       />
       {operator.former && <div>{t("former")}</div>}
       {operator.suspended_ms && (
@@ -127,7 +130,15 @@ function NamedHolder({
   );
 }
 
-function UnlinkedMeasures({ of: { total, authorizations } }: { of: Schemas["UnlinkedMeasures"] }): ReactElement {
+/**
+ * Lists the authorizations against which this member has taken measures since the result was first recorded. The node
+ * returns this list if it cannot determine which firms the replaced finding named, for example after an erasure.
+ */
+function UnlinkedMeasures({
+  measures: { total, authorizations },
+}: {
+  measures: Schemas["UnlinkedMeasures"];
+}): ReactElement {
   const t = useText("watch");
   return (
     <>
@@ -142,7 +153,7 @@ function UnlinkedMeasures({ of: { total, authorizations } }: { of: Schemas["Unli
   );
 }
 
-function Firms({ of: notice }: { of: Notice }): ReactElement {
+function Firms({ notice }: { notice: Notice }): ReactElement {
   const t = useText("watch");
   const format = useFormat();
   const identifiers = (it?: Finding | null): string[] => [...new Set(it?.subject?.operators.map(format.identifier))];
@@ -150,10 +161,14 @@ function Firms({ of: notice }: { of: Notice }): ReactElement {
   const formerIdentifiers = identifiers(notice.before).filter((it) => !currentIdentifiers.includes(it));
   return (
     <>
-      {holders(notice).map((it) => (
-        <NamedHolder key={operatorPath(it[0].authorization)} of={it} holds={Boolean(notice.finding?.subject)} />
+      {groupByAuthorization(notice).map((it) => (
+        <NamedHolder
+          key={operatorPath(it[0].authorization)}
+          entries={it}
+          hasCurrentFinding={Boolean(notice.finding?.subject)}
+        />
       ))}
-      {notice.unlinked_measures && <UnlinkedMeasures of={notice.unlinked_measures} />}
+      {notice.unlinked_measures && <UnlinkedMeasures measures={notice.unlinked_measures} />}
       <small className={css.detail}>{currentIdentifiers.join(", ")}</small>
       {formerIdentifiers.length > 0 && (
         <small className={css.detail}>{t("was", { found: formerIdentifiers.join(", ") })}</small>
@@ -167,8 +182,8 @@ function Firms({ of: notice }: { of: Notice }): ReactElement {
 
 export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismiss }): ReactElement {
   const t = useText("watch", "common");
-  const fields = useText("resultFields");
-  const text = useFindingText();
+  const fieldText = useText("resultFields");
+  const findingText = useFindingText();
   const controlledText = useControlledText();
   return (
     <>
@@ -181,7 +196,7 @@ export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
         rowKey={pathOf}
         empty=""
         columns={[
-          { title: t("finding"), cell: (it) => <FindingCell of={it} /> },
+          { title: t("finding"), cell: (it) => <FindingCell notice={it} /> },
           {
             title: t("foundBy"),
             cell(notice) {
@@ -195,16 +210,16 @@ export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
               );
             },
           },
-          { title: fields("field.route"), cell: (it) => <Route of={it} /> },
-          { title: fields("field.operators"), cell: (it) => <Firms of={it} /> },
+          { title: fieldText("field.route"), cell: (it) => <Route notice={it} /> },
+          { title: fieldText("field.operators"), cell: (it) => <Firms notice={it} /> },
           {
             title: t("actions"),
             numeric: true,
             cell(notice) {
               const finding = shownFinding(notice);
-              const name = [finding && text(finding), finding?.reference].filter(Boolean).join(", ");
+              const name = [finding && findingText(finding), finding?.reference].filter(Boolean).join(", ");
               return (
-                <Button aria-label={`${t("dismiss")}: ${name}`} {...dismiss({ findings: [dismissalOf(notice)] })}>
+                <Button aria-label={`${t("dismiss")}: ${name}`} {...dismiss({ findings: [resultDismissal(notice)] })}>
                   {t("dismiss")}
                 </Button>
               );

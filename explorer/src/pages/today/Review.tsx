@@ -17,7 +17,7 @@ export function Review(props: { title: string; proposal: RecordProposal; onClose
   const { type, id, proposal, withdrawal, proposed_ms, record } = props.proposal;
   const t = useText("today", "erasure");
   const c = useText("common");
-  const erases = erasesReplaced(props.proposal);
+  const isErasure = erasesReplaced(props.proposal);
   const { mutate, isPending, error } = useMutation({
     async mutationFn(approve: boolean) {
       const path = { type };
@@ -38,11 +38,11 @@ export function Review(props: { title: string; proposal: RecordProposal; onClose
     <Dialog title={props.title} onClose={props.onClose}>
       <Facts
         items={[
-          [c("reason"), !erases && withdrawal && t.code("withdrawal", withdrawal)],
+          [c("reason"), !isErasure && withdrawal && t.code("withdrawal", withdrawal)],
           [c("proposedAt"), <Time at={proposed_ms} />],
         ]}
       />
-      {erases && (
+      {isErasure && (
         <Note tone="ended">
           {t("replacedHint")} {t("final")} {t("lastReplaced")}
         </Note>

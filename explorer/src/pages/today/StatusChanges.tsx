@@ -25,7 +25,7 @@ import { WithholdingTable } from "./Withholdings";
  * The row limits of the lists; each click on "more" moves to the next one. The first is small, because showing an
  * operator's name is reported to the record's owner as a read. The last is the API's maximum.
  */
-const LIMITS = [10, 100, 1000];
+const ROW_LIMITS = [10, 100, 1000];
 
 /**
  * Shows the notices above `children`, so that the page never starts with an "all clear" message while there are
@@ -34,24 +34,24 @@ const LIMITS = [10, 100, 1000];
 export function StatusChanges({ children }: { children: (hasNotices: boolean) => ReactNode }): ReactElement {
   const t = useText("watch", "common");
   const { can } = useSession();
-  const top = useRef<HTMLDivElement>(null);
-  const [limit, setLimit] = useState(LIMITS[0] ?? 0);
+  const sectionRef = useRef<HTMLDivElement>(null);
+  const [limit, setLimit] = useState(ROW_LIMITS[0] ?? 0);
   const query = useNotices(limit);
-  const notPermitted = useNotPermitted(query.data);
+  const notPermittedText = useNotPermitted(query.data);
   const [dismiss, error] = useDismiss(() => {
     announce(t("dismissed"));
     // Move the focus to the section, because the pressed button no longer exists.
-    top.current?.focus({ preventScroll: true });
+    sectionRef.current?.focus({ preventScroll: true });
   });
-  const nextLimit = LIMITS.find((it) => it > limit);
-  const moreButton = (part: number, whole: number): ReactNode =>
-    whole > part && (
+  const nextLimit = ROW_LIMITS.find((it) => it > limit);
+  const moreButton = (shownCount: number, totalCount: number): ReactNode =>
+    totalCount > shownCount && (
       <Actions>
-        <span>{t("outOf", { part, whole })}</span>
+        <span>{t("outOf", { part: shownCount, whole: totalCount })}</span>
         {nextLimit && <Button onClick={() => setLimit(nextLimit)}>{t("more")}</Button>}
       </Actions>
     );
-  function lists(notices: Notices): ReactElement {
+  function renderLists(notices: Notices): ReactElement {
     const {
       changes,
       total,
@@ -67,7 +67,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       total_own_findings = 0,
     } = notices;
     const count = countOf(notices);
-    const isPending = total_results === undefined;
+    const areResultsPending = total_results === undefined;
     // Withholdings, extensions and this member's findings can only be dismissed individually, so count only those that
     // the page has loaded.
     const loadedCount = withholdings.length + extensions.length + own_findings.length;
@@ -75,7 +75,9 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
     return (
       <>
         {count === 0 && (
-          <Empty>{t(isPending || notPermitted || !can(...READERS) ? "noStatusChanges" : "noChanges")}</Empty>
+          <Empty>
+            {t(areResultsPending || notPermittedText || !can(...READERS) ? "noStatusChanges" : "noChanges")}
+          </Empty>
         )}
         {extensions.length > 0 && <WithholdingTable kind="extensions" rows={extensions} dismiss={dismiss} />}
         {moreButton(extensions.length, total_extensions)}
@@ -89,8 +91,8 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
         {moreButton(own_findings.length, total_own_findings)}
         {results.length > 0 && <ResultTable rows={results} dismiss={dismiss} />}
         {moreButton(results.length, total_results ?? 0)}
-        {isPending && <Note tone="suspended">{t("findingsPending")}</Note>}
-        {notPermitted && <Note>{notPermitted}</Note>}
+        {areResultsPending && <Note tone="suspended">{t("findingsPending")}</Note>}
+        {notPermittedText && <Note>{notPermittedText}</Note>}
         {count > 1 && (
           <Actions>
             <Button {...dismiss(dismissalOfAll(notices))}>{t("dismissAll", { count: dismissableCount })}</Button>
@@ -104,10 +106,10 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
   const hasNotices = Boolean(query.data && countOf(query.data) > 0);
   if (!isFirst && hasNotices) setIsFirst(true);
   const section = (
-    <div ref={top} className={css.changes} tabIndex={-1}>
+    <div ref={sectionRef} className={css.changes} tabIndex={-1}>
       <Section title={t("changes")} actions={<Link href="/operators/watched">{t("title")}</Link>}>
         {error && <ErrorNote error={error} />}
-        <Loaded query={query}>{lists}</Loaded>
+        <Loaded query={query}>{renderLists}</Loaded>
       </Section>
     </div>
   );

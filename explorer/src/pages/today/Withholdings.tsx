@@ -13,11 +13,14 @@ import { Section } from "../../ui/layout";
 import { Issuer } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Holder, HolderStatus } from "./Holder";
-import { type Dismiss, noticeOf } from "./notices";
+import { type Dismiss, withholdingDismissal } from "./notices";
 import css from "./today.module.css";
 
 interface Props {
-  /** The kind of table. With "notices", this member is the issuer, and the rows show only its own authorizations. */
+  /**
+   * The kind of table. `notices` shows partners' decisions about the authorizations that this member issued. `open`
+   * shows this member's withholdings that are in force, and `extensions` their extensions to linked operators.
+   */
   kind: "notices" | "extensions" | "open";
   rows: Withholding[];
   dismiss?: Dismiss;
@@ -27,7 +30,7 @@ export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
   const isIssuer = kind === "notices";
   const t = useText("withholding", "watch", "operators", "common");
   const { member } = useSession();
-  const text = useDecisionText();
+  const decisionText = useDecisionText();
   const shownRows = rows.flatMap((row) =>
     row.authorizations
       .filter((it) => !isIssuer || it.member === member)
@@ -48,7 +51,7 @@ export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
           title: t("decision"),
           cell: (row) => (
             <>
-              <span className={dismiss && row.action === "withhold" ? css.loss : undefined}>{text(row)}</span>{" "}
+              <span className={dismiss && row.action === "withhold" ? css.loss : undefined}>{decisionText(row)}</span>{" "}
               <ResultLink of={row} />
               {row.source && (
                 <small className={css.detail}>
@@ -66,7 +69,13 @@ export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
         },
         {
           title: t(isIssuer ? "statusNow" : "issuerStatus"),
-          cell: (it) => <HolderStatus of={it.authorization} isRefused={!isIssuer} isSettled={it.action === "lift"} />,
+          cell: (it) => (
+            <HolderStatus
+              authorization={it.authorization}
+              isRefused={!isIssuer}
+              hidesSuspendLink={it.action === "lift"}
+            />
+          ),
         },
         dismiss
           ? {
@@ -74,8 +83,8 @@ export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
               numeric: true,
               cell: (row) => (
                 <Button
-                  aria-label={`${t("dismiss")}: ${row.authorization.name ?? row.authorization.number}, ${text(row)}`}
-                  {...dismiss({ withholdings: [noticeOf(row)] })}
+                  aria-label={`${t("dismiss")}: ${row.authorization.name ?? row.authorization.number}, ${decisionText(row)}`}
+                  {...dismiss({ withholdings: [withholdingDismissal(row)] })}
                 >
                   {t("dismiss")}
                 </Button>

@@ -8,7 +8,7 @@ import { LinkButton } from "../../ui/fields";
 import { Page, Section } from "../../ui/layout";
 import { Awaiting } from "./Awaiting";
 import { FirstSteps } from "./FirstSteps";
-import { SOON_DAYS } from "./queries";
+import { EXPIRY_WARNING_DAYS } from "./queries";
 import { StatusChanges } from "./StatusChanges";
 import { OpenWithholdings } from "./Withholdings";
 
@@ -28,9 +28,9 @@ export default function Today(): ReactElement {
       <OutstandingErasures />
       <FirstSteps />
       {can("officer", "supervisor") && (
-        <Section title={t("expiring", { days: SOON_DAYS })}>
+        <Section title={t("expiring", { days: EXPIRY_WARNING_DAYS })}>
           <AuthorizationList
-            filters={{ member, standing: "valid", ends_within_days: SOON_DAYS }}
+            filters={{ member, standing: "valid", ends_within_days: EXPIRY_WARNING_DAYS }}
             sort="valid-until"
             empty={t("noneExpiring")}
           />

@@ -20,24 +20,25 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
     refetchInterval: ({ state }) => !!state.data?.indexing && REREAD_MS,
   });
   const { data, dataUpdatedAt, errorUpdatedAt, isFetching, refetch } = query;
-  const differs = (counts?: Notices): boolean =>
+  const differsFromList = (counts?: Notices): boolean =>
     Boolean(data) && counts?.total_results !== undefined && counts.results_digest !== data?.results_digest;
   const counts = useQuery({
     ...NOTICE_COUNTS,
     // The counts may differ only because they are older than the list, so refetch them before refetching the list.
-    refetchInterval: ({ state }) => !query.isError && differs(state.data) && REREAD_MS,
+    refetchInterval: ({ state }) => !query.isError && differsFromList(state.data) && REREAD_MS,
   });
-  const isStale = differs(counts.data) && !isFetching && counts.dataUpdatedAt > Math.max(dataUpdatedAt, errorUpdatedAt);
+  const isStale =
+    differsFromList(counts.data) && !isFetching && counts.dataUpdatedAt > Math.max(dataUpdatedAt, errorUpdatedAt);
   useEffect(() => void (isStale && refetch()), [isStale, refetch]);
   return query;
 }
 
 /** The reasons for which benefits do not apply at all. They are not shown as a refusal. */
-const WITHOUT_BENEFITS = ["own-authorization", "no-arrangement"];
+const NOT_APPLICABLE_REASONS = ["own-authorization", "no-arrangement"];
 
 /** Whether a partner's operator gets no benefits now. */
 export const isRefused = ({ decision }: { decision?: Schemas["DecisionAnswer"] }): boolean =>
-  Boolean(decision && !decision.eligible && !WITHOUT_BENEFITS.includes(decision.reason));
+  Boolean(decision && !decision.eligible && !NOT_APPLICABLE_REASONS.includes(decision.reason));
 
 export type Dismissal = Schemas["DismissForm"];
 
@@ -55,13 +56,13 @@ export function useDismiss(onDone: () => void): [dismiss: Dismiss, error: Error 
   return [(body) => ({ "aria-disabled": isPending, onClick: () => isPending || mutate(body) }), error];
 }
 
-export const noticeOf = ({
+export const withholdingDismissal = ({
   party,
   operator,
   recorded_ms,
 }: Schemas["WithholdingRow"]): Schemas["DismissedWithholding"] => ({ party, operator, recorded_ms });
 
-export const dismissalOf = ({
+export const resultDismissal = ({
   member,
   id,
   recorded_ms,
@@ -73,7 +74,11 @@ export const dismissalOf = ({
   awaited,
 });
 
-export const ownDismissal = ({ member, id, recorded_ms }: Schemas["FindingNotice"]): Schemas["DismissedFinding"] => ({
+export const ownFindingDismissal = ({
+  member,
+  id,
+  recorded_ms,
+}: Schemas["FindingNotice"]): Schemas["DismissedFinding"] => ({
   member,
   id,
   recorded_ms,
@@ -88,18 +93,20 @@ export const agreementDismissal = ({ change, ...notice }: Schemas["AgreementNoti
  */
 export function dismissalOfAll(notices: Notices): Dismissal {
   const { changes, arrangements = [], results = [], total_results = 0, time_ms } = notices;
-  const isLater = (it: { changed_ms: number }): boolean => it.changed_ms > time_ms;
+  const isAfterNewestBlock = (it: { changed_ms: number }): boolean => it.changed_ms > time_ms;
   return {
     until_ms: time_ms,
-    withholdings: [...(notices.withholdings ?? []), ...(notices.extensions ?? [])].map(noticeOf),
+    withholdings: [...(notices.withholdings ?? []), ...(notices.extensions ?? [])].map(withholdingDismissal),
     agreements: notices.agreements?.map(agreementDismissal),
     // If the page has all results, they are dismissed by id. Dismissing by time would also cover a result that arrived
     // after the page's last read.
     all_results: results.length !== total_results,
-    findings: [...results.map(dismissalOf), ...(notices.own_findings ?? []).map(ownDismissal)],
+    findings: [...results.map(resultDismissal), ...(notices.own_findings ?? []).map(ownFindingDismissal)],
     changes: changes
-      .filter(isLater)
+      .filter(isAfterNewestBlock)
       .map(({ authorization: { member, number }, changed_ms }) => ({ member, number, changed_ms })),
-    arrangements: arrangements.filter(isLater).map(({ mra, partner, changed_ms }) => ({ mra, partner, changed_ms })),
+    arrangements: arrangements
+      .filter(isAfterNewestBlock)
+      .map(({ mra, partner, changed_ms }) => ({ mra, partner, changed_ms })),
   };
 }

@@ -9,19 +9,19 @@ import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import type { RecordProposal } from "./queries";
 
-const SEVERITY = "/irregularities/0/severity";
+const SEVERITY_POINTER = "/irregularities/0/severity";
 
 export function useProposalText(): (proposal: RecordProposal) => string {
   const t = useText("today");
   const c = useText("common");
-  const ledger = useText("ledger");
+  const ledgerText = useText("ledger");
   const person = usePerson();
   const words = useWords();
   const outline = useOutlineWords();
 
   /** Describes the most severe irregularity. If there is none, describes the result code. */
-  function outcome(result: JsonObject): string {
-    const severities = choicesAt(SEVERITY)?.values ?? [];
+  function describeOutcome(result: JsonObject): string {
+    const severities = choicesAt(SEVERITY_POINTER)?.values ?? [];
     const rank = (it: Parameters<typeof textAt>[0]): number => severities.indexOf(textAt(it, "/severity"));
     const [worst] = listAt(result, "/irregularities").toSorted((a, b) => rank(b) - rank(a));
     if (!worst) return words.value("/result", result.result);
@@ -32,7 +32,7 @@ export function useProposalText(): (proposal: RecordProposal) => string {
       found: [{ type, drug, amount, unit }],
       irregularities: listAt(result, "/irregularities").length,
     });
-    return t("severity", { severity: words.value(SEVERITY, textAt(worst, "/severity")), found });
+    return t("severity", { severity: words.value(SEVERITY_POINTER, textAt(worst, "/severity")), found });
   }
 
   return (proposal) => {
@@ -46,11 +46,11 @@ export function useProposalText(): (proposal: RecordProposal) => string {
           : "filing";
     const name = textAt(document, "/reference") || textAt(document, "/number");
     const sentence = t(action, {
-      type: [ledger.code("record", proposal.type), name].filter(Boolean).join(" "),
+      type: [ledgerText.code("record", proposal.type), name].filter(Boolean).join(" "),
       person: person(proposal.proposed_by) ?? c.code("accountRole", proposal.role),
     });
     return document && proposal.type === "control-result" && action !== "erasure"
-      ? `${sentence} ${outcome(document)}.`
+      ? `${sentence} ${describeOutcome(document)}.`
       : sentence;
   };
 }

@@ -6,7 +6,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { DAY_MS, isoDay } from "../../text";
 import { allPages } from "../../ui/tables";
 
-export const SOON_DAYS = 30;
+export const EXPIRY_WARNING_DAYS = 30;
 
 /** The pending proposals on authorizations. The query omits the operators' names, which are private records. */
 export const AEO_PROPOSALS = {
@@ -22,7 +22,7 @@ export const hasEnded = ({ valid_until }: { valid_until?: string | null }): bool
   Boolean(valid_until && valid_until < isoDay());
 
 /** Returns the models that await activation. Image classifiers are excluded, because they are never activated. */
-export async function candidateModels(member: string): Promise<Schemas["RecordAnswer"][]> {
+export async function loadCandidateModels(member: string): Promise<Schemas["RecordAnswer"][]> {
   const models = await allPages(async (cursor) => {
     const params = { path: { type: "model" }, query: { member, cursor, external: true } };
     const page = await ok(api.GET("/v1/records/{type}", { params }));
@@ -56,10 +56,16 @@ export const RECORD_PROPOSALS = {
 
 export const EXPIRING_KEYS = {
   queryKey: ["governance", "today"],
-  async queryFn(): Promise<{ id: string; roles: string[]; until: number }[]> {
+  async queryFn(): Promise<{ id: string; roles: string[]; validUntilMs: number }[]> {
     const { identities } = await ok(api.GET("/v1/identities"));
     return identities
-      .map(({ id, roles, revoked, valid_until_ms }) => ({ id, roles, until: revoked ? 0 : (valid_until_ms ?? 0) }))
-      .filter(({ until }) => until > Date.now() && until < Date.now() + SOON_DAYS * DAY_MS);
+      .map(({ id, roles, revoked, valid_until_ms }) => ({
+        id,
+        roles,
+        validUntilMs: revoked ? 0 : (valid_until_ms ?? 0),
+      }))
+      .filter(
+        ({ validUntilMs }) => validUntilMs > Date.now() && validUntilMs < Date.now() + EXPIRY_WARNING_DAYS * DAY_MS,
+      );
   },
 };

@@ -52,8 +52,8 @@ export function ShowButton({ viewer, marks, text }: { viewer: Viewer; marks: Mar
 export function SawNothing({ scan }: { scan: ScanData }): ReactElement | false {
   const t = useText("scan");
   const format = useFormat();
-  const author = useAuthor(scan);
-  const names = scan.authors.filter((it) => !scan.annotations.some((mark) => mark.author === it)).map(author);
+  const authorName = useAuthor(scan);
+  const names = scan.authors.filter((it) => !scan.annotations.some((mark) => mark.author === it)).map(authorName);
   return names.length > 0 && <p>{t("whoSawNothing", { who: format.list(names), count: names.length })}</p>;
 }
 
@@ -64,7 +64,7 @@ export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
   const authorOf = useAnnotationAuthor(scan);
   const classes = useClasses(scan);
   const hasComparison = (scan.review?.annotators ?? 0) > 1 && Boolean(scan.review?.objects.length);
-  function status({ marks, settled, unanimous, consensus }: MatchedObject): ReactElement {
+  function renderStatus({ marks, settled, unanimous, consensus }: MatchedObject): ReactElement {
     if (marks.some((it) => isFinal(scan, it))) return <Status tone="valid">{t("object.decided")}</Status>;
     if (!settled && !unanimous) return <Status tone="suspended">{t("object.disputed")}</Status>;
     if (settled && !consensus) return <Status tone="ended">{t("object.rejected")}</Status>;
@@ -74,7 +74,7 @@ export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
     const accepted = marks.some((it) => it.review === "accepted");
     return <Status tone={accepted ? "valid" : "neutral"}>{t(accepted ? "object.accepted" : "object.proposed")}</Status>;
   }
-  const labels = (object: MatchedObject): ReactElement[] =>
+  const renderLabels = (object: MatchedObject): ReactElement[] =>
     object.marks.map((annotation) => {
       const Label = isOverruled(object, annotation) ? "del" : "span";
       return (
@@ -84,28 +84,29 @@ export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
         </p>
       );
     });
-  const isCompared = ({ marks }: MatchedObject): boolean => marks.filter((it) => !isFinal(scan, it)).length > 1;
-  const isUnshared = scan.record.partial && scan.authors.length === 0;
+  const hasSeveralAnnotations = ({ marks }: MatchedObject): boolean =>
+    marks.filter((it) => !isFinal(scan, it)).length > 1;
+  const areAnnotationsWithheld = scan.record.partial && scan.authors.length === 0;
   return (
     <Section title={t("annotations")}>
       {scan.review?.truncated && <Note tone="suspended">{t("truncated")}</Note>}
       <Table
         label={t("objects")}
         rows={objectsOf(scan).filter((it) => it.marks.length > 0)}
-        empty={t(isUnshared ? "noneShared" : "noAnnotations")}
+        empty={t(areAnnotationsWithheld ? "noneShared" : "noAnnotations")}
         columns={[
           {
             title: t("object"),
             cell: ({ number, marks }) => <ShowButton {...{ viewer, marks }} text={t("objectNo", { number })} />,
           },
           viewer.views.length > 1 && { title: t("view"), text: (it) => it.image + 1 },
-          { title: t("labelBy"), cell: labels },
+          { title: t("labelBy"), cell: renderLabels },
           hasComparison && {
             title: t("overlap"),
             numeric: true,
-            text: (it) => (isCompared(it) ? format.number(it.overlap, { style: "percent" }) : "–"),
+            text: (it) => (hasSeveralAnnotations(it) ? format.number(it.overlap, { style: "percent" }) : "–"),
           },
-          { title: c("status"), cell: status },
+          { title: c("status"), cell: renderStatus },
         ]}
       />
       <SawNothing scan={scan} />

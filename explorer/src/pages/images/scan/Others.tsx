@@ -17,7 +17,7 @@ export function Others({ scan, marks }: { scan: ScanData; marks: Marks }): React
   const [hasRequested, setHasRequested] = useState(false);
   const existingShapes = objectsOf(scan).flatMap((it) => effectiveMarks(it).slice(0, 1).map(markOf));
   if (countOtherAnnotators(scan, pseudonym) === 0) return null;
-  function copy(): void {
+  function copyExistingShapes(): void {
     setHasRequested(true);
     if (existingShapes.length > 0) marks.set(existingShapes);
   }
@@ -27,7 +27,7 @@ export function Others({ scan, marks }: { scan: ScanData; marks: Marks }): React
       {marks.all.length === 0 && (
         <>
           <p>{t("reviewHint")}</p>
-          <Button kind="link" onClick={copy}>
+          <Button kind="link" onClick={copyExistingShapes}>
             {t("startFromExisting")}
           </Button>
           <p role="status">{hasRequested && existingShapes.length === 0 && t("noneExisting")}</p>

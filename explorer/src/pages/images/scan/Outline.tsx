@@ -20,9 +20,10 @@ export interface LabelledShape {
 const CHARACTER_WIDTH = 7.2;
 const LINE_HEIGHT = 18;
 /** Labels on the image are shortened to this many characters, because a description can be a whole sentence. */
-const MAX_LABEL = 32;
+const MAX_LABEL_LENGTH = 32;
 
-const shortened = (text: string): string => (text.length > MAX_LABEL ? `${text.slice(0, MAX_LABEL - 1)}…` : text);
+const shortened = (text: string): string =>
+  text.length > MAX_LABEL_LENGTH ? `${text.slice(0, MAX_LABEL_LENGTH - 1)}…` : text;
 
 /** A small sample of a label's colour. It always appears beside the label's name. */
 export function Swatch({ colour }: { colour: string }): ReactElement {
@@ -55,22 +56,22 @@ const intersect = (a: Bounds, b: Bounds): boolean =>
  */
 export function Labels({ viewer, items }: { viewer: Viewer; items: LabelledShape[] }): ReactElement[] {
   const { pane, toPane } = viewer;
-  const visible = items
+  const visibleShapes = items
     .map((it) => ({ ...it, ...boundsOf(cornersOf(it.shape).map(toPane)) }))
     .filter((it) => intersect(it, { x: 0, y: 0, ...pane }))
     .sort((a, b) => Number(a.kind === "plain") - Number(b.kind === "plain") || a.width * a.height - b.width * b.height);
-  const placed: (Bounds & { text: string; colour: string })[] = [];
-  for (const { x, y, colour, number, label = "" } of visible) {
-    const fitting = [`${number} ${shortened(label)}`.trim(), `${number}`]
+  const placedLabels: (Bounds & { text: string; colour: string })[] = [];
+  for (const { x, y, colour, number, label = "" } of visibleShapes) {
+    const fittingLabel = [`${number} ${shortened(label)}`.trim(), `${number}`]
       .map((text) => {
         const width = text.length * CHARACTER_WIDTH + 8;
         const corner = { x: clamp(x - 1, 0, Math.max(0, pane.width - width)), y: Math.max(0, y - LINE_HEIGHT - 2) };
         return { ...corner, width, height: LINE_HEIGHT, text, colour };
       })
-      .find((it) => !placed.some((other) => intersect(it, other)));
-    if (fitting) placed.push(fitting);
+      .find((it) => !placedLabels.some((other) => intersect(it, other)));
+    if (fittingLabel) placedLabels.push(fittingLabel);
   }
-  return placed.map(({ text, colour, ...bounds }, index) => (
+  return placedLabels.map(({ text, colour, ...bounds }, index) => (
     <g key={index} className={css.tag} color={colour}>
       <rect {...bounds} />
       <text x={bounds.x + 4} y={bounds.y + 13}>

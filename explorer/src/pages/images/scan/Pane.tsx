@@ -6,7 +6,7 @@ import css from "./scan.module.css";
 import type { Viewer } from "./viewer";
 
 export const ZOOM_STEP = 1.5;
-const PAN_STEP = 48;
+const PAN_STEP_PX = 48;
 /** The scale (screen pixels per stored pixel) at which the pane stops smoothing and shows square pixels. */
 const SHARP_SCALE = 4;
 
@@ -20,7 +20,9 @@ interface Props {
   viewer: Viewer;
   pixels: Pixels;
   label: string;
+  /** Whether the pane takes the keyboard focus when it appears. */
   focus: boolean;
+  /** Called with the image coordinates under the pointer, or with undefined when the pointer leaves the pane. */
   onPoint: (point: Point | undefined) => void;
   children: ReactNode;
 }
@@ -67,10 +69,10 @@ export function Pane({ viewer, pixels, label, focus, onPoint, children }: Props)
       a: viewer.autoLevels,
       i: () => viewer.adjust({ invert: !levels.invert }),
       h: () => viewer.setOverlay(!viewer.overlay),
-      arrowleft: () => viewer.pan({ x: PAN_STEP, y: 0 }),
-      arrowright: () => viewer.pan({ x: -PAN_STEP, y: 0 }),
-      arrowup: () => viewer.pan({ x: 0, y: PAN_STEP }),
-      arrowdown: () => viewer.pan({ x: 0, y: -PAN_STEP }),
+      arrowleft: () => viewer.pan({ x: PAN_STEP_PX, y: 0 }),
+      arrowright: () => viewer.pan({ x: -PAN_STEP_PX, y: 0 }),
+      arrowup: () => viewer.pan({ x: 0, y: PAN_STEP_PX }),
+      arrowdown: () => viewer.pan({ x: 0, y: -PAN_STEP_PX }),
     };
     const action = actions[event.key.toLowerCase()];
     if (!action || event.ctrlKey || event.metaKey || event.altKey) return;
@@ -98,10 +100,10 @@ export function Pane({ viewer, pixels, label, focus, onPoint, children }: Props)
       onPointerMove={(event) => {
         if (!event.isPrimary) return;
         const position = positionIn(event.currentTarget, event);
-        const before = dragPosition.current;
-        if (!before) return onPoint(viewer.toImage(position));
+        const previousPosition = dragPosition.current;
+        if (!previousPosition) return onPoint(viewer.toImage(position));
         dragPosition.current = position;
-        viewer.pan({ x: position.x - before.x, y: position.y - before.y });
+        viewer.pan({ x: position.x - previousPosition.x, y: position.y - previousPosition.y });
       }}
       onLostPointerCapture={() => (dragPosition.current = undefined)}
       onPointerLeave={() => onPoint(undefined)}

@@ -33,7 +33,7 @@ const MODES = ["compare", "annotate", "adjudicate"] as const;
 type Mode = (typeof MODES)[number];
 
 /** The number of other people who must have annotated a scan before the user can adjudicate it. */
-const OTHERS_FOR_ADJUDICATION = 2;
+const MIN_ANNOTATORS_TO_ADJUDICATE = 2;
 
 export default function Scan({ member, id }: Id): ReactElement {
   const t = useText("scan");
@@ -52,31 +52,35 @@ export default function Scan({ member, id }: Id): ReactElement {
   const { pseudonym } = session.account;
   const isCurrent = firstView && scan?.review && !scan.record.withdrawn;
   const canEdit = isCurrent && member === session.member && session.can(...SCANS.authors);
-  const allowed = {
+  const allowedModes = {
     compare: firstView && (scan?.review?.annotators ?? 0) > 1 && scan?.annotations.some((it) => it.author),
     // The adjudicator cannot annotate: their shapes are the final decision, which only a new adjudication can change.
     annotate: canEdit && !scan.annotations.some((it) => it.author === pseudonym && isFinal(scan, it)),
-    adjudicate: canEdit && countOtherAnnotators(scan, pseudonym) >= OTHERS_FOR_ADJUDICATION,
+    adjudicate: canEdit && countOtherAnnotators(scan, pseudonym) >= MIN_ANNOTATORS_TO_ADJUDICATE,
   };
-  const mode = MODES.find((it) => it === filters.value.mode && allowed[it]);
+  const mode = MODES.find((it) => it === filters.value.mode && allowedModes[it]);
   const setMode = (mode = ""): void => filters.set({ mode });
-  const contested = scan?.review?.state === "contested";
-  const primary = allowed.adjudicate ? "adjudicate" : contested && allowed.compare ? "compare" : "annotate";
-  const button = (target: Mode): ReactElement => (
-    <Button key={target} kind={target === primary ? "primary" : undefined} onClick={() => setMode(target)}>
+  const isContested = scan?.review?.state === "contested";
+  const primaryMode = allowedModes.adjudicate
+    ? "adjudicate"
+    : isContested && allowedModes.compare
+      ? "compare"
+      : "annotate";
+  const modeButton = (target: Mode): ReactElement => (
+    <Button key={target} kind={target === primaryMode ? "primary" : undefined} onClick={() => setMode(target)}>
       {t(target === "adjudicate" && scan?.content?.adjudication ? "adjudicateAgain" : target)}
     </Button>
   );
   const actions = mode ? (
     <>
-      {mode !== "adjudicate" && allowed.adjudicate && (
+      {mode !== "adjudicate" && allowedModes.adjudicate && (
         <Button onClick={() => setMode("adjudicate")}>{t("adjudicate")}</Button>
       )}
       <Button onClick={() => setMode()}>{t("back")}</Button>
     </>
   ) : (
     <>
-      {MODES.filter((it) => allowed[it]).map(button)}
+      {MODES.filter((it) => allowedModes[it]).map(modeButton)}
       {isCurrent &&
         member !== session.member &&
         session.can("annotator") &&
@@ -99,10 +103,14 @@ export default function Scan({ member, id }: Id): ReactElement {
       <Loaded query={query}>
         {(scan) =>
           firstView ? (
-            <Images {...{ scan, version, mode, setMode }} views={[firstView, ...otherViews]} edits={Boolean(canEdit)} />
+            <Images
+              {...{ scan, version, mode, setMode }}
+              views={[firstView, ...otherViews]}
+              canEdit={Boolean(canEdit)}
+            />
           ) : (
             <>
-              <Summary {...{ scan, version }} viewable={false} blind={false} />
+              <Summary {...{ scan, version }} hasViewableImages={false} hidesAnnotations={false} />
               <ScanRecord scan={scan} />
             </>
           )
@@ -119,23 +127,25 @@ interface ImagesProps {
   mode?: Mode;
   setMode: () => void;
   /** Whether the user may change this version's annotations. */
-  edits: boolean;
+  canEdit: boolean;
 }
 
-function Images({ scan, version, views, mode, setMode, edits: canEdit }: ImagesProps): ReactElement {
+function Images({ scan, version, views, mode, setMode, canEdit }: ImagesProps): ReactElement {
   const t = useText("scan");
   const viewer = useViewer(scan.record, views);
   const { pseudonym } = useSession().account;
-  const [proposed, setProposed] = useState(false);
-  const [revealed, setRevealed] = useState(false);
+  const [awaitsApproval, setAwaitsApproval] = useState(false);
+  const [isRevealed, setRevealed] = useState(false);
   // A user who could become the second annotator sees the first annotator's shapes only on request.
-  const blind = canEdit && scan.review?.state === "proposed" && !revealed && !hasAnswered(scan, pseudonym);
+  const hidesAnnotations = canEdit && scan.review?.state === "proposed" && !isRevealed && !hasAnswered(scan, pseudonym);
   const needsThirdPerson =
-    canEdit && scan.review?.state === "contested" && countOtherAnnotators(scan, pseudonym) < OTHERS_FOR_ADJUDICATION;
+    canEdit &&
+    scan.review?.state === "contested" &&
+    countOtherAnnotators(scan, pseudonym) < MIN_ANNOTATORS_TO_ADJUDICATE;
   async function onSaved(outcome: string): Promise<void> {
     await reload();
     announce(t.code("outcome", outcome));
-    setProposed(outcome === "proposed");
+    setAwaitsApproval(outcome === "proposed");
     setMode();
     scrollTo(0, 0);
   }
@@ -143,11 +153,11 @@ function Images({ scan, version, views, mode, setMode, edits: canEdit }: ImagesP
     return <Editor key={mode} {...{ scan, viewer, onSaved }} task={mode} onClose={() => setMode()} />;
   return (
     <>
-      <Summary {...{ scan, version, blind }} viewable />
-      {proposed && <Note tone="suspended">{t("outcome.proposed")}</Note>}
+      <Summary {...{ scan, version, hidesAnnotations }} hasViewableImages />
+      {awaitsApproval && <Note tone="suspended">{t("outcome.proposed")}</Note>}
       <Stack>
         {needsThirdPerson && <Note>{t("needsThird")}</Note>}
-        {blind && (
+        {hidesAnnotations && (
           <Note>
             <p>{t("blind")}</p>
             <Button kind="link" onClick={() => setRevealed(true)}>
@@ -159,12 +169,12 @@ function Images({ scan, version, views, mode, setMode, edits: canEdit }: ImagesP
           <Comparison {...{ scan, viewer }} />
         ) : (
           <>
-            <LightTable viewer={viewer} panes={[{ shapes: !blind && <Overlay {...{ scan, viewer }} /> }]} />
+            <LightTable viewer={viewer} panes={[{ shapes: !hidesAnnotations && <Overlay {...{ scan, viewer }} /> }]} />
             {viewer.pixels?.data && <small>{t("keys")}</small>}
           </>
         )}
       </Stack>
-      <ScanRecord scan={scan}>{!blind && <Objects {...{ scan, viewer }} />}</ScanRecord>
+      <ScanRecord scan={scan}>{!hidesAnnotations && <Objects {...{ scan, viewer }} />}</ScanRecord>
     </>
   );
 }

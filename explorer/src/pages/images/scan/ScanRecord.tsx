@@ -13,25 +13,25 @@ import { Details, useChange } from "./Details";
 import type { ScanData, View } from "./record";
 import css from "./scan.module.css";
 
-const IMAGES = "/images";
+const IMAGES_POINTER = "/images";
 
 /** Whether a proof discloses the digests of exactly these views. */
 const hasDigests = ({ disclosure: { fields } }: Disclosed, views: View[]): boolean =>
-  views.every((it, at) => fields.get(`${IMAGES}/${at}/sha256`) === it.sha256) &&
-  !fields.has(`${IMAGES}/${views.length}/sha256`);
+  views.every((it, index) => fields.get(`${IMAGES_POINTER}/${index}/sha256`) === it.sha256) &&
+  !fields.has(`${IMAGES_POINTER}/${views.length}/sha256`);
 
 export function ScanRecord({ scan, children }: { scan: ScanData; children?: ReactNode }): ReactElement {
   const t = useText("scan");
   const { member } = useSession();
-  const change = useChange();
+  const describeChange = useChange();
   const { record, content, review } = scan;
-  const shown = { subject: SCANS, record };
+  const recordProps = { subject: SCANS, record };
   const isOwn = record.member === member;
   const isEditable = isOwn && Boolean(review && content) && !record.withdrawn;
   const views = content?.images ?? [];
-  const hasImages = views.length > 0 && !record.withheld?.some((it) => isWithin(it, IMAGES));
+  const hasImages = views.length > 0 && !record.withheld?.some((it) => isWithin(it, IMAGES_POINTER));
   const disclosure = {
-    fields: IMAGES,
+    fields: IMAGES_POINTER,
     supports: (it: Disclosed) => hasDigests(it, views),
     limits: t("imageProofLimits"),
     usage: (
@@ -48,7 +48,7 @@ export function ScanRecord({ scan, children }: { scan: ScanData; children?: Reac
     <Columns
       margin={
         <Provenance
-          {...shown}
+          {...recordProps}
           limits={t("proofLimits")}
           author={content?.author}
           disclosure={hasImages ? disclosure : undefined}
@@ -58,8 +58,8 @@ export function ScanRecord({ scan, children }: { scan: ScanData; children?: Reac
       {children}
       <Details {...{ scan, isEditable }} />
       <LinkedResults scan={record} isEditable={isEditable} />
-      {(!review || record.version > 1) && <Versions {...shown} change={change} />}
-      {isOwn && <Holders {...shown} />}
+      {(!review || record.version > 1) && <Versions {...recordProps} change={describeChange} />}
+      {isOwn && <Holders {...recordProps} />}
     </Columns>
   );
 }

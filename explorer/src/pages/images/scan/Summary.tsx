@@ -13,29 +13,31 @@ import type { ScanData } from "./record";
 interface Props {
   scan: ScanData;
   version?: number;
-  viewable: boolean;
+  hasViewableImages: boolean;
   /** Whether to hide the first annotator's result, so that the user can annotate independently. */
-  blind: boolean;
+  hidesAnnotations: boolean;
 }
 
-export function Summary({ scan, version, viewable, blind }: Props): ReactElement {
+export function Summary({ scan, version, hasViewableImages, hidesAnnotations }: Props): ReactElement {
   const t = useText("scan");
   const format = useFormat();
   const person = usePerson();
   const { record, content } = scan;
-  const { by, decided, reason } = content?.adjudication ?? {};
+  const { by: adjudicator, decided: decidedAt, reason } = content?.adjudication ?? {};
   return (
     <Stack>
       <Notices subject={SCANS} {...{ record, version }}>
-        {blind ? <Verdict tone="neutral">{t("oneAnswer")}</Verdict> : <Result scan={scan} />}
-        {decided && (
+        {hidesAnnotations ? <Verdict tone="neutral">{t("oneAnswer")}</Verdict> : <Result scan={scan} />}
+        {decidedAt && (
           <p>
-            {t("decidedBy", { who: person(by) ?? t("thirdPerson"), day: format.day(decided) })}{" "}
+            {t("decidedBy", { who: person(adjudicator) ?? t("thirdPerson"), day: format.day(decidedAt) })}{" "}
             {reason && <q>{reason}</q>}
           </p>
         )}
       </Notices>
-      {content && !viewable && <Note>{t(factsOf(record).modality === "x-ray" ? "imagesWithheld" : "spectra")}</Note>}
+      {content && !hasViewableImages && (
+        <Note>{t(factsOf(record).modality === "x-ray" ? "imagesWithheld" : "spectra")}</Note>
+      )}
     </Stack>
   );
 }

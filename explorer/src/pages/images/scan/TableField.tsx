@@ -9,17 +9,17 @@ import { nameOf, type TableChoice } from "./table";
 
 export function TableField({ choice }: { choice: TableChoice }): ReactElement {
   const t = useText("scan");
-  const { offered, current, chosen, labels } = choice;
+  const { availableTables, current, chosen, labels } = choice;
   const changesTable = current && chosen && nameOf(current) !== nameOf(chosen);
   return (
     <>
-      {offered.length > 1 && (
+      {availableTables.length > 1 && (
         <div className={css.narrow}>
           <Select
             label={t("labelTable")}
             hint={changesTable ? t("movesTable", { table: nameOf(current) }) : undefined}
             blank={chosen ? false : undefined}
-            options={offered.map((it) => [
+            options={availableTables.map((it) => [
               nameOf(it),
               it.owner === COMMON ? t("commonTable", { table: nameOf(it) }) : nameOf(it),
             ])}
@@ -28,7 +28,7 @@ export function TableField({ choice }: { choice: TableChoice }): ReactElement {
           />
         </div>
       )}
-      {offered.length === 0 && <Note tone="suspended">{t("noTables")}</Note>}
+      {availableTables.length === 0 && <Note tone="suspended">{t("noTables")}</Note>}
       {chosen && !labels && <Note tone="suspended">{t("tableMissing", { table: nameOf(chosen) })}</Note>}
     </>
   );

@@ -51,9 +51,9 @@ export function Toolbar({ tools, choice }: Props): ReactElement {
   );
 }
 
-function LabelPicker({ tools, choice: { labels = [], classes, offered } }: Props): ReactElement {
+function LabelPicker({ tools, choice: { labels = [], classes, availableTables } }: Props): ReactElement {
   const t = useText("scan", "common");
-  if (labels.length === 0) return <small>{t(offered.length > 0 ? "chooseTable" : "noLabels")}</small>;
+  if (labels.length === 0) return <small>{t(availableTables.length > 0 ? "chooseTable" : "noLabels")}</small>;
   if (labels.length > MAX_BUTTONS) {
     return (
       <>

@@ -15,7 +15,7 @@ export const copyOf = ({ id, image, label, shape }: Annotation): DraftMark => ({
  * Returns the initial state of an adjudication, with the shapes that are already accepted. All other objects are
  * undecided, unless an earlier adjudication rejected them.
  */
-export function proposalFor(scan: ScanData): { marks: DraftMark[]; decided: string[] } {
+export function initialAdjudication(scan: ScanData): { marks: DraftMark[]; decided: string[] } {
   const objects = objectsOf(scan);
   return {
     marks: objects.flatMap((it) => it.accepted.map(copyOf)),
@@ -23,6 +23,7 @@ export function proposalFor(scan: ScanData): { marks: DraftMark[]; decided: stri
   };
 }
 
+/** Whether the adjudicator copied a draft shape from one of the object's annotations. */
 export const isFrom = ({ annotations }: MatchedObject, { source }: DraftMark): boolean =>
   source !== undefined && annotations.includes(source);
 
@@ -30,5 +31,5 @@ export const isFrom = ({ annotations }: MatchedObject, { source }: DraftMark): b
 export const chosenShapeOf = (object: MatchedObject, { marks }: EditorDraft): DraftMark | undefined =>
   marks.all.find((it) => isFrom(object, it));
 
-export const isUndecided = (object: MatchedObject, work: EditorDraft): boolean =>
-  !chosenShapeOf(object, work) && !work.decided.value.includes(keyOf(object));
+export const isUndecided = (object: MatchedObject, draft: EditorDraft): boolean =>
+  !chosenShapeOf(object, draft) && !draft.decided.value.includes(keyOf(object));

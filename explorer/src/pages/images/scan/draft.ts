@@ -2,10 +2,10 @@
 import { useState } from "react";
 import { useSession } from "../../../api/session";
 import { useDraft } from "../../../ui/state";
-import { proposalFor } from "./decision";
+import { initialAdjudication } from "./decision";
 import type { Mark, ScanData } from "./record";
 
-const MAX_UNDO = 200;
+const MAX_UNDO_STEPS = 200;
 
 /** The user's task. An annotator saves their own shapes; an adjudicator saves the scan's final shapes. */
 export type Task = "annotate" | "adjudicate";
@@ -40,6 +40,7 @@ export interface Marks {
   remove: (markIndex: number) => void;
   undo?: () => void;
   redo?: () => void;
+  /** The index of the selected shape in `all`. */
   selected?: number;
   select: (markIndex: number | undefined) => void;
 }
@@ -66,7 +67,7 @@ export const markOf = ({ image, label, shape }: Mark): Mark => ({ image, label, 
 export function useEditorDraft(scan: ScanData, task: Task): EditorDraft {
   const { pseudonym } = useSession().account;
   const ownMarks: DraftMark[] = scan.annotations.filter((it) => it.author === pseudonym).map(markOf);
-  const start = task === "adjudicate" ? proposalFor(scan) : { marks: ownMarks, decided: [] };
+  const start = task === "adjudicate" ? initialAdjudication(scan) : { marks: ownMarks, decided: [] };
   const initial = { ...start, table: "", reason: "" };
   // Store `decided` in the draft as soon as the user changes anything. Otherwise an object that a colleague adds later
   // could count as decided, although the draft has no shape for it.
@@ -90,7 +91,11 @@ function useMarks({ value: all, onChange }: Binding<DraftMark[]>, start: DraftMa
   const { past, future } = history;
 
   function set(marks: DraftMark[], step?: string): void {
-    setHistory({ past: step && step === history.step ? past : [...past, all].slice(-MAX_UNDO), future: [], step });
+    setHistory({
+      past: step && step === history.step ? past : [...past, all].slice(-MAX_UNDO_STEPS),
+      future: [],
+      step,
+    });
     onChange(marks);
   }
   function restore(marks: DraftMark[], past: DraftMark[][], future: DraftMark[][]): void {
@@ -98,8 +103,8 @@ function useMarks({ value: all, onChange }: Binding<DraftMark[]>, start: DraftMa
     onChange(marks);
     select(undefined);
   }
-  const before = past.at(-1);
-  const after = future.at(-1);
+  const undoMarks = past.at(-1);
+  const redoMarks = future.at(-1);
   return {
     ...{ all, set, selected, select },
     changed: JSON.stringify(all.map(markOf)) !== JSON.stringify(start.map(markOf)),
@@ -112,7 +117,7 @@ function useMarks({ value: all, onChange }: Binding<DraftMark[]>, start: DraftMa
       set(all.toSpliced(markIndex, 1));
       select(undefined);
     },
-    undo: before && (() => restore(before, past.slice(0, -1), [...future, all])),
-    redo: after && (() => restore(after, [...past, all], future.slice(0, -1))),
+    undo: undoMarks && (() => restore(undoMarks, past.slice(0, -1), [...future, all])),
+    redo: redoMarks && (() => restore(redoMarks, [...past, all], future.slice(0, -1))),
   };
 }

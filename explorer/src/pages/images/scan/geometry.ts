@@ -72,6 +72,7 @@ export function problemOf(shape: Shape, image: Size): "outside" | "flat" | undef
   const corners = cornersOf(shape);
   // Allow a small tolerance, because floating-point rounding can put `x + width` just beyond the edge.
   if (corners.some(({ x, y }) => x > image.width + 1e-9 || y > image.height + 1e-9)) return "outside";
+  // The shape has an area only if some corner `c` is off the line through two distinct corners, `a` and `b`.
   const [a] = corners;
   const b = a && corners.find((it) => distance(it, a) > 0);
   return b && corners.some((c) => (b.x - a.x) * (c.y - a.y) !== (b.y - a.y) * (c.x - a.x)) ? undefined : "flat";

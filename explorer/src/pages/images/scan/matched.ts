@@ -11,7 +11,7 @@ export interface MatchedObject extends ScanObject {
 /** Returns the scan's objects. If the node has not matched the annotations, each annotation is a separate object. */
 export function objectsOf({ review, annotations }: ScanData): MatchedObject[] {
   const byId = new Map(annotations.map((it) => [it.id, it]));
-  const find = (ids: string[]): Annotation[] => ids.flatMap((id) => byId.get(id) ?? []);
+  const annotationsWithIds = (ids: string[]): Annotation[] => ids.flatMap((id) => byId.get(id) ?? []);
   const asSeparateObject = ({ id, image, review }: Annotation): ScanObject => ({
     ...{ image, annotations: [id], overlap: 1, unanimous: true, settled: true },
     consensus: review === "rejected" ? undefined : id,
@@ -19,8 +19,10 @@ export function objectsOf({ review, annotations }: ScanData): MatchedObject[] {
   return (review?.objects.length ? review.objects : annotations.map(asSeparateObject)).map((object, index) => ({
     ...object,
     number: index + 1,
-    marks: find(object.annotations),
-    accepted: find(object.annotations.filter((id) => id === object.consensus || review?.consensus.includes(id))),
+    marks: annotationsWithIds(object.annotations),
+    accepted: annotationsWithIds(
+      object.annotations.filter((id) => id === object.consensus || review?.consensus.includes(id)),
+    ),
   }));
 }
 
@@ -29,8 +31,8 @@ export const effectiveMarks = ({ marks, settled, accepted }: MatchedObject): Ann
   settled ? accepted : marks;
 
 /**
- * Whether the decision on the object rejects this annotation. An annotation with the same label as an accepted one is
- * overruled only if it is explicitly rejected.
+ * Whether the decision on the object rejects this annotation. If an accepted annotation has the same label, this
+ * annotation is overruled only if it was explicitly rejected.
  */
 export const isOverruled = ({ settled, accepted }: MatchedObject, { review, label }: Annotation): boolean =>
   settled && (review === "rejected" || !accepted.some((it) => it.label === label));

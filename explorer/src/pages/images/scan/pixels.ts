@@ -76,10 +76,13 @@ const sum = (counts: Uint32Array): number => counts.reduce((total, it) => total 
  */
 function extremes(counts: Uint32Array): [low: number, high: number] {
   const total = sum(counts);
-  const ignored = total > 100 ? Math.ceil(total * TRIMMED_SHARE) : 0;
+  const outlierCount = total > 100 ? Math.ceil(total * TRIMMED_SHARE) : 0;
   let below = 0;
   let above = 0;
-  return [counts.findIndex((it) => (below += it) > ignored), counts.findLastIndex((it) => (above += it) > ignored)];
+  return [
+    counts.findIndex((it) => (below += it) > outlierCount),
+    counts.findLastIndex((it) => (above += it) > outlierCount),
+  ];
 }
 
 /**
@@ -108,22 +111,22 @@ function rangeOf(png: DecodedPng, recordedBits = 0): Pick<Pixels, "low" | "high"
 }
 
 /** Converts a point in the original image to a pixel of the preview, which may be smaller. */
-const locate = (pixels: Pixels, image: Size, { x, y }: Point): Point => ({
+const toPreviewPixel = (pixels: Pixels, image: Size, { x, y }: Point): Point => ({
   x: clamp(Math.floor((x * pixels.width) / image.width), 0, pixels.width - 1),
   y: clamp(Math.floor((y * pixels.height) / image.height), 0, pixels.height - 1),
 });
 
 /** Returns the grey value, or the red, green and blue values. */
 export function valuesAt(pixels: Pixels, image: Size, point: Point): number[] {
-  const { x, y } = locate(pixels, image, point);
+  const { x, y } = toPreviewPixel(pixels, image, point);
   const offset = (y * pixels.width + x) * pixels.channels;
   return [...pixels.data.subarray(offset, offset + pixels.channels)];
 }
 
 /** Returns the levels that stretch the values in a rectangle over the full range from black to white. */
 export function levelsFor(pixels: Pixels, image: Size, topLeft: Point, bottomRight: Point): Omit<Levels, "invert"> {
-  const from = locate(pixels, image, topLeft);
-  const to = locate(pixels, image, bottomRight);
+  const from = toPreviewPixel(pixels, image, topLeft);
+  const to = toPreviewPixel(pixels, image, bottomRight);
   const counts = histogram(pixels, { ...from, width: to.x - from.x + 1, height: to.y - from.y + 1 });
   const [low, high] = extremes(counts.fill(0, 0, pixels.low).fill(0, pixels.high + 1));
   if (low < 0) return { centre: NEUTRAL.centre, contrast: NEUTRAL.contrast };

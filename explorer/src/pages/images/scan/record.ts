@@ -24,6 +24,7 @@ export interface View extends Size {
   resolution?: string;
 }
 
+/** A labelled shape. `image` is the index of the view in which the shape is drawn. */
 export interface Mark {
   image: number;
   label: string;
@@ -77,6 +78,7 @@ export interface ScanData {
 export const isFinal = ({ content }: Pick<ScanData, "content">, { id }: Annotation): boolean =>
   Boolean(content?.adjudication) && id?.startsWith(FINAL_ID_PREFIX);
 
+/** Whether the person with `pseudonym` has annotated the scan, or has reported seeing nothing in it. */
 export const hasAnswered = ({ authors }: ScanData, pseudonym?: string | null): boolean =>
   authors.some((it) => it === pseudonym);
 

@@ -11,7 +11,7 @@ type LabelTable = Schemas["LabelTable"];
 
 export interface TableChoice {
   /** The member's tables, the common tables, and the scan's current table. */
-  offered: (Taxonomy & { owner?: string })[];
+  availableTables: (Taxonomy & { owner?: string })[];
   /** The table that the stored scan uses. */
   current?: Taxonomy;
   chosen?: Taxonomy;
@@ -41,24 +41,24 @@ export const nameOf = (it: Taxonomy): string => `${it.table} ${it.version}`;
  * Returns the default table, in its newest version. The candidates are the common tables, or the member's tables if
  * there are no common ones. With several candidates, there is no default.
  */
-function defaultOf(tables: LabelTable[]): LabelTable | undefined {
+function defaultTable(tables: LabelTable[]): LabelTable | undefined {
   const common = tables.filter((it) => it.owner === COMMON);
   const candidates = common.length > 0 ? common : tables;
   return new Set(candidates.map((it) => it.table)).size === 1 ? candidates[0] : undefined;
 }
 
-export function useTableChoice(scan: ScanData, tables: LabelTable[], work: EditorDraft): TableChoice {
+export function useTableChoice(scan: ScanData, tables: LabelTable[], draft: EditorDraft): TableChoice {
   const { member } = useSession();
   const storedClasses = useClasses(scan);
-  // If a scan has no table yet, remember the user's choice as the default for other scans without a table. If it has
-  // one, the choice applies only to that scan.
-  const remembered = useDraft("label-table", { table: "" });
+  // If the scan has no table yet, remember the user's choice as the default for other scans without a table. If the
+  // scan already has a table, the choice applies only to this scan.
+  const rememberedChoice = useDraft("label-table", { table: "" });
   const current = scan.labels?.table ?? scan.content?.taxonomy;
   const usableTables = tables.filter((it) => it.owner === member || it.owner === COMMON);
   const isCurrentUsable = !current || usableTables.some((it) => nameOf(it) === nameOf(current));
-  const offered = isCurrentUsable ? usableTables : [current, ...usableTables];
-  const requestedName = current ? work.table.value : remembered.value.table;
-  const chosen = offered.find((it) => nameOf(it) === requestedName) ?? current ?? defaultOf(usableTables);
+  const availableTables = isCurrentUsable ? usableTables : [current, ...usableTables];
+  const requestedName = current ? draft.table.value : rememberedChoice.value.table;
+  const chosen = availableTables.find((it) => nameOf(it) === requestedName) ?? current ?? defaultTable(usableTables);
   const chosenTable = chosen && tables.find((it) => nameOf(it) === nameOf(chosen));
   const changesTable = current && chosen && nameOf(current) !== nameOf(chosen);
   const meaningChangeOf: TableChoice["meaningChangeOf"] = ({ label, sense }) => {
@@ -71,10 +71,10 @@ export function useTableChoice(scan: ScanData, tables: LabelTable[], work: Edito
     meaningChangeOf,
     labelled: (label) => ({ label, sense: chosenTable && meaningIn(chosenTable, label) }),
     labelOf: (it) => (meaningChangeOf(it) ? "" : it.label),
-    offered,
+    availableTables,
     current,
     chosen: chosen && { table: chosen.table, version: chosen.version },
-    choose: current ? work.table.onChange : remembered.bind("table").onChange,
+    choose: current ? draft.table.onChange : rememberedChoice.bind("table").onChange,
     labels: chosen ? chosenTable?.labels : [],
     classes: chosenTable ? classesOf(chosenTable.labels, chosenTable.descriptions) : storedClasses,
   };

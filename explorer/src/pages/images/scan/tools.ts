@@ -10,7 +10,7 @@ export type KeyPress = KeyboardEvent | ReactKeyboardEvent;
 
 export const TOOLS: Record<string, Tool> = { v: "select", b: "box", p: "polygon" };
 /** Digits typed within this many milliseconds of each other form one number: 1 and then 2 selects label 12. */
-const DIGITS_MS = 700;
+const DIGIT_TIMEOUT_MS = 700;
 
 export interface Tools {
   tool: Tool;
@@ -31,11 +31,11 @@ export interface Tools {
 
 export function useTools(viewer: Viewer, marks: Marks, { labels, labelled, labelOf }: TableChoice): Tools {
   const [tool, setTool] = useState<Tool>("box");
-  const [picked, setPicked] = useState<Label>({ label: "" });
+  const [pickedLabel, setPickedLabel] = useState<Label>({ label: "" });
   const [openPolygon, setOpenPolygon] = useState({ image: 0, corners: [] as Point[] });
-  const digits = useRef({ number: 0, time: 0 });
+  const typedNumber = useRef({ number: 0, time: 0 });
   // Use the picked label only if the current table contains it. The user may have switched tables since picking it.
-  const label = labels?.includes(picked.label) ? labelOf(picked) : "";
+  const label = labels?.includes(pickedLabel.label) ? labelOf(pickedLabel) : "";
   const corners = openPolygon.image === viewer.index ? openPolygon.corners : [];
   const setCorners = (corners: Point[]): void => setOpenPolygon({ image: viewer.index, corners });
   const { selected, redo } = marks;
@@ -60,13 +60,14 @@ export function useTools(viewer: Viewer, marks: Marks, { labels, labelled, label
     if (tool !== "select") marks.select(undefined);
   }
   function pickLabel(label: string): void {
-    setPicked(labelled(label));
+    setPickedLabel(labelled(label));
     if (selected !== undefined) marks.update(selected, labelled(label), `${selected} label`);
   }
   function typeDigit(digit: number, time: number): void {
-    const combinedNumber = digits.current.number * 10 + digit;
-    const number = time - digits.current.time < DIGITS_MS && labels?.[combinedNumber - 1] ? combinedNumber : digit;
-    digits.current = { number, time };
+    const combinedNumber = typedNumber.current.number * 10 + digit;
+    const number =
+      time - typedNumber.current.time < DIGIT_TIMEOUT_MS && labels?.[combinedNumber - 1] ? combinedNumber : digit;
+    typedNumber.current = { number, time };
     const label = labels?.[number - 1];
     if (label) pickLabel(label);
   }

@@ -36,7 +36,7 @@ export interface Viewer {
   /** Zooms around a point of the pane, by default its centre. */
   zoomBy: (factor: number, around?: Point) => void;
   /** Moves the image by an offset in screen pixels. */
-  pan: (by: Point) => void;
+  pan: (offset: Point) => void;
   fit: () => void;
   /** Zooms to a part of a view. */
   show: (index: number, area: Bounds) => void;
@@ -45,11 +45,12 @@ export interface Viewer {
   /** Sets the levels for the visible part of the image. */
   autoLevels: () => void;
   reset: () => void;
+  /** Whether the annotations are drawn over the image. */
   overlay: boolean;
   setOverlay: (shown: boolean) => void;
 }
 
-export function useViewer(id: StoredRecord, views: [View, ...View[]]): Viewer {
+export function useViewer(record: StoredRecord, views: [View, ...View[]]): Viewer {
   const filters = useFilters("view");
   const view = views[Number(filters.value.view) - 1] ?? views[0];
   const [pane, setPane] = useState<Size>({ width: 1, height: 1 });
@@ -59,15 +60,15 @@ export function useViewer(id: StoredRecord, views: [View, ...View[]]): Viewer {
   const enabled = hasPreview(view.format);
   // Never refetch automatically, because each request is reported to the owner as a read of the file.
   const pixels = useQuery({
-    queryKey: ["pixels", id.member, id.id, view.sha256, view.bit_depth, id.withdrawn],
-    queryFn: () => loadPixels(id, view),
+    queryKey: ["pixels", record.member, record.id, view.sha256, view.bit_depth, record.withdrawn],
+    queryFn: () => loadPixels(record, view),
     enabled,
     staleTime: Infinity,
     gcTime: 0,
     structuralSharing: false,
   });
-  const [seen, setSeen] = useState<string[]>([]);
-  if (pixels.data && !seen.includes(view.sha256)) setSeen([...seen, view.sha256]);
+  const [seenDigests, setSeenDigests] = useState<string[]>([]);
+  if (pixels.data && !seenDigests.includes(view.sha256)) setSeenDigests([...seenDigests, view.sha256]);
 
   const fitScale = Math.min(pane.width / view.width, pane.height / view.height);
   const clampZoom = (zoom: number): number => clamp(zoom, 1, Math.max(1, MAX_SCALE / fitScale));
@@ -86,12 +87,13 @@ export function useViewer(id: StoredRecord, views: [View, ...View[]]): Viewer {
    * Zooms around a point, and then pans. It uses an updater function, because several events may arrive before the next
    * render.
    */
-  const move = (factor: number, around: Point, by: Point): void =>
+  const moveCamera = (factor: number, around: Point, offset: Point): void =>
     setCamera((stored) => {
       const before = clampCamera(stored);
       const zoom = clampZoom(before.zoom * factor);
       const shift = (axis: keyof Point, side: keyof Size): number =>
-        ((around[axis] - pane[side] / 2) * (1 / before.zoom - 1 / zoom) - by[axis] / zoom) / (fitScale * view[side]);
+        ((around[axis] - pane[side] / 2) * (1 / before.zoom - 1 / zoom) - offset[axis] / zoom) /
+        (fitScale * view[side]);
       return { x: before.x + shift("x", "width"), y: before.y + shift("y", "height"), zoom };
     });
 
@@ -106,13 +108,14 @@ export function useViewer(id: StoredRecord, views: [View, ...View[]]): Viewer {
     setCamera(FIT_CAMERA);
   }
   return {
-    ...{ id, views, view, choose, pane, setPane, zoom, scale, toImage, levels, adjust, overlay, setOverlay },
+    id: record,
+    ...{ views, view, choose, pane, setPane, zoom, scale, toImage, levels, adjust, overlay, setOverlay },
     index: views.indexOf(view),
-    unseen: views.flatMap((it, index) => (seen.includes(it.sha256) ? [] : index)),
+    unseen: views.flatMap((it, index) => (seenDigests.includes(it.sha256) ? [] : index)),
     pixels: enabled ? pixels : undefined,
     toPane: (it) => ({ x: origin.x + it.x * scale, y: origin.y + it.y * scale }),
-    zoomBy: (factor, around = middle) => move(factor, around, { x: 0, y: 0 }),
-    pan: (by) => move(1, middle, by),
+    zoomBy: (factor, around = middle) => moveCamera(factor, around, { x: 0, y: 0 }),
+    pan: (offset) => moveCamera(1, middle, offset),
     fit: () => setCamera(FIT_CAMERA),
     show(index, area) {
       const { width, height } = views[index] ?? view;

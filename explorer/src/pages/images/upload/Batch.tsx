@@ -19,14 +19,14 @@ import { useDraft } from "../../../ui/state";
 import { Table } from "../../../ui/tables";
 import css from "../images.module.css";
 import { galleryPath } from "../library";
-import { BLANK, MAX_FILE_GIB } from "./document";
+import { BLANK_FIELDS, MAX_FILE_GIB } from "./document";
 import { Facts } from "./Facts";
-import { FaultLine, FaultList, NewTab, useFaults } from "./Faults";
-import { type BatchMetadata, isCommon, type Item, referenceOf, startRun, type State } from "./filing";
-import { UsedDepth } from "./Views";
+import { FaultLine, FaultList, NewTabLink, useFaults } from "./Faults";
+import { type BatchMetadata, isMetadataError, type Item, referenceOf, prepareBatchUpload, type State } from "./filing";
+import { ScannerBitDepthField } from "./Views";
 
 const MAX_FILES = 1_000;
-const WAITING: State = { is: "waiting" };
+const WAITING: State = { kind: "waiting" };
 
 const isDone = ({ state }: Item): boolean => "href" in state;
 
@@ -35,11 +35,18 @@ export default function Batch(): ReactElement {
   const c = useText("common");
   const { member, account } = useSession();
   const [, navigate] = useLocation();
-  const draft = useDraft<BatchMetadata>("scans", { ...BLANK, threats: [NOT_EXAMINED], fileTimes: false, used: "" });
+  const draft = useDraft<BatchMetadata>("scans", {
+    ...BLANK_FIELDS,
+    threats: [NOT_EXAMINED],
+    fileTimes: false,
+    used: "",
+  });
   const faults = useFaults();
   const abortController = useRef<AbortController>(null);
   const nextKey = useRef(0);
   const [items, setItems] = useState<Item[]>([]);
+  // The number of files in a selection that was refused for exceeding `MAX_FILES`, including the unfinished files in
+  // the list. It is 0 if the last selection was accepted.
   const [rejectedTotal, setRejectedTotal] = useState(0);
   const [progress, setProgress] = useState<{ done: number; total: number }>();
   const isRunning = Boolean(progress);
@@ -50,7 +57,7 @@ export default function Batch(): ReactElement {
     return () => removeEventListener("beforeunload", warn);
   }, [isRunning]);
 
-  const change = useCallback(
+  const updateItem = useCallback(
     (key: number, changes: Partial<Item>): void =>
       setItems((all) => all.map((it) => (it.key === key ? { ...it, ...changes } : it))),
     [],
@@ -69,36 +76,43 @@ export default function Batch(): ReactElement {
   async function submit(): Promise<void> {
     const { signal } = (abortController.current = new AbortController());
     const { pseudonym } = account;
-    const common = draft.value;
+    const metadata = draft.value;
     if (!pseudonym) throw new ApiError("role-required");
     const pendingItems = items.filter((it) => !isDone(it));
-    faults.refused([]);
+    faults.showErrors([]);
     setProgress({ done: 0, total: pendingItems.length });
     setItems((all) => all.map((it) => (isDone(it) ? it : { ...it, state: WAITING })));
-    const uploadItem = await startRun({ common, member, pseudonym, signal, tooLarge: t("libraryTooLarge") });
-    for (const [at, item] of pendingItems.entries()) {
-      const report = (state: State): void => change(item.key, { state });
+    const uploadItem = await prepareBatchUpload({
+      metadata,
+      member,
+      pseudonym,
+      signal,
+      libraryTooLargeMessage: t("libraryTooLarge"),
+    });
+    for (const [index, item] of pendingItems.entries()) {
+      const report = (state: State): void => updateItem(item.key, { state });
       const state = await uploadItem(item, report).catch((error: Error): State => {
         // If the session has expired, stop the batch. The remaining files wait until the user logs in again.
         if (error instanceof ApiError && error.code === "unauthorized") abortController.current?.abort();
-        return signal.aborted ? WAITING : { is: "failed", error };
+        return signal.aborted ? WAITING : { kind: "failed", error };
       });
-      const commonErrors = state.is === "failed" ? (state.faults?.filter((it) => isCommon(it, common)) ?? []) : [];
-      report(commonErrors.length > 0 ? WAITING : state);
-      if (signal.aborted || (commonErrors.length > 0 && faults.refused(commonErrors))) return;
-      setProgress({ done: at + 1, total: pendingItems.length });
+      const metadataErrors =
+        state.kind === "failed" ? (state.faults?.filter((it) => isMetadataError(it, metadata)) ?? []) : [];
+      report(metadataErrors.length > 0 ? WAITING : state);
+      if (signal.aborted || (metadataErrors.length > 0 && faults.showErrors(metadataErrors))) return;
+      setProgress({ done: index + 1, total: pendingItems.length });
     }
   }
   function finish(): void {
     setProgress(undefined);
-    setItems((all) => all.toSorted((a, b) => Number(b.state.is === "failed") - Number(a.state.is === "failed")));
+    setItems((all) => all.toSorted((a, b) => Number(b.state.kind === "failed") - Number(a.state.kind === "failed")));
     void queries.invalidateQueries({ queryKey: [SCANS.section] });
   }
 
   const prefix = draft.value["/reference"];
   const pendingCount = items.filter((it) => !isDone(it)).length;
-  const failed = items.filter((it) => it.state.is === "failed").length;
-  const current = items.find((it) => "share" in it.state);
+  const failed = items.filter((it) => it.state.kind === "failed").length;
+  const activeItem = items.find((it) => "fractionDone" in it.state);
   const batch = { fileTimes: draft.value.fileTimes, setFileTimes: draft.bind("fileTimes").onChange };
   return (
     <div className={css.form}>
@@ -119,7 +133,7 @@ export default function Batch(): ReactElement {
         <Section title={c("images")}>
           <fieldset className={css.fields} disabled={isRunning}>
             <div className={css.grid}>
-              <UsedDepth {...draft.bind("used")} />
+              <ScannerBitDepthField {...draft.bind("used")} />
             </div>
             <Field
               label={t("files")}
@@ -148,7 +162,7 @@ export default function Batch(): ReactElement {
                 rowKey={(it) => String(it.key)}
                 columns={[
                   { title: c("file"), text: (it) => it.file.name },
-                  { title: c("reference"), cell: (item) => <Reference {...{ item, prefix, isRunning, change }} /> },
+                  { title: c("reference"), cell: (item) => <Reference {...{ item, prefix, isRunning, updateItem }} /> },
                   { title: c("status"), cell: (it) => <Outcome state={it.state} /> },
                   {
                     title: c("actions"),
@@ -171,8 +185,8 @@ export default function Batch(): ReactElement {
             <Actions>
               <Button onClick={() => abortController.current?.abort()}>{c("stop")}</Button>
               {/* The file's row can be outside the visible part of the list. */}
-              {current && <span className={css.current}>{current.file.name}</span>}
-              {current && <Outcome state={current.state} />}
+              {activeItem && <span className={css.current}>{activeItem.file.name}</span>}
+              {activeItem && <Outcome state={activeItem.state} />}
             </Actions>
           </>
         )}
@@ -190,7 +204,7 @@ function Summary(props: { items: Item[]; failed: number; waiting: number; prefix
   const t = useText("upload");
   const { member } = useSession();
   const { items, failed, waiting, prefix } = props;
-  const count = (...states: string[]): number => items.filter((it) => states.includes(it.state.is)).length;
+  const count = (...states: string[]): number => items.filter((it) => states.includes(it.state.kind)).length;
   const counts = {
     filed: count("filed"),
     proposed: count("proposed"),
@@ -221,41 +235,41 @@ interface ReferenceProps {
   item: Item;
   prefix: string;
   isRunning: boolean;
-  change: (key: number, changes: Partial<Item>) => void;
+  updateItem: (key: number, changes: Partial<Item>) => void;
 }
 
 // The cells are memoized, because every progress update re-renders the whole table.
-const Reference = memo(function Reference({ item, prefix, isRunning, change }: ReferenceProps): ReactElement {
+const Reference = memo(function Reference({ item, prefix, isRunning, updateItem }: ReferenceProps): ReactElement {
   const t = useText("common");
   const { state } = item;
-  if ("href" in state) return <NewTab href={state.href}>{state.reference}</NewTab>;
+  if ("href" in state) return <NewTabLink href={state.href}>{state.reference}</NewTabLink>;
   return (
     <input
       aria-label={`${t("reference")}: ${item.file.name}`}
       autoComplete="off"
       readOnly={isRunning}
       value={referenceOf(item, prefix)}
-      onChange={(it) => change(item.key, { typed: it.target.value })}
+      onChange={(it) => updateItem(item.key, { customReference: it.target.value })}
     />
   );
 });
 
 const Outcome = memo(function Outcome({ state }: { state: State }): ReactElement {
   const t = useText("upload");
-  const text = t(`state.${state.is}`);
-  if ("share" in state) {
+  const text = t(`state.${state.kind}`);
+  if ("fractionDone" in state) {
     return (
       <label>
         {text}
-        <progress className={css.share} value={state.share} />
+        <progress className={css.share} value={state.fractionDone} />
       </label>
     );
   }
-  if (state.is !== "failed") return <Status tone={state.is === "filed" ? "valid" : "neutral"}>{text}</Status>;
+  if (state.kind !== "failed") return <Status tone={state.kind === "filed" ? "valid" : "neutral"}>{text}</Status>;
   return (
     <>
       <Status tone="ended">{text}</Status>
-      {state.why && <p>{t(`why.${state.why}`, { limit: MAX_FILE_GIB })}</p>}
+      {state.reason && <p>{t(`why.${state.reason}`, { limit: MAX_FILE_GIB })}</p>}
       {state.faults?.map((fault, index) => (
         <p key={index}>
           <FaultLine fault={fault} />

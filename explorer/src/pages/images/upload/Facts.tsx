@@ -7,11 +7,11 @@ import { useText } from "../../../text";
 import { Check, Input, Select } from "../../../ui/fields";
 import { Section } from "../../../ui/layout";
 import css from "../images.module.css";
-import { type Entry, type Field, REFERENCE_CHARACTERS } from "./document";
+import { type FormValues, type Field, REFERENCE_CHARACTERS } from "./document";
 import type { Faults } from "./Faults";
 
 interface Props {
-  draft: { value: Entry; set: (changes: Partial<Entry>) => void };
+  draft: { value: FormValues; set: (changes: Partial<FormValues>) => void };
   faults: Faults;
   /**
    * Set for a batch upload. The reference field then holds a prefix. With `fileTimes`, each file's modification time is
@@ -20,7 +20,7 @@ interface Props {
   batch?: { fileTimes: boolean; setFileTimes: (used: boolean) => void };
 }
 
-export function Facts({ draft, faults: { errorAt, edit }, batch }: Props): ReactElement {
+export function Facts({ draft, faults: { errorAt, clearErrorsAt }, batch }: Props): ReactElement {
   const t = useText("upload", "images", "common");
   const concealments = useCodes("concealment-methods");
   const bind = (name: Field): Pick<ComponentProps<typeof Input>, "label" | "value" | "error" | "onChange"> => ({
@@ -28,13 +28,13 @@ export function Facts({ draft, faults: { errorAt, edit }, batch }: Props): React
     value: draft.value[name],
     error: errorAt(name),
     onChange(value) {
-      edit(name);
+      clearErrorsAt(name);
       draft.set({ [name]: value });
     },
   });
   const { threats, "/captured": captured } = draft.value;
   function setThreats(changed: string[]): void {
-    edit("/goods/irregularities");
+    clearErrorsAt("/goods/irregularities");
     draft.set({ threats: changed });
   }
   return (

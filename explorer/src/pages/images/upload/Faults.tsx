@@ -13,12 +13,12 @@ export type Fault = Schemas["FaultAnswer"] & { href?: string };
 export interface Faults {
   all: Fault[];
   /** Shows the errors, and returns whether there are any. */
-  refused: (errors?: Fault[]) => boolean;
+  showErrors: (errors?: Fault[]) => boolean;
   /** Returns the error of a field, by its pointer. */
   errorAt: (pointer: string) => string | undefined;
   /** Drops the errors of a field that the user has changed. */
-  edit: (pointer: string) => void;
-  list: RefObject<HTMLDivElement | null>;
+  clearErrorsAt: (pointer: string) => void;
+  listRef: RefObject<HTMLDivElement | null>;
 }
 
 const textOf = (t: Text<"upload" | "resultEntry" | "common">, { code }: Fault): string =>
@@ -26,25 +26,25 @@ const textOf = (t: Text<"upload" | "resultEntry" | "common">, { code }: Fault): 
 
 export function useFaults(): Faults {
   const t = useText("upload", "resultEntry", "common");
-  const list = useRef<HTMLDivElement>(null);
+  const listRef = useRef<HTMLDivElement>(null);
   const [all, setAll] = useState<Fault[]>([]);
   return {
-    ...{ all, list },
-    refused(errors = []) {
+    ...{ all, listRef },
+    showErrors(errors = []) {
       flushSync(() => setAll(errors));
-      list.current?.focus();
+      listRef.current?.focus();
       return errors.length > 0;
     },
     errorAt(pointer) {
       const fault = all.find((it) => it.pointer === pointer);
       return fault && textOf(t, fault);
     },
-    edit: (pointer) => setAll((before) => before.filter((it) => !isWithin(it.pointer, pointer))),
+    clearErrorsAt: (pointer) => setAll((before) => before.filter((it) => !isWithin(it.pointer, pointer))),
   };
 }
 
 /** A link that opens in a new tab, because the chosen files would be lost if the user left the form. */
-export function NewTab({ href, children }: { href: string; children: string }): ReactElement {
+export function NewTabLink({ href, children }: { href: string; children: string }): ReactElement {
   return (
     <a href={useRouter().base + href} target="_blank">
       {children}
@@ -61,7 +61,7 @@ export function FaultLine({ fault, files = [] }: { fault: Fault; files?: File[] 
   return (
     <>
       {fieldName}: {textOf(t, fault)} <small lang="en">{hint}</small>
-      {href && <NewTab href={href}>{t("openExisting")}</NewTab>}
+      {href && <NewTabLink href={href}>{t("openExisting")}</NewTabLink>}
     </>
   );
 }
@@ -70,7 +70,7 @@ export function FaultList(props: { faults: Faults; title: string; files?: File[]
   const { faults, title, files } = props;
   return (
     faults.all.length > 0 && (
-      <div ref={faults.list} role="alert" tabIndex={-1}>
+      <div ref={faults.listRef} role="alert" tabIndex={-1}>
         <Note tone="ended">
           <p>{title}</p>
           <ul>

@@ -13,7 +13,7 @@ import { Form } from "../../../ui/forms";
 import { useDraft } from "../../../ui/state";
 import css from "../images.module.css";
 import { scanPath } from "../library";
-import { BLANK, documentOf, type Entry, send, type View } from "./document";
+import { BLANK_FIELDS, documentOf, type FormValues, submitRecord, type View } from "./document";
 import { Facts } from "./Facts";
 import { type Fault, FaultList, useFaults } from "./Faults";
 import { Views } from "./Views";
@@ -34,10 +34,10 @@ export default function Upload(): ReactElement {
   const t = useText("upload", "images");
   const { member, account } = useSession();
   const [, navigate] = useLocation();
-  const draft = useDraft<Entry>("scan", { ...BLANK, threats: [NOT_EXAMINED] });
+  const draft = useDraft<FormValues>("scan", { ...BLANK_FIELDS, threats: [NOT_EXAMINED] });
   const [views, setViews] = useState<View[]>([]);
   const faults = useFaults();
-  const { refused: showErrors } = faults;
+  const { showErrors } = faults;
   const [progress, setProgress] = useState<{ done: number; total: number }>();
   const abortController = useRef<AbortController>(null);
   useEffect(() => () => abortController.current?.abort(), [abortController]);
@@ -47,7 +47,8 @@ export default function Upload(): ReactElement {
     if (!account.pseudonym) throw new ApiError("role-required");
     const record = documentOf(draft.value, views, account.pseudonym);
     const reference = draft.value["/reference"].trim();
-    if (showErrors((await send(record, "check"))?.faults) || showErrors(await findConflicts(member, reference))) return;
+    if (showErrors((await submitRecord(record, "check"))?.faults) || showErrors(await findConflicts(member, reference)))
+      return;
     let uploadedBytes = 0;
     const total = views.reduce((sum, it) => sum + it.file.size, 0);
     setProgress({ done: 0, total });
@@ -56,10 +57,10 @@ export default function Upload(): ReactElement {
       uploadedBytes += file.size;
     }
     if (signal.aborted) return;
-    const answer = await send(record);
+    const result = await submitRecord(record);
     // After an error, check for a conflict again: a colleague may have used the same reference during the upload.
-    if (showErrors(answer?.error ? await findConflicts(member, reference) : answer?.faults)) return;
-    const { outcome, id } = requireFiled(answer);
+    if (showErrors(result?.error ? await findConflicts(member, reference) : result?.faults)) return;
+    const { outcome, id } = requireFiled(result);
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "filed"));
     if (!signal.aborted) navigate(outcome === "proposed" || !id ? "/images/approvals" : scanPath({ member, id }));
@@ -80,7 +81,12 @@ export default function Upload(): ReactElement {
           files={views.map((it) => it.file)}
         />
         <fieldset className={css.fields} disabled={Boolean(progress)}>
-          <Views views={views} setViews={setViews} errorAt={faults.errorAt} onEdit={() => faults.edit("/images")} />
+          <Views
+            views={views}
+            setViews={setViews}
+            errorAt={faults.errorAt}
+            onEdit={() => faults.clearErrorsAt("/images")}
+          />
           <Facts {...{ draft, faults }} />
         </fieldset>
         {progress && <Progress label={t("uploading")} {...progress} />}

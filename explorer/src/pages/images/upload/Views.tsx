@@ -9,7 +9,7 @@ import { Actions } from "../../../ui/layout";
 import { Hash } from "../../../ui/marks";
 import css from "../images.module.css";
 import { MAX_FILE_GIB, type View } from "./document";
-import { readHeader, UNKNOWN } from "./header";
+import { readHeader, UNKNOWN_HEADER } from "./header";
 
 interface Props {
   views: View[];
@@ -29,7 +29,7 @@ export function Views({ views, setViews, errorAt, onEdit }: Props): ReactElement
     return () => running.forEach((it) => it.abort());
   }, [readControllers]);
 
-  const change = (key: number, changes: Partial<View>): void =>
+  const updateView = (key: number, changes: Partial<View>): void =>
     setViews((all) => all.map((it) => (it.key === key ? { ...it, ...changes } : it)));
   function remove(key: number): void {
     onEdit();
@@ -47,11 +47,11 @@ export function Views({ views, setViews, errorAt, onEdit }: Props): ReactElement
     const key = nextKey.current++;
     const controller = new AbortController();
     readControllers.current.set(key, controller);
-    setViews((all) => [...all, { ...UNKNOWN, key, file, share: 0, typed: false, view: "" }]);
+    setViews((all) => [...all, { ...UNKNOWN_HEADER, key, file, fractionDone: 0, needsManualSize: false, view: "" }]);
     try {
       const header = await readHeader(file);
-      const sha256 = await digestOf(file, controller.signal, (share) => change(key, { share }));
-      change(key, { ...header, sha256, typed: !header.width });
+      const sha256 = await digestOf(file, controller.signal, (fractionDone) => updateView(key, { fractionDone }));
+      updateView(key, { ...header, sha256, needsManualSize: !header.width });
     } catch {
       if (!controller.signal.aborted) refuse("damaged");
       remove(key);
@@ -82,7 +82,7 @@ export function Views({ views, setViews, errorAt, onEdit }: Props): ReactElement
           errorAt={(name) => errorAt(`/images/${index}/${name}`)}
           onChange={(changes) => {
             onEdit();
-            change(view.key, changes);
+            updateView(view.key, changes);
           }}
           onRemove={() => remove(view.key)}
         />
@@ -100,7 +100,7 @@ interface ViewProps {
 
 function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElement {
   const t = useText("upload", "images", "common");
-  const { file, sha256, format, width, height, bit_depth, typed } = view;
+  const { file, sha256, format, width, height, bit_depth, needsManualSize } = view;
   const bind = (name: "format" | "width" | "height" | "bit_depth" | "view") => ({
     label: t(`image.${name}`),
     error: errorAt(name),
@@ -112,7 +112,7 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
     <fieldset className={css.view} aria-label={file.name}>
       <Actions>
         <strong>{file.name}</strong>
-        {sha256 && !typed && (
+        {sha256 && !needsManualSize && (
           <span>{t("header", { format: format.toUpperCase(), width, height, depth: bit_depth })}</span>
         )}
         {sha256 && <Hash value={sha256} />}
@@ -121,11 +121,11 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
         </Button>
       </Actions>
       {errorAt("sha256") && <Note tone="ended">{errorAt("sha256")}</Note>}
-      {!sha256 && <Progress label={t("reading")} done={view.share} total={1} />}
+      {!sha256 && <Progress label={t("reading")} done={view.fractionDone} total={1} />}
       {(format === "png" || (format === "jpeg" && bit_depth === "8")) && <Thumbnail file={file} />}
-      {typed && <small>{t(format === "tiff" ? "typeSize" : "typeFormat")}</small>}
+      {needsManualSize && <small>{t(format === "tiff" ? "typeSize" : "typeFormat")}</small>}
       <div className={css.grid}>
-        {typed && (
+        {needsManualSize && (
           <>
             {format !== "tiff" && <Select {...bind("format")} options={t.options("format")} required />}
             <Input {...bind("width")} {...numberProps} />
@@ -133,8 +133,12 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
             <Input {...bind("bit_depth")} {...numberProps} />
           </>
         )}
-        {!typed && bit_depth === "16" && (
-          <UsedDepth required value={view.used ?? ""} onChange={(used) => onChange({ used })} />
+        {!needsManualSize && bit_depth === "16" && (
+          <ScannerBitDepthField
+            required
+            value={view.scannerBitDepth ?? ""}
+            onChange={(scannerBitDepth) => onChange({ scannerBitDepth })}
+          />
         )}
         <Select {...bind("view")} options={t.options("view")} optional />
       </div>
@@ -146,7 +150,7 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
  * Asks for the scanner's real bit depth, which the header of a 16-bit file does not state. There is no default, because
  * a wrong value would go unnoticed.
  */
-export function UsedDepth(props: {
+export function ScannerBitDepthField(props: {
   required?: boolean;
   value: string;
   onChange: (value: string) => void;

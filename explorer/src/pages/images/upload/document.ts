@@ -6,7 +6,7 @@ import { type } from "../../../records/scans/scans";
 import type { Header } from "./header";
 
 /** The form's fields, named by their JSON pointers in the record. */
-export const BLANK = {
+export const BLANK_FIELDS = {
   "/reference": "",
   "/nature": "",
   /** Local time without a zone. */
@@ -21,7 +21,7 @@ export const BLANK = {
   "/anonymization/images": "",
   "/anonymization/metadata": "",
 };
-export type Field = keyof typeof BLANK;
+export type Field = keyof typeof BLANK_FIELDS;
 
 /** The characters allowed in a reference, for use inside `[...]` in a regular expression. */
 export const REFERENCE_CHARACTERS = "A-Za-z0-9.\\/_:\\-";
@@ -30,7 +30,7 @@ export const REFERENCE_CHARACTERS = "A-Za-z0-9.\\/_:\\-";
 export const MAX_FILE_GIB = 16;
 
 /** The values of the form. `threats` holds the selection made in `ThreatFields`. */
-export type Entry = typeof BLANK & { threats: string[] };
+export type FormValues = typeof BLANK_FIELDS & { threats: string[] };
 
 /** One file of the scan. */
 export interface View extends Header {
@@ -38,19 +38,19 @@ export interface View extends Header {
   file: File;
   /** Absent while the file is being read. */
   sha256?: string;
-  /** The share of the file that has been read. */
-  share: number;
+  /** The fraction of the file that has been read, from 0 to 1. */
+  fractionDone: number;
   /** Whether the user must enter the image's dimensions, because the browser cannot read them from the file. */
-  typed: boolean;
+  needsManualSize: boolean;
   view: string;
   /** For a 16-bit file, the scanner's real bit depth, if the user has entered it. */
-  used?: string;
+  scannerBitDepth?: string;
 }
 
-type ViewMetadata = Omit<View, "key" | "share" | "typed">;
+type ViewMetadata = Omit<View, "key" | "fractionDone" | "needsManualSize">;
 
-export function documentOf(entry: Entry, views: ViewMetadata[], pseudonym: string): object {
-  const text = (field: Field): string | undefined => entry[field].trim() || undefined;
+export function documentOf(values: FormValues, views: ViewMetadata[], pseudonym: string): object {
+  const text = (field: Field): string | undefined => values[field].trim() || undefined;
   const captured = text("/captured");
   const container = text("/identifiers/0/value");
   const description = text("/goods/declared/0/description");
@@ -65,15 +65,15 @@ export function documentOf(entry: Entry, views: ViewMetadata[], pseudonym: strin
       format: view.format,
       width: Number(view.width),
       height: Number(view.height),
-      bit_depth: Number((view.bit_depth === "16" && view.used) || view.bit_depth),
+      bit_depth: Number((view.bit_depth === "16" && view.scannerBitDepth) || view.bit_depth),
       view: view.view || undefined,
     })),
     device: { maker: text("/device/maker"), model: text("/device/model") },
     identifiers: container && [{ scheme: "container", value: container }],
     goods: {
       declared: description && [{ description }],
-      irregularities: irregularitiesOf(entry.threats),
-      concealment: isIrregular(entry.threats) ? text("/goods/concealment") : undefined,
+      irregularities: irregularitiesOf(values.threats),
+      concealment: isIrregular(values.threats) ? text("/goods/concealment") : undefined,
       confirmed: text("/goods/confirmed"),
     },
     anonymization: { images: text("/anonymization/images"), metadata: text("/anonymization/metadata"), by: pseudonym },
@@ -83,7 +83,8 @@ export function documentOf(entry: Entry, views: ViewMetadata[], pseudonym: strin
 }
 
 /** Submits a new record to the node. With the mode `check`, the node only validates it. */
-export async function send(record: object, mode?: "check"): Promise<Schemas["FilingAnswer"] | undefined> {
+export async function submitRecord(record: object, mode?: "check"): Promise<Schemas["FilingAnswer"] | undefined> {
+  // `follows` is the version that the record replaces. 0 means that the record must not exist yet.
   const body = { records: [record as never], follows: [0], mode };
   return (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type } }, body }))).results[0];
 }

@@ -9,7 +9,7 @@ export interface Header {
   bit_depth: string;
 }
 
-export const UNKNOWN: Header = { format: "", width: "", height: "", bit_depth: "" };
+export const UNKNOWN_HEADER: Header = { format: "", width: "", height: "", bit_depth: "" };
 
 /**
  * The largest TIFF file to parse. The whole file must be loaded, because its image file directory can be at any offset.
@@ -22,7 +22,7 @@ const MAX_TIFF_BYTES = 256 << 20;
 const MAX_PIXELS = 64_000_000;
 const PNG_HEADER_BYTES = 25;
 
-function header(format: string, ...dimensions: [width: number, height: number, depth: number]): Header {
+function buildHeader(format: string, ...dimensions: [width: number, height: number, depth: number]): Header {
   if (!dimensions.every((it) => Number.isInteger(it) && it > 0)) throw new RangeError("the header has no size");
   const [width = "", height = "", bit_depth = ""] = dimensions.map(String);
   return { format, width, height, bit_depth };
@@ -44,7 +44,7 @@ const PROGRESSIVE = 0xc2;
  * Reads a JPEG file's frame header. Annotations refer to the dimensions stored there, whereas a browser's decoder would
  * rotate the image according to its orientation tag.
  */
-async function jpegFrame(file: File): Promise<Record<"marker" | "width" | "height" | "depth", number>> {
+async function readJpegFrame(file: File): Promise<Record<"marker" | "width" | "height" | "depth", number>> {
   let offset = 2;
   for (let count = 0; count < MAX_JPEG_SEGMENTS; count++) {
     const segment = new DataView(await file.slice(offset, offset + 9).arrayBuffer());
@@ -63,32 +63,31 @@ async function jpegFrame(file: File): Promise<Record<"marker" | "width" | "heigh
  * file is damaged.
  */
 export async function readHeader(file: File): Promise<Header> {
-  const start = new Uint8Array(await file.slice(0, PNG_HEADER_BYTES).arrayBuffer());
-  const text = String.fromCharCode(...start);
+  const firstBytes = new Uint8Array(await file.slice(0, PNG_HEADER_BYTES).arrayBuffer());
+  const text = String.fromCharCode(...firstBytes);
   if (text.startsWith("\x89PNG\r\n\x1a\n")) {
     // IHDR is always the first chunk. fast-png cannot read it without decoding the image, which would block the page.
     if (text.slice(12, 16) !== "IHDR") throw new RangeError("the file has no IHDR chunk");
-    const fields = new DataView(start.buffer);
+    const fields = new DataView(firstBytes.buffer);
     const width = fields.getUint32(16);
     const height = fields.getUint32(20);
     if (width * height <= MAX_PIXELS) (await createImageBitmap(file)).close();
-    return header("png", width, height, fields.getUint8(24));
+    return buildHeader("png", width, height, fields.getUint8(24));
   }
   if (text.startsWith("\xff\xd8\xff")) {
-    const { marker, width, height, depth } = await jpegFrame(file);
+    const { marker, width, height, depth } = await readJpegFrame(file);
     // Decode only the kinds of JPEG that browsers support. Scanners also write 12-bit and lossless files, which are
     // valid too.
     if (marker <= PROGRESSIVE && depth === 8 && width * height <= MAX_PIXELS) (await createImageBitmap(file)).close();
-    return header("jpeg", width, height, depth);
+    return buildHeader("jpeg", width, height, depth);
   }
-  const [isClassicTiff, isBigTiff] = [
-    ["II*\0", "MM\0*"],
-    ["II+\0", "MM\0+"],
-  ].map((it) => it.includes(text.slice(0, 4)));
-  if (!isClassicTiff && !isBigTiff) return UNKNOWN;
+  const magicNumber = text.slice(0, 4);
+  const isClassicTiff = ["II*\0", "MM\0*"].includes(magicNumber);
+  const isBigTiff = ["II+\0", "MM\0+"].includes(magicNumber);
+  if (!isClassicTiff && !isBigTiff) return UNKNOWN_HEADER;
   // The TIFF decoder does not support BigTIFF.
-  if (isBigTiff || file.size > MAX_TIFF_BYTES) return { ...UNKNOWN, format: "tiff" };
+  if (isBigTiff || file.size > MAX_TIFF_BYTES) return { ...UNKNOWN_HEADER, format: "tiff" };
   const [page] = decode(await file.arrayBuffer(), { pages: [0], ignoreImageData: true });
   // BitsPerSample is 1 by default.
-  return header("tiff", page?.width ?? 0, page?.height ?? 0, page?.bitsPerSample ?? 1);
+  return buildHeader("tiff", page?.width ?? 0, page?.height ?? 0, page?.bitsPerSample ?? 1);
 }

@@ -23,7 +23,7 @@ import { Results } from "./Results";
  */
 const MAX_DRAFT_LENGTH = 500_000;
 const LIMITS = { count: MAX_ENTRIES, size: MAX_FILE_MIB };
-const OPTIONS = { sheet: "", encoding: "", separator: "" };
+const DEFAULT_FILE_OPTIONS = { sheet: "", encoding: "", separator: "" };
 
 const withoutBlanks = (values: Record<string, string>): Record<string, string> =>
   Object.fromEntries(Object.entries(values).filter(([, it]) => it));
@@ -36,25 +36,25 @@ const isResultNotice = ({ code }: { code: string }): boolean =>
   ["other-sheets", "unclear-columns", "other-role"].includes(code);
 
 /** Returns each part of an entry (identifier, number, name or country) with the column from which the node read it. */
-const partsOf = (reading?: FilePreview): [string, string][] =>
-  reading?.fields.flatMap(({ name, column }): [string, string][] =>
+const columnsByPart = (preview?: FilePreview): [string, string][] =>
+  preview?.fields.flatMap(({ name, column }): [string, string][] =>
     name !== "entry" && column ? [[name, column]] : [],
   ) ?? [];
 
 export function CheckList(): ReactElement {
   const t = useText("listCheck", "operators", "common");
-  const i = useText("import", "common");
+  const importText = useText("import", "common");
   const schemes = useSchemeOptions();
-  const draft = useDraft("list-check", { text: "", date: "", role: "", type: "", scheme: "", ...OPTIONS });
-  const { text, sheet, encoding, separator, ...question } = draft.value;
+  const draft = useDraft("list-check", { text: "", date: "", role: "", type: "", scheme: "", ...DEFAULT_FILE_OPTIONS });
+  const { text, sheet, encoding, separator, ...criteria } = draft.value;
   const withFindings = useSession().can(...READERS);
-  const view = useFilters("outcome", "page");
-  const [, render] = useReducer((count: number) => count + 1, 0);
-  const { file, reading, column, parts, request, problem } = checkState;
+  const resultFilters = useFilters("outcome", "page");
+  const [, rerender] = useReducer((count: number) => count + 1, 0);
+  const { file, preview, column, parts, request, problem } = checkState;
   const [isEditing, setEditing] = useState(false);
   const [questions, setQuestions] = useState<Question[]>([]);
-  const resultNotices = reading?.notices?.filter(isResultNotice) ?? [];
-  const parties = (reading?.parties?.length ?? 0) > 1 ? (reading?.parties ?? []) : [];
+  const resultNotices = preview?.notices?.filter(isResultNotice) ?? [];
+  const parties = (preview?.parties?.length ?? 0) > 1 ? (preview?.parties ?? []) : [];
   const party = parties.find((it) => it.column === column) ?? parties.find((it) => it.chosen);
   // Counts the edits, so that a late response for an earlier input is ignored.
   const editCount = useRef(0);
@@ -64,36 +64,36 @@ export function CheckList(): ReactElement {
     editCount.current++;
     Object.assign(checkState, { request: undefined, problem: undefined }, changes);
     queries.removeQueries({ queryKey: CHECK_QUERY.queryKey });
-    render();
+    rerender();
   }
-  function choose(chosen: Upload | undefined, problem?: typeof checkState.problem): void {
+  function setInputFile(chosen: Upload | undefined, problem?: typeof checkState.problem): void {
     updateInput({
       file: chosen,
       problem,
-      reading: undefined,
+      preview: undefined,
       column: undefined,
       parts: undefined,
       decisions: new Map(),
     });
-    draft.set({ text: "", ...OPTIONS });
+    draft.set({ text: "", ...DEFAULT_FILE_OPTIONS });
     setQuestions([]);
   }
   async function loadFile(chosen: File | undefined): Promise<void> {
     if (!chosen) return;
-    if (chosen.size > LIMITS.size << 20) return choose(undefined, "tooLarge");
+    if (chosen.size > LIMITS.size << 20) return setInputFile(undefined, "tooLarge");
     const buffer = await chosen.arrayBuffer().catch(() => undefined);
-    choose(buffer && { name: chosen.name, bytes: new Uint8Array(buffer) }, buffer ? undefined : "unreadable");
+    setInputFile(buffer && { name: chosen.name, bytes: new Uint8Array(buffer) }, buffer ? undefined : "unreadable");
   }
   const textAsUpload = (text: string): Upload => ({ name: t("pasted"), bytes: new TextEncoder().encode(text) });
   function bind(name: keyof typeof draft.value): { value: string; onChange: (value: string) => void } {
     function onChange(value: string): void {
-      if (value.length > MAX_DRAFT_LENGTH) return choose(textAsUpload(value));
+      if (value.length > MAX_DRAFT_LENGTH) return setInputFile(textAsUpload(value));
       // A file can have columns for several parties, such as the importer and the exporter. If the new role matches
       // another party, reset the columns, so that the node reads that party's columns.
       //
       // Changing the scheme clears the user's decisions, because an accepted identifier may not fit the new scheme.
       const isOtherParty = name === "role" && parties.some((it) => it.role === value && it !== party);
-      updateInput(isOtherParty ? { reading: undefined, column: undefined, parts: undefined } : {});
+      updateInput(isOtherParty ? { preview: undefined, column: undefined, parts: undefined } : {});
       if (name === "scheme") checkState.decisions.clear();
       draft.set({ [name]: value });
     }
@@ -103,31 +103,31 @@ export function CheckList(): ReactElement {
   async function submit(): Promise<void> {
     if (!file && !text.trim()) throw new Error(t("noEntries"));
     const input = file ?? textAsUpload(text);
-    const edit = ++editCount.current;
+    const editNumber = ++editCount.current;
     const mapping = withoutBlanks({ sheet, encoding, separator });
-    const readColumn = (choices: Pick<typeof checkState, "column" | "parts">): Promise<FilePreview> =>
-      read("entries", input, { ...choices, mapping, role: question.role || undefined }).catch((error: unknown) => {
-        if (edit === editCount.current) setQuestions(questionsOf([error as Error]));
+    const loadPreview = (choices: Pick<typeof checkState, "column" | "parts">): Promise<FilePreview> =>
+      read("entries", input, { ...choices, mapping, role: criteria.role || undefined }).catch((error: unknown) => {
+        if (editNumber === editCount.current) setQuestions(questionsOf([error as Error]));
         throw error instanceof ApiError && error.code === "too-many-items" ? new Error(t("tooMany", LIMITS)) : error;
       });
-    const firstPreview = await readColumn({ column, parts });
+    const firstPreview = await loadPreview({ column, parts });
     // The user may have chosen the columns for an earlier input. If they do not fit, let the node detect the columns.
     const columnsFit = !firstPreview.problem || !(column ?? parts);
-    const { rows, ...layout } = columnsFit ? firstPreview : await readColumn({});
-    if (edit !== editCount.current) return;
+    const { rows, ...layout } = columnsFit ? firstPreview : await loadPreview({});
+    if (editNumber !== editCount.current) return;
     const entries = rows.map((it) => ({ line: it.lines[0] ?? 0, parts: it.understood ?? {}, cells: it.cells ?? [] }));
-    view.set({ outcome: "", page: "" });
+    resultFilters.set({ outcome: "", page: "" });
     setEditing(false);
     updateInput({
-      reading: { ...layout, rows: [] },
+      preview: { ...layout, rows: [] },
       ...(!columnsFit && { column: undefined, parts: undefined }),
       request: layout.problem
         ? undefined
-        : { entries, question: withoutBlanks({ ...question, role: layout.role ?? "" }), withFindings },
+        : { entries, criteria: withoutBlanks({ ...criteria, role: layout.role ?? "" }), withFindings },
     });
   }
 
-  const columns = (reading?.columns.length ?? 0) > 1 ? partsOf(reading) : [];
+  const columns = (preview?.columns.length ?? 0) > 1 ? columnsByPart(preview) : [];
   const columnsRead = columns
     .map(([part, heading]) => `${columns.length > 1 ? t.code("part", part) : t("entry")}: ${heading}`)
     .join(", ");
@@ -146,7 +146,7 @@ export function CheckList(): ReactElement {
         <Field
           label={t("file")}
           hint={t("fileHint", LIMITS)}
-          error={problem && (problem === "tooLarge" ? t(problem, LIMITS) : i(problem))}
+          error={problem && (problem === "tooLarge" ? t(problem, LIMITS) : importText(problem))}
         >
           {(control) => (
             <FileDrop {...control} onFile={loadFile}>
@@ -158,7 +158,7 @@ export function CheckList(): ReactElement {
       </div>
       {(file ?? text) && (
         <div>
-          <Button kind="link" onClick={() => choose(undefined)}>
+          <Button kind="link" onClick={() => setInputFile(undefined)}>
             {t("clear")}
           </Button>
         </div>
@@ -171,7 +171,7 @@ export function CheckList(): ReactElement {
               it.column,
               it.role ? `${it.column} (${t.code("role", it.role)})` : it.column,
             ])}
-            error={reading?.problem && !party ? t("chooseParty") : undefined}
+            error={preview?.problem && !party ? t("chooseParty") : undefined}
             autoFocus={!party}
             value={party?.column ?? ""}
             onChange={(column) => {
@@ -181,18 +181,18 @@ export function CheckList(): ReactElement {
           />
         </Row>
       )}
-      {reading && !(reading.problem && parties.length > 0) && (
-        <Column reading={reading} value={column} onChange={(column) => updateInput({ column, parts: undefined })} />
+      {preview && !(preview.problem && parties.length > 0) && (
+        <Column preview={preview} value={column} onChange={(column) => updateInput({ column, parts: undefined })} />
       )}
-      {reading && !reading.problem && reading.columns.length > 1 && <b>{i("option.parts")}</b>}
-      {reading && !reading.problem && reading.columns.length > 1 && (
+      {preview && !preview.problem && preview.columns.length > 1 && <b>{importText("option.parts")}</b>}
+      {preview && !preview.problem && preview.columns.length > 1 && (
         <Row>
           {PARTS.map((part) => (
             <Select
               key={part}
               label={t(`part.${part}`)}
-              blank={columns.length > 1 || part === "country" ? t("notRead") : i("automatic")}
-              options={reading.columns.map(({ heading }) => [heading, heading])}
+              blank={columns.length > 1 || part === "country" ? t("notRead") : importText("automatic")}
+              options={preview.columns.map(({ heading }) => [heading, heading])}
               value={parts?.[part] ?? (columns.length > 1 ? (Object.fromEntries(columns)[part] ?? "") : "")}
               onChange={(it) => updateInput({ parts: { ...parts, [part]: it } })}
             />
@@ -213,13 +213,18 @@ export function CheckList(): ReactElement {
         <Input type="date" label={t("asOf")} optional min="1970-01-01" max="9999-12-31" {...bind("date")} />
         <Select label={t("role")} blank={t("roleOfParty")} options={t.options("role")} {...bind("role")} />
         <Select label={t("types")} blank={t("any")} options={t.options("type")} {...bind("type")} />
-        <Select label={t("scheme")} blank={i("automatic")} options={schemes} {...bind("scheme")} />
+        <Select label={t("scheme")} blank={importText("automatic")} options={schemes} {...bind("scheme")} />
       </Row>
       <details open={resultNotices.length > 0 || undefined}>
-        <summary>{i("options")}</summary>
+        <summary>{importText("options")}</summary>
         <Row>
           {(file ? (["sheet", "encoding", "separator"] as const) : (["separator"] as const)).map((name) => (
-            <Input key={name} label={i(`option.${name}`)} placeholder={i("automatic")} {...bind(name)} />
+            <Input
+              key={name}
+              label={importText(`option.${name}`)}
+              placeholder={importText("automatic")}
+              {...bind(name)}
+            />
           ))}
         </Row>
       </details>
@@ -228,9 +233,9 @@ export function CheckList(): ReactElement {
 }
 
 /** Shows which heading line and column the node used, and lets the user choose another column. */
-function Column(props: { reading: FilePreview; value?: string; onChange: (column: string) => void }): ReactElement {
+function Column(props: { preview: FilePreview; value?: string; onChange: (column: string) => void }): ReactElement {
   const t = useText("listCheck");
-  const { columns, fields, heading_line, notices, problem } = props.reading;
+  const { columns, fields, heading_line, notices, problem } = props.preview;
   const example = (samples: string[]): string => (samples[0] ? ` (${samples[0].slice(0, 30)})` : "");
   const value = props.value ?? (problem ? "" : (fields[0]?.column ?? ""));
   return (

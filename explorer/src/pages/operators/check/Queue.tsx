@@ -14,48 +14,48 @@ import { Actions } from "../../../ui/layout";
 import { Member, useMembers } from "../../../ui/marks";
 import css from "./check.module.css";
 import { type CheckResult, decide, type Decision, type Row } from "./checking";
-import { Company, useReason, Values } from "./parts";
+import { Company, useReasonText, Values } from "./parts";
 
 /** The keyboard shortcuts of the candidates. A row has at most ten candidates. */
 const KEYS = "1234567890";
 
 interface Props {
-  checked: CheckResult;
+  checkResult: CheckResult;
   /** The first row of each group that is still unconfirmed. */
-  open: Row[];
+  unconfirmedRows: Row[];
   row: Row;
   /** Shows the first unconfirmed row at or after `position`. Undefined closes the queue. */
   onMove: (position: number | undefined) => void;
 }
 
-export function Queue({ checked, open: unconfirmedRows, row, onMove }: Props): ReactElement {
+export function Queue({ checkResult, unconfirmedRows, row, onMove }: Props): ReactElement {
   const t = useText("listCheck", "common");
   const members = useMembers();
-  const reasonOf = useReason(checked);
+  const reasonOf = useReasonText(checkResult);
   const panel = useRef<HTMLElement>(null);
   useEffect(() => panel.current?.focus(), [row.position]);
   const [remember, setRemember] = useState(true);
   const mayRemember = useSession().can("officer") && Boolean(row.spelling);
-  const count = checked.rows.filter((it) => it.group === row.group).length;
-  function explain(error: unknown): never {
+  const count = checkResult.rows.filter((it) => it.group === row.group).length;
+  function throwReadableError(error: unknown): never {
     const code = error instanceof ApiError ? error.code : "";
     if (code === "not-newest") throw new Error(t("confirmedOtherwise"));
     throw code === "invalid-field" || code === "too-many-items" ? new Error(t(`notRemembered.${code}`)) : error;
   }
   const decision = useMutation({
     async mutationFn(it: Decision) {
-      if (!(await decide(checked, row, it).catch(explain))) throw new Error(t("notPickable"));
+      if (!(await decide(checkResult, row, it).catch(throwReadableError))) throw new Error(t("notPickable"));
       announce(t("decided", { line: row.line }));
     },
   });
   const { reset } = decision;
   useEffect(reset, [reset, row.position]);
   const rowIndex = unconfirmedRows.indexOf(row);
-  const run = (it: Decision): void => void (decision.isPending || decision.mutate(it));
+  const submitDecision = (it: Decision): void => void (decision.isPending || decision.mutate(it));
   function accept(index: number): void {
     const candidate = row.others[index];
     if (!candidate) return;
-    run({ candidate, country: members.find(candidate.member)?.country, remember: remember && mayRemember });
+    submitDecision({ candidate, country: members.find(candidate.member)?.country, remember: remember && mayRemember });
   }
   function skip(step: number): void {
     onMove(unconfirmedRows.at((rowIndex + step) % unconfirmedRows.length)?.position);
@@ -64,7 +64,7 @@ export function Queue({ checked, open: unconfirmedRows, row, onMove }: Props): R
     // Ignore key repeats, so that holding a key cannot decide rows that the user has not seen.
     if (event.repeat || event.ctrlKey || event.metaKey || event.altKey) return;
     const keyActions: Partial<Record<string, () => void>> = {
-      x: () => run("reject"),
+      x: () => submitDecision("reject"),
       arrowright: () => skip(1),
       arrowleft: () => skip(-1),
       escape: () => onMove(undefined),
@@ -80,7 +80,7 @@ export function Queue({ checked, open: unconfirmedRows, row, onMove }: Props): R
       <div className={css.entry}>
         <small>{t("queuePlace", { line: row.line, at: rowIndex + 1, count: unconfirmedRows.length })}</small>
         <strong>
-          <Values of={row} />
+          <Values row={row} />
         </strong>
         <small>{reasonOf(row)}</small>
         {count > 1 && <small>{t("sameRows", { count })}</small>}
@@ -97,7 +97,7 @@ export function Queue({ checked, open: unconfirmedRows, row, onMove }: Props): R
               <kbd>{KEYS[index]}</kbd> {t("pick")}
             </Button>
             <div>
-              <Company of={candidate} />
+              <Company authorization={candidate} />
             </div>
             {candidate.identifier && <code>{identifierText(candidate.identifier)}</code>}
             <Member id={candidate.member} />
@@ -108,7 +108,7 @@ export function Queue({ checked, open: unconfirmedRows, row, onMove }: Props): R
       {mayRemember && <Check label={t("remember")} checked={remember} onChange={setRemember} />}
       {decision.error && <ErrorNote error={decision.error} />}
       <Actions>
-        <Button aria-keyshortcuts="X" aria-disabled={decision.isPending} onClick={() => run("reject")}>
+        <Button aria-keyshortcuts="X" aria-disabled={decision.isPending} onClick={() => submitDecision("reject")}>
           <kbd aria-hidden>X</kbd> {t("reject")}
         </Button>
         {unconfirmedRows.length > 1 && (

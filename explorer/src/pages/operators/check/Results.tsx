@@ -23,10 +23,10 @@ import {
   checkState,
   type Outcome,
   OUTCOMES,
-  proofOf,
+  loadProof,
   type Row,
 } from "./checking";
-import { Company, Findings, shortened, useEvidence, useReason, Values, valuesOf } from "./parts";
+import { Company, Findings, shortened, useEvidenceText, useReasonText, Values, valuesOf } from "./parts";
 import { Queue } from "./Queue";
 
 const PAGE_ROWS = 50;
@@ -52,25 +52,25 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
   const t = useText("listCheck", "operators", "common");
   const format = useFormat();
   const query = useQuery(CHECK_QUERY);
-  const top = useRef<HTMLElement>(null);
+  const containerRef = useRef<HTMLElement>(null);
   const wasLoaded = useRef(query.isSuccess);
   useEffect(() => {
     // Scroll to the results only when they are new. After the browser's Back button, keep the scroll position.
     if (wasLoaded.current || !query.isSuccess) return;
     wasLoaded.current = true;
-    top.current?.focus({ preventScroll: true });
-    top.current?.firstElementChild?.scrollIntoView({ block: innerWidth < 480 ? "start" : "center" });
-  }, [query.isSuccess, top]);
-  function renderSummary(checked: CheckResult): ReactElement {
-    const { rows, eligible, question, effective_ms, known_ms, cut_off } = checked;
+    containerRef.current?.focus({ preventScroll: true });
+    containerRef.current?.firstElementChild?.scrollIntoView({ block: innerWidth < 480 ? "start" : "center" });
+  }, [query.isSuccess, containerRef]);
+  function renderSummary(checkResult: CheckResult): ReactElement {
+    const { rows, eligible, criteria, effective_ms, known_ms, cut_off } = checkResult;
     const timesText = t("asked", { day: format.day(effective_ms), time: format.time(cut_off?.now_ms ?? known_ms) });
-    const party = checkState.reading?.parties?.find((it) => it.chosen);
-    const role = `${t("role")}: ${question.role ? t.code("role", question.role) : t("any")}`;
+    const party = checkState.preview?.parties?.find((it) => it.chosen);
+    const role = `${t("role")}: ${criteria.role ? t.code("role", criteria.role) : t("any")}`;
     const facts = [
       timesText,
       party && `${t("party")}: ${party.column}`,
       role,
-      t.code("type", question.type ?? ""),
+      t.code("type", criteria.type ?? ""),
       columnsRead,
     ];
     const count = rows.filter((it) => it.findings).length;
@@ -78,7 +78,7 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
       <div>
         <Verdict
           tone={eligible === rows.length ? "valid" : "neutral"}
-          of={checked}
+          of={checkResult}
           then={count > 0 && t("withFindings", { count })}
         >
           {t("verdict", { eligible, count: rows.length })}
@@ -88,7 +88,7 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
     );
   }
   return (
-    <section ref={top} className={css.results} tabIndex={-1} aria-label={t("results")}>
+    <section ref={containerRef} className={css.results} tabIndex={-1} aria-label={t("results")}>
       <div className={css.answer}>
         {query.data && renderSummary(query.data)}
         <Button onClick={onEdit}>{t("edit")}</Button>
@@ -96,11 +96,11 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
       <Outdated list={CHECK_QUERY.queryKey} />
       {children}
       <Loaded query={query}>
-        {(checked) => (
+        {(checkResult) => (
           <>
-            <Rows checked={checked} />
-            {checked.findings === "failed" && <Note tone="suspended">{t("findingsFailed")}</Note>}
-            <Files checked={checked} columnsRead={columnsRead} />
+            <Rows checkResult={checkResult} />
+            {checkResult.findings === "failed" && <Note tone="suspended">{t("findingsFailed")}</Note>}
+            <ResultActions checkResult={checkResult} columnsRead={columnsRead} />
           </>
         )}
       </Loaded>
@@ -110,21 +110,21 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
 
 /** Returns the headings of the list, if it has several columns. */
 function inputHeadings(): string[] {
-  const headings = checkState.reading?.columns.map((it) => it.heading) ?? [];
+  const headings = checkState.preview?.columns.map((it) => it.heading) ?? [];
   return headings.length > 1 ? headings : [];
 }
 
-function Files({ checked, columnsRead }: { checked: CheckResult; columnsRead: string }): ReactElement {
+function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult; columnsRead: string }): ReactElement {
   const t = useText("listCheck", "operators", "common");
-  const reasonOf = useReason(checked);
-  const evidenceOf = useEvidence();
-  const { rows, question, effective_ms, known_ms, names, unnamed } = checked;
+  const reasonOf = useReasonText(checkResult);
+  const evidenceOf = useEvidenceText();
+  const { rows, criteria, effective_ms, known_ms, names, unnamed } = checkResult;
   const operators = useMemo(() => [...new Set(rows.flatMap((it) => it.authorization?.operator ?? []))], [rows]);
   const name = `list-check-${isoDay(effective_ms)}`;
-  const withholding = useText("withholding");
+  const withholdingText = useText("withholding");
   const proof = useMutation({
     async mutationFn() {
-      const result = await proofOf(checked);
+      const result = await loadProof(checkResult);
       if (!result) throw new Error(t("proofDiffers"));
       download(`${name}.precinto`, result.file);
       return result.disclosesGrounds;
@@ -135,10 +135,10 @@ function Files({ checked, columnsRead }: { checked: CheckResult; columnsRead: st
     onSuccess: () => announce(t("watching", { count: operators.length })),
   });
   const standingText = useStandingText();
-  const notPermitted = useNotPermitted(checked);
-  function cells(): Cell[][] {
+  const notPermittedText = useNotPermitted(checkResult);
+  function exportRows(): Cell[][] {
     const day = isoDay(effective_ms);
-    const time = new Date(checked.cut_off?.now_ms ?? known_ms).toISOString();
+    const time = new Date(checkResult.cut_off?.now_ms ?? known_ms).toISOString();
     const describeAuthorization = (it: Authorization): string =>
       [it.name, it.member, it.number, standingText(it)].filter(Boolean).join(", ");
     type Column = [title: string, text: (row: Row) => Cell];
@@ -146,34 +146,34 @@ function Files({ checked, columnsRead }: { checked: CheckResult; columnsRead: st
     const findings: Column = [
       t("findingsExport"),
       (it) =>
-        it.findings === 0 && notPermitted
-          ? `${t("noneOfPermitted")} ${notPermitted}`
+        it.findings === 0 && notPermittedText
+          ? `${t("noneOfPermitted")} ${notPermittedText}`
           : (it.findings ?? t("notCounted")),
     ];
     const columns: Column[] = [
       [t("line"), (it) => it.line],
       ...(inputColumns.length > 0 ? inputColumns : [[t("entry"), (it) => valuesOf(it.parts).join()] satisfies Column]),
       [t("eligible"), (it) => t(it.eligible ? "yes" : "no")],
-      ...(checked.findings ? [findings] : []),
+      ...(checkResult.findings ? [findings] : []),
       [t("result"), (it) => t(`outcome.${it.outcome}`)],
       [t("reason"), reasonOf],
       [t("match"), evidenceOf],
-      [t("picked"), (it) => it.picked && valuesOf(it.picked).join(" ")],
+      [t("picked"), (it) => it.acceptedParts && valuesOf(it.acceptedParts).join(" ")],
       [t("operator"), (it) => it.authorization?.name],
-      [t("identifier"), ({ authorization: it }) => it?.identifier && identifierText(it.identifier)],
+      [t("identifier"), ({ authorization }) => authorization?.identifier && identifierText(authorization.identifier)],
       [t("issuer"), (it) => it.authorization?.member],
       [t("number"), (it) => it.authorization?.number],
-      [t("status"), ({ authorization: it }) => it && standingText(it)],
+      [t("status"), ({ authorization }) => authorization && standingText(authorization)],
       [t("others"), (it) => it.others.map(describeAuthorization).join("; ")],
       [t("columnsRead"), () => columnsRead],
-      [t("role"), () => (question.role ? t.code("role", question.role) : t("any"))],
-      [t("types"), () => (question.type ? t.code("type", question.type) : t("any"))],
+      [t("role"), () => (criteria.role ? t.code("role", criteria.role) : t("any"))],
+      [t("types"), () => (criteria.type ? t.code("type", criteria.type) : t("any"))],
       [t("asOf"), () => day],
       [t("checkedAt"), () => time],
     ];
     return [columns.map(([title]) => title), ...rows.map((row) => columns.map(([, text]) => text(row)))];
   }
-  const isUnnamed = (it: Row): boolean => !it.authorization && !it.read_as && it.outcome !== "invalid";
+  const isUnmatchedName = (it: Row): boolean => !it.authorization && !it.read_as && it.outcome !== "invalid";
   const error = proof.error ?? watch.error;
   return (
     <>
@@ -183,16 +183,16 @@ function Files({ checked, columnsRead }: { checked: CheckResult; columnsRead: st
             {t("watch")}
           </Button>
         )}
-        <Export label={t("export")} name={name} rows={cells} of={checked} />
+        <Export label={t("export")} name={name} rows={exportRows} of={checkResult} />
         <Button kind="link" aria-disabled={proof.isPending} onClick={() => proof.isPending || proof.mutate()}>
           {t(proof.isPending ? "working" : "downloadProof")}
         </Button>
       </Actions>
       {error && <ErrorNote error={error} />}
-      <div role="status">{proof.data && <Note tone="suspended">{withholding("proofDiscloses")}</Note>}</div>
-      {(!names || unnamed > 0) && rows.some(isUnnamed) && (
+      <div role="status">{proof.data && <Note tone="suspended">{withholdingText("proofDiscloses")}</Note>}</div>
+      {(!names || unnamed > 0) && rows.some(isUnmatchedName) && (
         <Note tone="suspended">
-          {names ? t("unnamed", { count: unnamed }) : t(checked.cut_off ? "namesCutOff" : "noNames")}
+          {names ? t("unnamed", { count: unnamed }) : t(checkResult.cut_off ? "namesCutOff" : "noNames")}
         </Note>
       )}
       <small>
@@ -202,24 +202,24 @@ function Files({ checked, columnsRead }: { checked: CheckResult; columnsRead: st
   );
 }
 
-function Rows({ checked }: { checked: CheckResult }): ReactElement {
+function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
   const t = useText("listCheck", "operators", "common");
-  const i = useText("import");
+  const importText = useText("import");
   const format = useFormat();
-  const view = useFilters("outcome", "page");
-  const reasonOf = useReason(checked);
-  const evidenceOf = useEvidence();
-  const top = useRef<HTMLDivElement>(null);
-  const notPermitted = useNotPermitted(checked);
-  const rowsWith = (outcome?: string): Row[] => checked.rows.filter((it) => !outcome || it.outcome === outcome);
-  const rows = rowsWith(view.value.outcome);
-  const groups = new Map<string, Row>();
-  for (const row of rowsWith("undecided")) groups.set(row.group, groups.get(row.group) ?? row);
-  const unconfirmedRows = [...groups.values()];
-  const mayForget = useSession().can("officer");
+  const filters = useFilters("outcome", "page");
+  const reasonOf = useReasonText(checkResult);
+  const evidenceOf = useEvidenceText();
+  const containerRef = useRef<HTMLDivElement>(null);
+  const notPermittedText = useNotPermitted(checkResult);
+  const rowsWith = (outcome?: string): Row[] => checkResult.rows.filter((it) => !outcome || it.outcome === outcome);
+  const rows = rowsWith(filters.value.outcome);
+  const firstRowByGroup = new Map<string, Row>();
+  for (const row of rowsWith("undecided")) firstRowByGroup.set(row.group, firstRowByGroup.get(row.group) ?? row);
+  const unconfirmedRows = [...firstRowByGroup.values()];
+  const canDeleteConfirmation = useSession().can("officer");
   const pages = Math.ceil(rows.length / PAGE_ROWS);
   const clampPage = (page: number): number => Math.max(1, Math.min(page, pages));
-  const page = clampPage(Math.trunc(Number(view.value.page)) || 1);
+  const page = clampPage(Math.trunc(Number(filters.value.page)) || 1);
 
   // The queue shows the first unconfirmed row at or after this position, so it advances after each decision.
   const [queuePosition, setQueuePosition] = useState<number>();
@@ -227,26 +227,26 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
     queuePosition === undefined
       ? undefined
       : (unconfirmedRows.find((it) => it.position >= queuePosition) ?? unconfirmedRows[0]);
-  const isQueued = Boolean(queuedRow);
-  const wasQueued = useRef(false);
+  const isQueueOpen = Boolean(queuedRow);
+  const wasQueueOpen = useRef(false);
   useEffect(() => {
-    if (wasQueued.current && !isQueued) top.current?.focus({ preventScroll: true });
-    wasQueued.current = isQueued;
-  }, [isQueued, wasQueued]);
+    if (wasQueueOpen.current && !isQueueOpen) containerRef.current?.focus({ preventScroll: true });
+    wasQueueOpen.current = isQueueOpen;
+  }, [isQueueOpen, wasQueueOpen]);
   const undo = useMutation({
-    mutationFn: (row: Row) => decide(checked, row, "undo"),
-    onSuccess: (_, row) => setQueuePosition(checked.rows.findIndex((it) => it.group === row.group)),
+    mutationFn: (row: Row) => decide(checkResult, row, "undo"),
+    onSuccess: (_, row) => setQueuePosition(checkResult.rows.findIndex((it) => it.group === row.group)),
   });
 
   function pageButton(name: "first" | "previous" | "next" | "last", to: number): ReactElement {
-    function turn(): void {
+    function goToPage(): void {
       if (clampPage(to) === page) return;
-      view.set({ page: String(clampPage(to)) });
-      top.current?.scrollIntoView();
+      filters.set({ page: String(clampPage(to)) });
+      containerRef.current?.scrollIntoView();
     }
     return (
-      <Button aria-disabled={clampPage(to) === page} onClick={turn}>
-        {i(`page.${name}`)}
+      <Button aria-disabled={clampPage(to) === page} onClick={goToPage}>
+        {importText(`page.${name}`)}
       </Button>
     );
   }
@@ -255,32 +255,34 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
       <span>{row.others.map((it) => it.name ?? it.number).join(" · ")}</span>
       <Button
         aria-label={`${t("review")}: ${t("line")} ${row.line}`}
-        onClick={() => setQueuePosition(groups.get(row.group)?.position)}
+        onClick={() => setQueuePosition(firstRowByGroup.get(row.group)?.position)}
       >
         {t("review")}
       </Button>
     </div>
   );
-  const validOther = (row: Row): Authorization | undefined =>
+  const otherValidAuthorization = (row: Row): Authorization | undefined =>
     row.outcome === "not-eligible" ? row.others.find((it) => it.standing === "valid") : undefined;
   // Also show the first column that the check did not use, because it usually holds the consignment's reference.
-  const referenceColumn = inputHeadings().findIndex((it) => checkState.reading?.unread.includes(it));
+  const referenceColumn = inputHeadings().findIndex((it) => checkState.preview?.unread.includes(it));
   return (
-    <div ref={top} className={css.rows} tabIndex={-1}>
+    <div ref={containerRef} className={css.rows} tabIndex={-1}>
       <div className={css.totals} role="group" aria-label={t("totals")}>
         {[undefined, ...OUTCOMES].map((outcome) => (
           <button
             key={outcome ?? ""}
             type="button"
-            aria-pressed={outcome === view.value.outcome}
-            onClick={() => view.set({ outcome: outcome ?? "", page: "" })}
+            aria-pressed={outcome === filters.value.outcome}
+            onClick={() => filters.set({ outcome: outcome ?? "", page: "" })}
           >
             <b>{format.number(rowsWith(outcome).length)}</b>{" "}
             {outcome ? <Status tone={TONES[outcome]}>{t(`outcome.${outcome}`)}</Status> : t("all")}
           </button>
         ))}
       </div>
-      {queuedRow && <Queue checked={checked} open={unconfirmedRows} row={queuedRow} onMove={setQueuePosition} />}
+      {queuedRow && (
+        <Queue checkResult={checkResult} unconfirmedRows={unconfirmedRows} row={queuedRow} onMove={setQueuePosition} />
+      )}
       {!queuedRow && unconfirmedRows.length > 0 && (
         <Actions>
           <Button kind="primary" onClick={() => setQueuePosition(0)}>
@@ -305,10 +307,10 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
             title: t("entry"),
             cell: (row) => (
               <div className={css.entry}>
-                <Values of={row} />
-                {(row.picked ?? row.isRejected ?? (mayForget && row.confirmed)) && (
+                <Values row={row} />
+                {(row.acceptedParts ?? row.isRejected ?? (canDeleteConfirmation && row.confirmed)) && (
                   <small>
-                    {row.picked && t("checkedAs", { entry: valuesOf(row.picked).join(" ") })}{" "}
+                    {row.acceptedParts && t("checkedAs", { entry: valuesOf(row.acceptedParts).join(" ") })}{" "}
                     <Button kind="link" onClick={() => undo.isPending || undo.mutate(row)}>
                       {t(row.confirmed ? "forget" : "undo")}
                     </Button>
@@ -320,7 +322,7 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
           {
             title: t("result"),
             cell(row) {
-              const other = validOther(row);
+              const other = otherValidAuthorization(row);
               return (
                 <div className={css.reason}>
                   <Status tone={TONES[row.outcome]}>{t(`outcome.${row.outcome}`)}</Status>
@@ -334,29 +336,33 @@ function Rows({ checked }: { checked: CheckResult }): ReactElement {
               );
             },
           },
-          checked.findings === "counted" && {
+          checkResult.findings === "counted" && {
             title: t("findings"),
-            cell: (it) => <Findings of={it} notPermitted={notPermitted} />,
+            cell: (it) => <Findings row={it} notPermittedText={notPermittedText} />,
           },
           { title: t("match"), cell: (it) => it.authorization && evidenceOf(it) },
-          { title: t("operator"), cell: ({ authorization: it }) => it && <Company of={it} /> },
-          { title: t("issuer"), cell: ({ authorization: it }) => it && <Issuer id={it.member} /> },
+          {
+            title: t("operator"),
+            cell: ({ authorization }) => authorization && <Company authorization={authorization} />,
+          },
+          { title: t("issuer"), cell: ({ authorization }) => authorization && <Issuer id={authorization.member} /> },
           {
             title: t("status"),
-            cell: ({ authorization: it, eligible }) => it && <Standing standing={it.standing} isRefused={!eligible} />,
+            cell: ({ authorization, eligible }) =>
+              authorization && <Standing standing={authorization.standing} isRefused={!eligible} />,
           },
         ]}
       />
-      {checked.findings === "counted" && (
+      {checkResult.findings === "counted" && (
         <small>
-          {t("findingsHint")} {notPermitted}
+          {t("findingsHint")} {notPermittedText}
         </small>
       )}
       {pages > 1 && (
         <Actions>
           {pageButton("first", 1)}
           {pageButton("previous", page - 1)}
-          <span role="status">{i("page", { page: format.number(page), pages: format.number(pages) })}</span>
+          <span role="status">{importText("page", { page: format.number(page), pages: format.number(pages) })}</span>
           {pageButton("next", page + 1)}
           {pageButton("last", pages)}
         </Actions>

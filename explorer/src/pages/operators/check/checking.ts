@@ -25,18 +25,18 @@ interface GroupDecision {
   /** The `group` that these rows had before the decision. */
   group: string;
   /** The values that identify the candidate that the user accepted. */
-  picked?: Parts;
+  acceptedParts?: Parts;
   /** Whether the node remembers that candidate for later checks. */
   isRemembered?: boolean;
   /** Whether the user has rejected all candidates. */
   isRejected?: boolean;
 }
 
-export type Question = Pick<Schemas["CheckForm"], "date" | "role" | "type" | "scheme">;
+export type Criteria = Pick<Schemas["CheckForm"], "date" | "role" | "type" | "scheme">;
 
 export interface Request {
   entries: Entry[];
-  question: Question;
+  criteria: Criteria;
   /** Whether the account may read control results, and so gets the counts of findings. */
   withFindings: boolean;
 }
@@ -50,7 +50,7 @@ export const checkState: {
   /** The reason why the chosen file was refused. */
   problem?: "tooLarge" | "unreadable";
   /** The node's preview of the input, without the rows. */
-  reading?: Schemas["ImportPreviewAnswer"];
+  preview?: Schemas["ImportPreviewAnswer"];
   column?: string;
   /** The column that the user chose for each of `PARTS`. An empty string means that the part is not read. */
   parts?: Record<string, string>;
@@ -74,11 +74,11 @@ export type Row = Schemas["CheckRow"] & Entry & GroupDecision & { position: numb
  * The node's response. `findings` records whether counting the findings succeeded; it is absent if no counts were
  * requested.
  */
-type Answer = Schemas["CheckAnswer"] & { findings?: "counted" | "failed" };
-export type CheckResult = Omit<Answer, "rows"> &
+type CheckResponse = Schemas["CheckAnswer"] & { findings?: "counted" | "failed" };
+export type CheckResult = Omit<CheckResponse, "rows"> &
   CachedResult & {
     rows: Row[];
-    question: Question;
+    criteria: Criteria;
     changes_ms?: number | null;
   };
 
@@ -95,34 +95,40 @@ function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number, grou
  * Sends a check. If a request with findings fails, it is repeated without them, because eligibility does not depend on
  * findings.
  */
-async function send(question: Question & { known?: string }, rows: Parts[], withFindings = false): Promise<Answer> {
-  const post = (findings?: true): Promise<Answer> =>
-    ok(api.POST("/v1/aeo/check", { params: { query: { findings } }, body: { ...question, rows } }));
+async function sendCheck(
+  criteria: Criteria & { known?: string },
+  rows: Parts[],
+  withFindings = false,
+): Promise<CheckResponse> {
+  const post = (findings?: true): Promise<CheckResponse> =>
+    ok(api.POST("/v1/aeo/check", { params: { query: { findings } }, body: { ...criteria, rows } }));
   if (!withFindings) return post();
-  const counted = await post(true).catch(() => undefined);
-  return counted ? { ...counted, findings: "counted" } : { ...(await post()), findings: "failed" };
+  const responseWithFindings = await post(true).catch(() => undefined);
+  return responseWithFindings
+    ? { ...responseWithFindings, findings: "counted" }
+    : { ...(await post()), findings: "failed" };
 }
 
-const partsToSend = (entry: Entry): Parts => checkState.decisions.get(keyOf(entry))?.picked ?? entry.parts;
+const partsToSend = (entry: Entry): Parts => checkState.decisions.get(keyOf(entry))?.acceptedParts ?? entry.parts;
 
 /**
- * Returns the query of a check with its exact effective and recorded times, so that a repetition sees the same ledger
- * state.
+ * Returns the criteria of a check with its exact effective and recorded times, so that a repetition sees the same
+ * ledger state.
  */
-const pinnedQuestion = ({ question, effective_ms, known_ms }: CheckResult) => ({
-  ...question,
+const pinnedCriteria = ({ criteria, effective_ms, known_ms }: CheckResult) => ({
+  ...criteria,
   date: String(effective_ms),
   known: String(known_ms),
 });
 
-async function check({ entries, question, withFindings }: Request): Promise<CheckResult> {
+async function check({ entries, criteria, withFindings }: Request): Promise<CheckResult> {
   // Get the time of the next scheduled change to any authorization. The results become outdated at that time.
   const { changes_ms } = await ok(api.GET("/v1/aeo/changes", { params: { query: { limit: 0 } } }));
-  const answer = await send(question, entries.map(partsToSend), withFindings);
+  const response = await sendCheck(criteria, entries.map(partsToSend), withFindings);
   const rows = entries.map((it, index) =>
-    rowOf(answer.rows[index] as Schemas["CheckRow"], it, index, checkState.decisions.get(keyOf(it))),
+    rowOf(response.rows[index] as Schemas["CheckRow"], it, index, checkState.decisions.get(keyOf(it))),
   );
-  return { ...answer, rows, question, changes_ms, cutOffSince: answer.cut_off?.since_ms ?? cutOffSince };
+  return { ...response, rows, criteria, changes_ms, cutOffSince: response.cut_off?.since_ms ?? cutOffSince };
 }
 
 /**
@@ -145,11 +151,11 @@ export type Decision = { candidate: Authorization; country?: string; remember: b
  * Applies a decision to all rows of a group. Only one row is checked again, and the others share its result. Returns
  * `false` if the candidate cannot be found uniquely by its identifier or its authorization number.
  */
-export async function decide(checked: CheckResult, row: Row, decision: Decision): Promise<boolean> {
+export async function decide(checkResult: CheckResult, row: Row, decision: Decision): Promise<boolean> {
   const { request } = checkState;
   const { group, parts } = row;
   const recheck = async (rows: Parts[]) =>
-    (await send(pinnedQuestion(checked), rows, checked.findings === "counted")).rows;
+    (await sendCheck(pinnedCriteria(checkResult), rows, checkResult.findings === "counted")).rows;
   let result: Schemas["CheckRow"] | undefined = row;
   let groupDecision: GroupDecision | undefined;
   if (decision === "reject") groupDecision = { group, isRejected: true };
@@ -166,13 +172,13 @@ export async function decide(checked: CheckResult, row: Row, decision: Decision)
       (it) => it.authorization && [it.authorization, ...it.others].some((candidate) => candidate.operator === operator),
     );
     result = rows[matchIndex];
-    groupDecision = { group, picked: attempts[matchIndex], isRemembered: decision.remember };
+    groupDecision = { group, acceptedParts: attempts[matchIndex], isRemembered: decision.remember };
     const body = { name: row.entry, country: parts.country, member, number };
     if (result && decision.remember) await ok(api.POST("/v1/aeo/spellings", { body }));
   }
   if (!result) return false;
   if (!request || request !== checkState.request) return true;
-  for (const key of checked.rows.filter((it) => it.group === group).map(keyOf)) {
+  for (const key of checkResult.rows.filter((it) => it.group === group).map(keyOf)) {
     if (groupDecision) checkState.decisions.set(key, groupDecision);
     else checkState.decisions.delete(key);
   }
@@ -186,9 +192,9 @@ export async function decide(checked: CheckResult, row: Row, decision: Decision)
 /**
  * Returns a proof of the results as of the time of the check; undefined if the node would now give different results.
  */
-export async function proofOf(checked: CheckResult): Promise<ListProof | undefined> {
-  const { rows } = checked;
-  const pinned = pinnedQuestion(checked);
+export async function loadProof(checkResult: CheckResult): Promise<ListProof | undefined> {
+  const { rows } = checkResult;
+  const pinned = pinnedCriteria(checkResult);
   const body = { ...pinned, rows: rows.map(partsToSend) };
   const proof = await listProof(body);
   // The check's times are pinned, so the ledger state is the same. However, private records may have arrived or been
@@ -198,7 +204,7 @@ export async function proofOf(checked: CheckResult): Promise<ListProof | undefin
       (it.match !== "identifier" && it.match !== "number") || partsToSend(it).name || it.evidence?.includes("name"),
   );
   if (rowsToRecheck.length === 0) return proof;
-  const rechecked = await send(pinned, rowsToRecheck.map(partsToSend));
+  const rechecked = await sendCheck(pinned, rowsToRecheck.map(partsToSend));
   const matchKey = (all: Schemas["CheckRow"][]): string =>
     JSON.stringify(all.map((it) => [it.match, it.authorization?.member, it.authorization?.number]));
   return matchKey(rechecked.rows) === matchKey(rowsToRecheck) ? proof : undefined;

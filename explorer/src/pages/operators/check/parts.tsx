@@ -22,7 +22,7 @@ export const shortened = (text: string): string =>
 export const valuesOf = (parts: Row["parts"]): string[] =>
   [...new Set(["name", ...PARTS] as const)].flatMap((it) => shortened(parts[it] ?? "") || []);
 
-export function Values({ of: row }: { of: Row }): ReactElement {
+export function Values({ row }: { row: Row }): ReactElement {
   const [first, ...others] = valuesOf(row.parts);
   return (
     <>
@@ -32,7 +32,7 @@ export function Values({ of: row }: { of: Row }): ReactElement {
   );
 }
 
-export function Company({ of: authorization }: { of: Authorization }): ReactElement {
+export function Company({ authorization }: { authorization: Authorization }): ReactElement {
   return (
     <>
       <OperatorLink of={authorization} name={authorization.name} />
@@ -46,16 +46,16 @@ export function Company({ of: authorization }: { of: Authorization }): ReactElem
  * with zero findings.
  */
 export function Findings({
-  of: { findings, read_as, authorization },
-  notPermitted,
+  row: { findings, read_as, authorization },
+  notPermittedText,
 }: {
-  of: Row;
-  notPermitted?: string;
+  row: Row;
+  notPermittedText?: string;
 }): ReactElement {
   const t = useText("listCheck");
   const format = useFormat();
   if (typeof findings !== "number") return <small>{t("notCounted")}</small>;
-  if (findings === 0) return notPermitted ? <small>{t("noneOfPermitted")}</small> : <>{format.number(0)}</>;
+  if (findings === 0) return notPermittedText ? <small>{t("noneOfPermitted")}</small> : <>{format.number(0)}</>;
   const identifiers = [read_as, authorization?.identifier].flatMap((it) => (it ? `${it.scheme} ${it.value}` : []));
   const operator = [...new Set(identifiers)].join(",");
   const text = t("findingCount", { count: findings });
@@ -63,25 +63,27 @@ export function Findings({
 }
 
 /** Returns a function that says why a row is eligible or not. */
-export function useReason({ names, unnamed }: CheckResult): (row: Row) => string {
+export function useReasonText({ names, unnamed }: CheckResult): (row: Row) => string {
   const t = useText("listCheck", "operators");
   const flawText = useFlawText();
-  const refusal = useRefusalText();
+  const refusalText = useRefusalText();
   return ({ reason, withheld, flaw, arrangements, read_as, isRejected, authorization }) => {
     if (isRejected && !authorization) return t("rejected");
     if (reason === "due") return t("due", { ids: arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ") });
-    if (reason !== "not-found") return flaw ? flawText(flaw) : refusal({ reason, withheld });
-    const mayBeUnnamed = !read_as && !flaw && (!names || unnamed > 0);
-    return [t(mayBeUnnamed ? "notFoundByName" : "notFound"), flaw && flawText(flaw)].filter(Boolean).join(" ");
+    if (reason !== "not-found") return flaw ? flawText(flaw) : refusalText({ reason, withheld });
+    // The entry contains no identifier (`read_as`), so it may be a name. A search by name can miss the operator if some
+    // or all of the operators' names are unavailable at this node.
+    const mayLackName = !read_as && !flaw && (!names || unnamed > 0);
+    return [t(mayLackName ? "notFoundByName" : "notFound"), flaw && flawText(flaw)].filter(Boolean).join(" ");
   };
 }
 
 /** Returns a function that describes the evidence for a row's match. */
-export function useEvidence(): (row: Row) => string {
+export function useEvidenceText(): (row: Row) => string {
   const t = useText("listCheck");
   const format = useFormat();
-  return ({ evidence = [], match, parts, picked, isRemembered, confirmed, unreadable_country }) => {
-    if (picked) return t(isRemembered ? "remembered" : "byOfficer");
+  return ({ evidence = [], match, parts, acceptedParts, isRemembered, confirmed, unreadable_country }) => {
+    if (acceptedParts) return t(isRemembered ? "remembered" : "byOfficer");
     if (confirmed)
       return t("confirmedBy", { account: confirmed.confirmed_by, time: format.time(confirmed.confirmed_ms) });
     if (evidence.length === 0) return t.code("match", match);
