@@ -1,6 +1,7 @@
 /**
- * The list of the control results that this node holds. Reads are reported to the owners only if the query sets
- * `subjects` or searches private fields.
+ * The list of the control results that this node holds. If the query sets `subjects` (goods, operators and route) or
+ * searches private fields, the node reports the reads to the members that own the results. Other queries are not
+ * reported.
  */
 import { skipToken, useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
@@ -37,16 +38,17 @@ export function ResultList({
   const withdrawnLabel = useWithdrawn();
   const subjectColumns = useSubjectColumns();
   const outline = useOutlineWords();
-  const finding = (it: Result): string =>
-    it.withdrawn ? withdrawnLabel(it.withdrawn) : t.code("finding", factsOf(it).finding);
+  const finding = (result: Result): string =>
+    result.withdrawn ? withdrawnLabel(result.withdrawn) : t.code("finding", factsOf(result).finding);
   // The categories of a withdrawn result no longer apply.
-  const categories = (it: Result): string =>
-    (it.withdrawn ? [] : factsOf(it).categories).map((code) => t.code("category", code)).join(", ");
+  const categories = (result: Result): string =>
+    (result.withdrawn ? [] : factsOf(result).categories).map((code) => t.code("category", code)).join(", ");
+  // This query never fetches. It only subscribes to a flag that `load` below writes to the query cache.
   const unknownIdentifiersKey = ["check", "unknown-identifiers", query.identifier];
-  const { data: hasUnknown } = useQuery<boolean>({ queryKey: unknownIdentifiersKey, queryFn: skipToken });
+  const { data: hasUnknownIdentifiers } = useQuery<boolean>({ queryKey: unknownIdentifiersKey, queryFn: skipToken });
   return (
     <>
-      {hasUnknown && <Note tone="suspended">{t("unknownIdentifiers")}</Note>}
+      {hasUnknownIdentifiers && <Note tone="suspended">{t("unknownIdentifiers")}</Note>}
       <List<Result>
         label={t("results")}
         queryKey={["controls", "list", query]}

@@ -24,12 +24,18 @@ interface Props {
   /** The source of the linked records. `key` must change when the links change. */
   linked?: { key: string; load: () => Promise<RelatedRecord[]> };
   /** The advice to show next to a linked record that has been withdrawn. */
-  ifWithdrawn?: string;
+  withdrawnAdvice?: string;
   action?: ReactNode;
   rowAction?: (row: RelatedRecord) => ReactNode;
 }
 
-export function SameConsignment({ consignment, linked, ifWithdrawn, action, rowAction }: Props): ReactElement | null {
+export function SameConsignment({
+  consignment,
+  linked,
+  withdrawnAdvice,
+  action,
+  rowAction,
+}: Props): ReactElement | null {
   const t = useText("resultLinks");
   const c = useText("common");
   const format = useFormat();
@@ -37,17 +43,19 @@ export function SameConsignment({ consignment, linked, ifWithdrawn, action, rowA
   const withdrawnLabel = useWithdrawn();
   const { type, at } = consignment;
   const isEmpty = searchableIdentifiers(consignment).length === 0 && !linked && !action;
-  if (isEmpty || !recordPath(session, { type, member: "", id: "" })) return null;
+  const canOpenRecords = Boolean(recordPath(session, { type, member: "", id: "" }));
+  if (isEmpty || !canOpenRecords) return null;
   const listsScans = type === "reference-data";
 
   async function load(): Promise<{ rows: RelatedRecord[] }> {
     const rows = new Map<string, RelatedRecord>();
-    for (const it of (await linked?.load()) ?? []) rows.set(`${it.member}/${it.id}`, { ...it, isLinked: true });
-    for (const it of await findByConsignment(consignment)) {
-      const key = `${it.member}/${it.id}`;
-      rows.set(key, { ...rows.get(key), ...it });
+    for (const record of (await linked?.load()) ?? [])
+      rows.set(`${record.member}/${record.id}`, { ...record, isLinked: true });
+    for (const record of await findByConsignment(consignment)) {
+      const key = `${record.member}/${record.id}`;
+      rows.set(key, { ...rows.get(key), ...record });
     }
-    return { rows: [...rows.values()].filter((it) => it.isLinked || !it.withdrawn) };
+    return { rows: [...rows.values()].filter((record) => record.isLinked || !record.withdrawn) };
   }
   return (
     <Section title={t(listsScans ? "scans" : "results")} actions={action} screenOnly>
@@ -74,7 +82,7 @@ export function SameConsignment({ consignment, linked, ifWithdrawn, action, rowA
                     <Status tone="ended">{withdrawnLabel(row.withdrawn)}</Status>
                   </p>
                 )}
-                {row.withdrawn && ifWithdrawn && <p>{ifWithdrawn}</p>}
+                {row.withdrawn && withdrawnAdvice && <p>{withdrawnAdvice}</p>}
               </>
             ),
           },

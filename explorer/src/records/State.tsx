@@ -6,7 +6,7 @@ import { Status, type Tone } from "../ui/marks";
 import css from "./records.module.css";
 
 type Copy = { state?: string; withdrawn?: string | null };
-type Holder = { of: Schemas["HolderAnswer"] };
+type HolderProps = { of: Schemas["HolderAnswer"] };
 
 /** Whether the document was erased or has expired, and will therefore never arrive at this node. */
 export const isGone = ({ state }: Copy): boolean => state === "erased" || state === "expired";
@@ -39,7 +39,8 @@ export function State({ of: { state = "current", withdrawn } }: { of: Copy }): R
   );
 }
 
-export function HolderState({ of: { destroyed_ms, verified, replaced } }: Holder): ReactElement {
+/** The status badges of a partner's copy of one of this member's records. */
+export function HolderState({ of: { destroyed_ms, verified, replaced } }: HolderProps): ReactElement {
   const t = useText("records");
   const format = useFormat();
   if (destroyed_ms) return <Status tone="neutral">{t("erasedOn", { day: format.day(destroyed_ms) })}</Status>;
@@ -58,8 +59,11 @@ export function HolderState({ of: { destroyed_ms, verified, replaced } }: Holder
   );
 }
 
-/** The number of reads that a partner has reported for its copy, grouped by the readers' roles. */
-export function HolderReads({ of: { readers }, none }: Holder & { none: string }): ReactElement {
+/**
+ * The number of reads that a partner has reported for its copy, grouped by the readers' roles. `none` is the text to
+ * show if there are no reads.
+ */
+export function HolderReads({ of: { readers }, none }: HolderProps & { none: string }): ReactElement {
   const t = useText("records");
   const c = useText("common");
   const counts = new Map<string, number>();

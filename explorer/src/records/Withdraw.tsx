@@ -18,7 +18,7 @@ const REASONS = ["mistake", "duplicate", "overturned", "rights"];
 export function Withdraw({ subject, record }: RecordProps): ReactElement {
   const t = useText("records", "common");
   const { can } = useSession();
-  // The version that the page showed when the dialog opened.
+  // The version of the record that the page showed when the dialog opened; undefined while the dialog is closed.
   const [baseVersion, setBaseVersion] = useState<number>();
   // Once a record is withdrawn, the only reason still available is `rights`, which erases the record.
   const reasons = record.withdrawn ? ["rights"] : REASONS;
@@ -30,6 +30,7 @@ export function Withdraw({ subject, record }: RecordProps): ReactElement {
       params,
       body: { ...draft.value, follows: baseVersion },
     });
+    // If a colleague has saved a newer version, load that version. `ok` below then throws the error for the form.
     if ((await request.catch(() => undefined))?.error?.code === "not-newest") await reload(subject);
     const { outcome } = requireFiled(await ok(request));
     draft.clear();

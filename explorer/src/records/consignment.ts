@@ -28,16 +28,26 @@ export type Row = Result & { shared: string };
 /** A scan that is listed on a control result's page, or a control result that is listed on a scan's page. */
 export type RelatedRecord = Pick<Result, "member" | "id" | "reference" | "happened" | "withdrawn"> & {
   fileName?: string | null;
-  /** The identifier that it shares with the page's record. */
+  /** The identifier that this record shares with the page's record. */
   shared?: string;
   /** Whether the scan has an explicit link to the control result. */
   isLinked?: boolean;
 };
 
-export function listedScan({ member, id, reference, captured, file_name }: Schemas["ScanOutline"]): RelatedRecord {
+export function scanToRelatedRecord({
+  member,
+  id,
+  reference,
+  captured,
+  file_name,
+}: Schemas["ScanOutline"]): RelatedRecord {
   return { member, id, reference, happened: captured, fileName: file_name };
 }
 
+/**
+ * Returns the identifiers that have both a scheme and a value. A container number also needs the record's time, because
+ * the search for it is limited to `CONTAINER_DAYS` before and after that time.
+ */
 export function searchableIdentifiers({ identifiers, at = "" }: Consignment): { scheme: string; value: string }[] {
   return identifiers
     .map((it) => ({ scheme: textAt(it, "/scheme"), value: textAt(it, "/value") }))
@@ -56,7 +66,7 @@ export async function findByConsignment(consignment: Consignment): Promise<Row[]
       const page = await ok(api.GET("/v1/records/{type}", { params }));
       return { rows: page.records, next: page.next };
     });
-    for (const it of records) rows.set(`${it.member}/${it.id}`, { ...it, shared: value });
+    for (const record of records) rows.set(`${record.member}/${record.id}`, { ...record, shared: value });
   }
   return [...rows.values()];
 }

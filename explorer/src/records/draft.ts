@@ -6,16 +6,17 @@ import { isObject, type Json, type JsonObject, listAt, put, textAt } from "./jso
 import { merge } from "./merge";
 
 /** The result codes that require at least one irregularity. */
-const IRREGULAR = ["A4", "A5", "B1", "B3"];
+const IRREGULAR_RESULT_CODES = ["A4", "A5", "B1", "B3"];
 /**
  * Maps a list's name to the field that is prefilled in a new entry. An entry that has only this field counts as blank.
  */
-const PRESET: Record<string, string> = { identifiers: "scheme", lines: "line" };
+const PREFILLED_FIELDS: Record<string, string> = { identifiers: "scheme", lines: "line" };
 
 /** Returns a blank entry for the list with this name. */
-export function newEntry(name: string, others: Json[]): Json {
+export function newEntry(name: string, existingEntries: Json[]): Json {
   if (name === "identifiers") return { scheme: "container" };
-  if (name === "lines") return { line: Math.max(0, ...others.map((it) => Number(textAt(it, "/line")) || 0)) + 1 };
+  if (name === "lines")
+    return { line: Math.max(0, ...existingEntries.map((it) => Number(textAt(it, "/line")) || 0)) + 1 };
   return name === "via" ? "" : {};
 }
 
@@ -24,19 +25,21 @@ export function withRows(document: JsonObject): JsonObject {
   const lists = [
     "identifiers",
     "lines",
-    ...(IRREGULAR.includes(textAt(document, "/result")) ? ["irregularities"] : []),
+    ...(IRREGULAR_RESULT_CODES.includes(textAt(document, "/result")) ? ["irregularities"] : []),
   ];
-  const empty = lists.filter((name) => listAt(document, `/${name}`).length === 0);
-  return empty.reduce((before, name) => put(before, `/${name}`, [newEntry(name, [])]), document);
+  const emptyLists = lists.filter((name) => listAt(document, `/${name}`).length === 0);
+  return emptyLists.reduce((before, name) => put(before, `/${name}`, [newEntry(name, [])]), document);
 }
 
+/** Trims the value of the field `name`, and removes its blank parts. Returns undefined if nothing remains. */
 function prune(name: string, value: Json | undefined): Json | undefined {
   if (typeof value === "string") {
     const text = value.trim();
     return name === "line" && /^\d+$/.test(text) ? Number(text) : text || undefined;
   }
   if (Array.isArray(value)) {
-    const isBlank = (entry: Json): boolean => isObject(entry) && Object.keys(entry).every((it) => it === PRESET[name]);
+    const isBlank = (entry: Json): boolean =>
+      isObject(entry) && Object.keys(entry).every((it) => it === PREFILLED_FIELDS[name]);
     const entries = value.map((it) => prune("", it)).filter((it): it is Json => it !== undefined && !isBlank(it));
     return entries.length > 0 ? entries : undefined;
   }
@@ -64,7 +67,7 @@ export interface Edit {
   base: JsonObject;
   /** The version that the user began to edit. */
   began: number;
-  /** The fields that a colleague has changed too. */
+  /** The JSON pointers of the conflicting fields, which both the user and a colleague have changed. */
   clashes: string[];
 }
 

@@ -12,6 +12,7 @@ export const isObject = (value: unknown): value is JsonObject =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
 export const isIndex = (step: string): boolean => /^\d+$/.test(step);
+/** Splits a pointer into its steps. Each step is a field name or a list index. */
 export const steps = (pointer: string): string[] => pointer.split("/").slice(1);
 /** The field names in a pointer, without the indexes of lists. */
 export const names = (pointer: string): string[] => steps(pointer).filter((it) => !isIndex(it));
@@ -50,9 +51,9 @@ export function put(document: JsonObject, pointer: string, value: Json | undefin
 }
 
 /** Whether two values are deeply equal. The order of object fields is ignored. */
-export function isEqual(one: Json | undefined, other: Json | undefined): boolean {
-  if (Array.isArray(one) && Array.isArray(other))
-    return one.length === other.length && one.every((it, index) => isEqual(it, other[index]));
-  if (!isObject(one) || !isObject(other)) return one === other;
-  return Object.keys({ ...one, ...other }).every((name) => isEqual(one[name], other[name]));
+export function isEqual(left: Json | undefined, right: Json | undefined): boolean {
+  if (Array.isArray(left) && Array.isArray(right))
+    return left.length === right.length && left.every((it, index) => isEqual(it, right[index]));
+  if (!isObject(left) || !isObject(right)) return left === right;
+  return Object.keys({ ...left, ...right }).every((name) => isEqual(left[name], right[name]));
 }

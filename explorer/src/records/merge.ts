@@ -4,7 +4,7 @@ import { isEqual, isObject, type Json, type JsonObject } from "./json";
 type Value = Json | undefined;
 
 /** Lists of codes whose order has no meaning. */
-const SETS = ["/controls", "/measures"];
+const UNORDERED_LISTS = ["/controls", "/measures"];
 /**
  * Whether an object must be merged as one value. Some fields only make sense together, such as an amount and its unit.
  */
@@ -41,23 +41,28 @@ export function merge(
     if (isEqual(mine, base)) return theirs;
     if (isEqual(theirs, base) || isEqual(theirs, mine)) return mine;
     if (isObject(mine) && isObject(theirs) && !isAtomic(mine)) {
-      const before = isObject(base) ? base : {};
+      const baseFields = isObject(base) ? base : {};
       const names = Object.keys({ ...theirs, ...mine });
-      return Object.fromEntries(names.map((it) => [it, mergeAt(`${pointer}/${it}`, before[it], mine[it], theirs[it])]));
+      return Object.fromEntries(
+        names.map((name) => [name, mergeAt(`${pointer}/${name}`, baseFields[name], mine[name], theirs[name])]),
+      );
     }
     if (Array.isArray(mine) && Array.isArray(theirs)) {
-      const before = Array.isArray(base) ? base : [];
-      if (SETS.includes(pointer)) {
-        const isKept = (it: Json): boolean => !before.includes(it) || (mine.includes(it) && theirs.includes(it));
+      const baseEntries = Array.isArray(base) ? base : [];
+      if (UNORDERED_LISTS.includes(pointer)) {
+        // Keep a code that either side has added, and drop a code that either side has removed.
+        const isKept = (it: Json): boolean => !baseEntries.includes(it) || (mine.includes(it) && theirs.includes(it));
         return [...new Set([...theirs, ...mine])].filter(isKept);
       }
-      if (isAligned(before, mine) && isAligned(before, theirs)) {
-        const edited = before.map((it, index) => mergeAt(`${pointer}/${index}`, it, mine[index], theirs[index]) ?? it);
-        const theirAdditions = theirs.slice(before.length);
+      if (isAligned(baseEntries, mine) && isAligned(baseEntries, theirs)) {
+        const mergedEntries = baseEntries.map(
+          (it, index) => mergeAt(`${pointer}/${index}`, it, mine[index], theirs[index]) ?? it,
+        );
+        const theirAdditions = theirs.slice(baseEntries.length);
         return [
-          ...edited,
+          ...mergedEntries,
           ...theirAdditions,
-          ...mine.slice(before.length).filter((myEntry) => !theirAdditions.some((it) => isEqual(it, myEntry))),
+          ...mine.slice(baseEntries.length).filter((myEntry) => !theirAdditions.some((it) => isEqual(it, myEntry))),
         ];
       }
     }

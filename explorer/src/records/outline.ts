@@ -25,13 +25,18 @@ export function useOutlineWords(): OutlineWords {
   const t = useText("resultLinks");
   const format = useFormat();
   const words = useWords();
-  const value = (field: string, code?: string | null): string => words.value(`/irregularities/0/${field}`, code);
-  const goods: OutlineWords["goods"] = (it) => value("drug/type", it.drug) || value("type", it.type);
-  const quantity: OutlineWords["quantity"] = (it) =>
-    it.amount ? `${value("quantity/amount", it.amount)} ${value("quantity/unit", it.unit)}`.trim() : "";
-  function found({ found: all = [], irregularities = 0 }: Outline): string {
-    const descriptions = all.slice(0, MAX_SHOWN).map((it) => [goods(it), quantity(it)].filter(Boolean).join(", "));
-    const omittedCount = irregularities - descriptions.length;
+  const formatField = (field: string, code?: string | null): string => words.value(`/irregularities/0/${field}`, code);
+  const goods: OutlineWords["goods"] = (irregularity) =>
+    formatField("drug/type", irregularity.drug) || formatField("type", irregularity.type);
+  const quantity: OutlineWords["quantity"] = (irregularity) =>
+    irregularity.amount
+      ? `${formatField("quantity/amount", irregularity.amount)} ${formatField("quantity/unit", irregularity.unit)}`.trim()
+      : "";
+  function found({ found: listedIrregularities = [], irregularities: totalCount = 0 }: Outline): string {
+    const descriptions = listedIrregularities
+      .slice(0, MAX_SHOWN)
+      .map((it) => [goods(it), quantity(it)].filter(Boolean).join(", "));
+    const omittedCount = totalCount - descriptions.length;
     return [...descriptions, omittedCount > 0 && t("moreFound", { count: omittedCount })].filter(Boolean).join("; ");
   }
   function route({ departure, via = [], destination }: Parameters<OutlineWords["route"]>[0]): string {
@@ -41,8 +46,8 @@ export function useOutlineWords(): OutlineWords {
   return {
     goods,
     quantity,
-    unit: (it) => value("quantity/unit", it),
-    concealment: (it) => value("concealment", it),
+    unit: (it) => formatField("quantity/unit", it),
+    concealment: (it) => formatField("concealment", it),
     found,
     route,
   };

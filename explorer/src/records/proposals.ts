@@ -14,8 +14,10 @@ export interface RecordKind {
 }
 
 /** Whether a proposal erases the record's replaced versions. Such a proposal does not withdraw the record. */
-export const erasesReplaced = (it: Schemas["WaitingProposal"]): boolean => it.withdrawal === "replaced-versions";
+export const erasesReplaced = (proposal: Schemas["WaitingProposal"]): boolean =>
+  proposal.withdrawal === "replaced-versions";
 
+/** Fetches one page of the pending proposals for a record type. */
 export const pending = (type: string, query: { cursor?: string; limit?: number }): Promise<Schemas["WaitingAnswer"]> =>
   ok(api.GET("/v1/records/{type}/pending", { params: { path: { type }, query } }));
 
@@ -23,11 +25,11 @@ export const allPending = (type: string): Promise<Schemas["WaitingProposal"][]> 
   allPages((cursor) => pending(type, { cursor, limit: 100 }).then((page) => ({ rows: page.pending, next: page.next })));
 
 /**
- * Whether a pending proposal has this reference. The node lets authors replace their own proposals, so forms check this
- * to avoid replacing one by accident.
+ * Whether a pending proposal has this reference. If an author submits the same reference again, the node replaces the
+ * author's earlier proposal. Forms call this function to avoid such an accidental replacement.
  */
 export async function isProposed(type: string, reference: string): Promise<boolean> {
-  return (await allPending(type)).some((it) => it.record?.reference === reference);
+  return (await allPending(type)).some((proposal) => proposal.record?.reference === reference);
 }
 
 /**

@@ -4,6 +4,7 @@ import { isObject, type JsonObject } from "./json";
 import type { RecordKind } from "./proposals";
 
 export interface RecordProps {
+  /** The record's type, and the explorer section that shows it. */
   subject: RecordKind;
   record: Schemas["RecordAnswer"];
 }
@@ -11,4 +12,5 @@ export interface RecordProps {
 export const documentOf = ({ record }: { record?: unknown }): JsonObject | undefined =>
   isObject(record) ? record : undefined;
 
+/** Refetches all queries of the section that shows this kind of record. */
 export const reload = ({ section }: RecordKind): Promise<void> => queries.invalidateQueries({ queryKey: [section] });

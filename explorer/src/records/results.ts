@@ -21,23 +21,23 @@ export const toneOf = (result: Result): Tone =>
   (result.withdrawn ? undefined : TONES[factsOf(result).finding]) ?? "neutral";
 
 const POLL_MS = 2_000;
-const MAX_READS = 10;
+const MAX_POLLS = 10;
 
 /**
- * Reads one version, by default the newest. With `follows`, the query is refetched when the result changes on the
- * ledger.
+ * Reads one version of a control result, by default the newest. With `autoRefetch`, the query is refetched when the
+ * result changes on the ledger.
  */
-export function useResult({ member, id }: Id, version?: number, follows = false): UseQueryResult<Result> {
+export function useResult({ member, id }: Id, version?: number, autoRefetch = false): UseQueryResult<Result> {
   return useQuery({
     queryKey: ["controls", "result", member, id, version],
     queryFn: () =>
       ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id }, query: { member, version } } })),
     gcTime: 0,
-    meta: { follows },
-    // Poll while the content is missing: a partner's new version arrives shortly after its ledger event. A response
-    // without content is not reported as a read.
+    meta: { follows: autoRefetch },
+    // Poll while the content is missing: a partner's new version arrives shortly after its ledger event. Polling causes
+    // no extra access reports, because the node reports a read to the owner only if it returns the content.
     refetchInterval: ({ state: { data, dataUpdateCount } }) =>
-      Boolean(data && !data.record && !data.withdrawn && !isGone(data) && dataUpdateCount < MAX_READS) && POLL_MS,
+      Boolean(data && !data.record && !data.withdrawn && !isGone(data) && dataUpdateCount < MAX_POLLS) && POLL_MS,
   });
 }
 

@@ -40,16 +40,16 @@ export const CATEGORIES = [...new Set(irregularities.codes.map((it) => it.catego
 export const categoryOf = (type: string): string | undefined =>
   irregularities.codes.find((it) => it.code === type)?.category;
 
-function resolve(rule: Rule = {}): Rule {
+function resolveReference(rule: Rule = {}): Rule {
   const kind = rule.$ref?.split("/").at(-1);
-  const shared = kind ? (schema.$defs as unknown as Record<string, Rule>)[kind] : undefined;
-  return { ...shared, ...rule, kind, properties: { ...shared?.properties, ...rule.properties } };
+  const definition = kind ? (schema.$defs as unknown as Record<string, Rule>)[kind] : undefined;
+  return { ...definition, ...rule, kind, properties: { ...definition?.properties, ...rule.properties } };
 }
 
 /** The rule of a field; empty if the schema does not have the field. */
 export const ruleAt = (pointer: string): Rule =>
   steps(pointer).reduce(
-    (rule, step) => resolve(isIndex(step) ? rule.items : rule.properties?.[step]),
+    (rule, step) => resolveReference(isIndex(step) ? rule.items : rule.properties?.[step]),
     schema as unknown as Rule,
   );
 

@@ -23,15 +23,15 @@ function WithheldMark({ result, pointer }: { result: Result; pointer: string }):
 
 export function useSubjectColumns(): Column<Result>[] {
   const t = useText("resultFields");
-  const l = useText("resultLinks");
+  const linkText = useText("resultLinks");
   const words = useWords();
   const format = useFormat();
   const outline = useOutlineWords();
-  const role = (it: Operator): string => words.value("/operators/0/role", it.role);
-  const rawIdentifier = (it: Operator): string => [it.scheme, it.value].filter(Boolean).join(" ");
+  const role = (operator: Operator): string => words.value("/operators/0/role", operator.role);
+  const rawIdentifier = (operator: Operator): string => [operator.scheme, operator.value].filter(Boolean).join(" ");
   return [
     {
-      title: l("goods"),
+      title: linkText("goods"),
       text: ({ subject }) => subject && [subject.hs.join(", "), subject.description].filter(Boolean).join(": "),
       cell(result) {
         const { subject } = result;
@@ -53,7 +53,7 @@ export function useSubjectColumns(): Column<Result>[] {
               .slice(0, MAX_SHOWN)
               .map((it) => words.value("/lines/0/hs", it))
               .join(", ")}{" "}
-            {subject.hs.length > MAX_SHOWN && l("moreCodes", { count: subject.hs.length - MAX_SHOWN })}
+            {subject.hs.length > MAX_SHOWN && linkText("moreCodes", { count: subject.hs.length - MAX_SHOWN })}
             <small className={css.clipped} title={subject.description ?? undefined}>
               {subject.description}
             </small>
@@ -85,12 +85,14 @@ export function useSubjectColumns(): Column<Result>[] {
       cell(result) {
         const { subject } = result;
         if (!subject) return null;
-        const names = subject.origins.map((it) => format.country(it));
-        const origins = [...names.slice(0, MAX_SHOWN), ...(names.length > MAX_SHOWN ? ["…"] : [])].join(", ");
+        const originNames = subject.origins.map((it) => format.country(it));
+        const origins = [...originNames.slice(0, MAX_SHOWN), ...(originNames.length > MAX_SHOWN ? ["…"] : [])].join(
+          ", ",
+        );
         return (
           <>
             {outline.route(subject) || <WithheldMark result={result} pointer="/route/departure" />}
-            {origins && <small className={css.line}>{l("origins", { origins })}</small>}
+            {origins && <small className={css.line}>{linkText("origins", { origins })}</small>}
           </>
         );
       },

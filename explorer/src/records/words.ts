@@ -27,10 +27,11 @@ export function useWords(): Words {
 
   function label(pointer: string): string {
     const name = nameOf(pointer);
-    const last = steps(pointer).at(-1) ?? "";
-    if (isIndex(last) && t.has(`entry.${name}`)) return t(`entry.${name}` as "entry.lines", { n: Number(last) + 1 });
-    const qualified = names(pointer).slice(-2).join(".");
-    return t.code("field", t.has(`field.${qualified}`) ? qualified : name);
+    const lastStep = steps(pointer).at(-1) ?? "";
+    if (isIndex(lastStep) && t.has(`entry.${name}`))
+      return t(`entry.${name}` as "entry.lines", { n: Number(lastStep) + 1 });
+    const qualifiedName = names(pointer).slice(-2).join(".");
+    return t.code("field", t.has(`field.${qualifiedName}`) ? qualifiedName : name);
   }
 
   function path(pointer: string): string {
@@ -41,7 +42,7 @@ export function useWords(): Words {
     return [...new Set(titles)].join(" › ");
   }
 
-  function choice(prefix: string, code: string): string {
+  function formatChoice(prefix: string, code: string): string {
     if (prefix === "scheme" && !t.has(`scheme.${code}`)) return format.scheme(code);
     // A code that has no translation yet falls back to the English text of its code list.
     const fallback = CODE_LISTS[prefix]?.find((it) => it.code === code)?.text ?? code.toUpperCase().replace("-", " ");
@@ -50,24 +51,23 @@ export function useWords(): Words {
   }
 
   /** Formats a decimal without rounding it. */
-  function decimal(text: string): string {
+  function formatDecimal(text: string): string {
     const [, integerPart, fraction] = /^(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
     if (!integerPart) return text;
-    return (
-      BigInt(integerPart).toLocaleString(language.locale) + (fraction ? format.number(0.5).charAt(1) + fraction : "")
-    );
+    const decimalSeparator = format.number(0.5).charAt(1);
+    return BigInt(integerPart).toLocaleString(language.locale) + (fraction ? decimalSeparator + fraction : "");
   }
 
-  function scalar(pointer: string, text: string): string {
+  function formatScalar(pointer: string, text: string): string {
     const choices = choicesAt(pointer);
     const { kind = "" } = ruleAt(pointer);
-    if (choices) return choice(choices.prefix, text);
+    if (choices) return formatChoice(choices.prefix, text);
     if (kind === "country") return format.country(text);
     if (kind === "time") return format.time(text);
     if (kind === "pseudonym") return person(text) ?? `${text.slice(0, 8)}…`;
     if (kind === "hs") return text.replace(/^(\d{4})(\d\d)$/, "$1.$2");
     if (kind === "unit" && t.has(`units.${text}`)) return text === "KGM" ? "kg" : t.code("units", text).toLowerCase();
-    return DECIMALS.includes(kind) ? decimal(text) : text;
+    return DECIMALS.includes(kind) ? formatDecimal(text) : text;
   }
 
   function value(pointer: string, json: Json | undefined): string {
@@ -76,24 +76,31 @@ export function useWords(): Words {
       const entries = json.map((it, index) => value(`${pointer}/${index}`, it));
       return entries.filter(Boolean).join(json.some(isObject) ? "\n" : ", ");
     }
-    if (!isObject(json)) return scalar(pointer, String(json));
-    const part = (name: string): string => value(`${pointer}/${name}`, json[name]);
-    const joined = (separator: string, ...parts: string[]): string => parts.filter(Boolean).join(separator);
-    if ("amount" in json) return joined(" ", part("amount"), part("unit"), part("currency"));
-    if ("scheme" in json) return joined(": ", part("role"), joined(" ", part("scheme"), textAt(json, "/value")));
+    if (!isObject(json)) return formatScalar(pointer, String(json));
+    const formatField = (name: string): string => value(`${pointer}/${name}`, json[name]);
+    const joinNonEmpty = (separator: string, ...parts: string[]): string => parts.filter(Boolean).join(separator);
+    if ("amount" in json) return joinNonEmpty(" ", formatField("amount"), formatField("unit"), formatField("currency"));
+    if ("scheme" in json)
+      return joinNonEmpty(": ", formatField("role"), joinNonEmpty(" ", formatField("scheme"), textAt(json, "/value")));
     if ("verdict" in json) {
-      const line = part("line") && `${t("field.line")} ${part("line")}`;
-      return joined(": ", joined(", ", part("type"), line), joined(" → ", part("verdict"), part("found")));
+      const line = formatField("line") && `${t("field.line")} ${formatField("line")}`;
+      return joinNonEmpty(
+        ": ",
+        joinNonEmpty(", ", formatField("type"), line),
+        joinNonEmpty(" → ", formatField("verdict"), formatField("found")),
+      );
     }
     const presentFields = fieldsOf(pointer).filter((it) => get(json, `/${nameOf(it)}`) !== undefined);
-    return presentFields.map((it) => `${label(it)}: ${part(nameOf(it))}`).join("\n");
+    return presentFields.map((it) => `${label(it)}: ${formatField(nameOf(it))}`).join("\n");
   }
 
   function options(pointer: string): Options | undefined {
     const choices = choicesAt(pointer);
-    const all = choices?.values.map((it) => [it, choice(choices.prefix, it)] as const);
+    const allOptions = choices?.values.map((it) => [it, formatChoice(choices.prefix, it)] as const);
     // Sort long lists alphabetically, so that an entry is easy to find.
-    return all && all.length > 12 ? all.toSorted((a, b) => a[1].localeCompare(b[1], language.locale)) : all;
+    return allOptions && allOptions.length > 12
+      ? allOptions.toSorted((a, b) => a[1].localeCompare(b[1], language.locale))
+      : allOptions;
   }
 
   function chapterTitle(number: number): string | undefined {

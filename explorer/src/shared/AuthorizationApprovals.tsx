@@ -25,7 +25,7 @@ export function Approvals({ number }: { number?: string }): ReactElement {
   const c = useText("common");
   const person = usePerson();
   const { account, can } = useSession();
-  const [open, setOpen] = useState<{ decision: Decision; proposal: Proposal }>();
+  const [dialog, setDialog] = useState<{ decision: Decision; proposal: Proposal }>();
   const query = useQuery({
     queryKey: ["aeo", "pending"],
     queryFn: () =>
@@ -34,13 +34,13 @@ export function Approvals({ number }: { number?: string }): ReactElement {
         return { rows: page.pending, next: page.next };
       }),
   });
-  const decisions = (proposal: Proposal): Decision[] => [
+  const allowedDecisions = (proposal: Proposal): Decision[] => [
     ...(can("supervisor") && !proposal.expired && proposal.proposed_by.pseudonym !== account.pseudonym
       ? (["approve"] as const)
       : []),
     ...(can("supervisor", "officer") ? (["decline"] as const) : []),
   ];
-  const table = (rows: Proposal[]): ReactElement => (
+  const renderTable = (rows: Proposal[]): ReactElement => (
     <Table
       label={c("approvals")}
       rows={rows}
@@ -56,8 +56,8 @@ export function Approvals({ number }: { number?: string }): ReactElement {
           title: c("actions"),
           cell: (proposal) => (
             <Actions>
-              {decisions(proposal).map((decision) => (
-                <Button key={decision} onClick={() => setOpen({ decision, proposal })}>
+              {allowedDecisions(proposal).map((decision) => (
+                <Button key={decision} onClick={() => setDialog({ decision, proposal })}>
                   {c(decision)}
                 </Button>
               ))}
@@ -73,18 +73,18 @@ export function Approvals({ number }: { number?: string }): ReactElement {
       {number ? (
         matchingProposals.length > 0 && (
           <Section title={t("awaits")} screenOnly>
-            {table(matchingProposals)}
+            {renderTable(matchingProposals)}
           </Section>
         )
       ) : (
-        <Loaded query={query}>{table}</Loaded>
+        <Loaded query={query}>{renderTable}</Loaded>
       )}
-      {open && <Decide {...open} onClose={() => setOpen(undefined)} />}
+      {dialog && <DecisionDialog {...dialog} onClose={() => setDialog(undefined)} />}
     </>
   );
 }
 
-function Decide({
+function DecisionDialog({
   decision,
   proposal,
   onClose,

@@ -28,10 +28,10 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
   const t = useText("operators", "company", "common");
   const members = useMembers();
   const { member } = useSession();
-  const refusal = useRefusalText();
+  const refusalText = useRefusalText();
   const standingText = useStandingText();
   const [isIndexing, setIndexing] = useState(false);
-  const isOwn = filters.member === member;
+  const listsOwnAuthorizations = filters.member === member;
   return (
     <>
       {isIndexing && <Note tone="suspended">{t("namesPending")}</Note>}
@@ -40,7 +40,7 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
         queryKey={["authorizations", filters]}
         nodeSorts
         initialSort={sort}
-        rowKey={(it) => `${it.member}/${it.number}`}
+        rowKey={(row) => `${row.member}/${row.number}`}
         exportAs="authorizations"
         exportHint={t("namesReported")}
         empty={empty}
@@ -56,41 +56,41 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
           {
             title: t("operator"),
             sort: "name",
-            text: (it) => it.name,
-            cell: (it) => <OperatorLink of={it} name={it.name} />,
+            text: (row) => row.name,
+            cell: (row) => <OperatorLink of={row} name={row.name} />,
           },
           {
             title: t("status"),
             sort: "standing",
-            text: (it) => [standingText(it), members.left(it.member)].filter(Boolean).join(". "),
-            cell: (it) => (
-              <Standing standing={it.standing} isRefused={!it.eligible && it.reason !== "own-authorization"} />
+            text: (row) => [standingText(row), members.left(row.member)].filter(Boolean).join(". "),
+            cell: (row) => (
+              <Standing standing={row.standing} isRefused={!row.eligible && row.reason !== "own-authorization"} />
             ),
           },
           {
             title: t("since"),
             sort: "since",
             text: sinceDay,
-            cell: (it) => sinceDay(it) && <Day at={it.since_ms} />,
+            cell: (row) => sinceDay(row) && <Day at={row.since_ms} />,
           },
-          !isOwn && {
+          !listsOwnAuthorizations && {
             title: t("eligible"),
-            text: (it) => (it.eligible ? t("yes") : `${t("no")}. ${refusal(it)}`),
-            cell: (it) => <Eligible of={it} />,
+            text: (row) => (row.eligible ? t("yes") : `${t("no")}. ${refusalText(row)}`),
+            cell: (row) => <Eligible of={row} />,
           },
-          { title: t("issuer"), sort: "member", text: (it) => it.member, cell: (it) => <Issuer id={it.member} /> },
-          { title: t("number"), sort: "number", text: (it) => it.number, cell: (it) => <code>{it.number}</code> },
+          { title: t("issuer"), sort: "member", text: (row) => row.member, cell: (row) => <Issuer id={row.member} /> },
+          { title: t("number"), sort: "number", text: (row) => row.number, cell: (row) => <code>{row.number}</code> },
           {
             title: t("identifier"),
-            text: (it) => it.identifier && identifierText(it.identifier),
-            cell: (it) => it.identifier && <code>{identifierText(it.identifier)}</code>,
+            text: (row) => row.identifier && identifierText(row.identifier),
+            cell: (row) => row.identifier && <code>{identifierText(row.identifier)}</code>,
           },
-          !action && { title: t("types"), text: (it) => it.types.join(", ") },
+          !action && { title: t("types"), text: (row) => row.types.join(", ") },
           !action && {
             title: t("validUntil"),
             sort: "valid-until",
-            text: (it) => it.valid_until,
-            cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : t("noEnd")),
+            text: (row) => row.valid_until,
+            cell: (row) => (row.valid_until ? <Day at={row.valid_until} /> : t("noEnd")),
           },
           action !== undefined && { title: t("actions"), cell: action },
         ]}

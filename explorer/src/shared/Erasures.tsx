@@ -13,7 +13,10 @@ import { Section } from "../ui/layout";
 import { Hash, Member, Time, useMembers } from "../ui/marks";
 import { Table } from "../ui/tables";
 
-/** Deliveries cause no ledger events, so the status is polled. */
+/**
+ * The polling interval for the status of the record exchange. Polling is needed because deliveries between nodes cause
+ * no ledger events.
+ */
 const POLL_MS = 5_000;
 
 export const useExchange = (): UseQueryResult<Schemas["ExchangeAnswer"]> =>
@@ -33,7 +36,7 @@ export function OutstandingErasures(): ReactElement | null {
 
 export function Erasures({ of: erasures }: { of: Schemas["OutstandingErasures"][] }): ReactElement {
   const t = useText("sharing", "common");
-  const words = useText("ledger");
+  const ledgerText = useText("ledger");
   const members = useMembers();
   const session = useSession();
   const rows = erasures.flatMap(({ member, records }) => records.map((it) => ({ ...it, member })));
@@ -58,7 +61,7 @@ export function Erasures({ of: erasures }: { of: Schemas["OutstandingErasures"][
             title: t("record"),
             cell: ({ type, id }) => (
               <>
-                {words.code("record", type)}{" "}
+                {ledgerText.code("record", type)}{" "}
                 <Hash value={id} href={recordPath(session, { type, member: session.member, id })} />
               </>
             ),

@@ -11,7 +11,10 @@ export const AGREEMENTS = {
   queryFn: async (): Promise<Agreement[]> => (await ok(api.GET("/v1/agreements"))).agreements,
 };
 
-/** With four-eyes approval, one supervisor initials an agreement, and a second one must sign it within this time. */
+/**
+ * The time for which initials stay valid. With four-eyes approval, one supervisor initials (pre-approves) an agreement,
+ * and a second supervisor must sign the agreement within this time.
+ */
 export const INITIALS_MS = 7 * DAY_MS;
 
 export type PartyState = "unsigned" | "initialled" | "signed" | "suspended" | "left";

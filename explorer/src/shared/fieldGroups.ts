@@ -12,7 +12,7 @@ export interface Group {
 
 const pointersUnder = (parent: string, names: string): string[] => names.split(" ").map((it) => `${parent}/${it}`);
 const group = (name: string, ...fields: string[][]): Group => ({ name: `group.${name}`, fields: fields.flat() });
-const single = (field: string): Group => ({ name: `field.${field}`, fields: [field] });
+const singleFieldGroup = (field: string): Group => ({ name: `field.${field}`, fields: [field] });
 
 /**
  * The free-text fields. They may contain information that partners must not see, so a new agreement withholds them by
@@ -26,7 +26,7 @@ export const PHOTOS = "/photos";
 export const GROUPS: Record<string, Group[]> = {
   aeo: [
     group("names", pointersUnder("", "number names")),
-    ...pointersUnder("", "addresses contacts identifiers benefits").map(single),
+    ...pointersUnder("", "addresses contacts identifiers benefits").map(singleFieldGroup),
   ],
   "control-result": [
     group("outcome", pointersUnder("", "reference kind controlled entered controls seals result measures prompted_by")),
@@ -36,14 +36,14 @@ export const GROUPS: Record<string, Group[]> = {
       ["/lines/*/checked"],
     ),
     group("consignment", pointersUnder("", "identifiers direction transport_mode route place office")),
-    single("/operators"),
+    singleFieldGroup("/operators"),
     group(
       "goods",
       ["/hs_edition"],
       pointersUnder("/lines/*", "line hs national_code description origin quantity net_mass"),
     ),
     group("values", ["/lines/*/value", "/lines/*/checked/value", "/recovered"]),
-    single("/selection"),
+    singleFieldGroup("/selection"),
     group("assessment", pointersUnder("/author", "pseudonym method confidence")),
     group("notes", NOTES),
   ],
@@ -51,7 +51,7 @@ export const GROUPS: Record<string, Group[]> = {
     group("files", pointersUnder("", "reference nature captured entered images spectra anonymization licence")),
     group("shownGoods", pointersUnder("", "hs_edition goods")),
     group("annotations", pointersUnder("", "taxonomy annotations agreement consensus adjudication")),
-    ...pointersUnder("", "author identifiers place device").map(single),
+    ...pointersUnder("", "author identifiers place device").map(singleFieldGroup),
   ],
   document: [
     group(
@@ -62,7 +62,7 @@ export const GROUPS: Record<string, Group[]> = {
       ),
     ),
     group("goods", ["/hs_edition"], pointersUnder("/items/*", "number description hs origin quantity criterion")),
-    ...pointersUnder("", "parties identifiers items/*/value").map(single),
+    ...pointersUnder("", "parties identifiers items/*/value").map(singleFieldGroup),
   ],
   "reference-table": [],
 };
@@ -75,13 +75,18 @@ export function covers(pattern: string, pointer: string): boolean {
 
 export const isWithheld = (withheld: string[], field: string): boolean => withheld.some((it) => covers(it, field));
 
-/** Returns the withheld fields after a group is chosen or cleared. The fields of other groups stay as they are. */
-export function withGroup(groups: Group[], withheld: string[], chosen: Group, isShared: boolean): string[] {
-  if (!isShared) return [...withheld, ...chosen.fields.filter((it) => !isWithheld(withheld, it))];
-  const others = groups.filter((it) => it !== chosen).flatMap((it) => it.fields);
+/**
+ * Returns the withheld fields after the user has switched `toggledGroup` to shared or to withheld. The fields of other
+ * groups stay as they are.
+ */
+export function withGroup(groups: Group[], withheld: string[], toggledGroup: Group, isShared: boolean): string[] {
+  if (!isShared) return [...withheld, ...toggledGroup.fields.filter((it) => !isWithheld(withheld, it))];
+  const otherGroupsFields = groups.filter((it) => it !== toggledGroup).flatMap((it) => it.fields);
+  // One pattern can cover several groups. Replace a pattern that overlaps the shared group with the other groups'
+  // fields that the pattern covered.
   const stillWithheld = withheld.flatMap((pattern) => {
-    const overlaps = chosen.fields.some((it) => covers(pattern, it) || covers(it, pattern));
-    return overlaps ? others.filter((it) => covers(pattern, it)) : [pattern];
+    const overlaps = toggledGroup.fields.some((it) => covers(pattern, it) || covers(it, pattern));
+    return overlaps ? otherGroupsFields.filter((it) => covers(pattern, it)) : [pattern];
   });
   return [...new Set(stillWithheld)];
 }

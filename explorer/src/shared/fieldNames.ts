@@ -12,11 +12,11 @@ export function useFieldNames(): (type: string, fields: string[]) => string[] {
   const words = useWords();
   return (type, fields) => {
     const completeGroups = (GROUPS[type] ?? []).filter((group) => group.fields.every((it) => fields.includes(it)));
-    const rest = fields.filter((it) => !completeGroups.some((group) => group.fields.includes(it)));
+    const remainingFields = fields.filter((it) => !completeGroups.some((group) => group.fields.includes(it)));
     function name(field: string): string {
       if (t.has(`field.${field}`) || type !== "control-result") return t.code("field", field);
       return words.path(field.replaceAll("/*", ""));
     }
-    return [...completeGroups.map((it) => t(it.name as "group.notes")), ...rest.map(name)];
+    return [...completeGroups.map((it) => t(it.name as "group.notes")), ...remainingFields.map(name)];
   };
 }

@@ -1,4 +1,4 @@
-/** Proposals as the API returns them, and the steps that a member can take. */
+/** Governance proposals as the API returns them, and the steps that a member can take. */
 import { api, ok } from "../api/client";
 import { useText } from "../text";
 import type { Tone } from "../ui/marks";
@@ -73,13 +73,13 @@ export const needsBallot = (proposal: Proposal, member: string): boolean =>
  */
 export function useSummary(): (changes: Change[]) => string {
   const t = useText("governance");
-  return ([first, ...others]) => {
+  return ([first, ...otherChanges]) => {
     if (!first) return "";
     const { subject, before, after } = first;
     const key = `summary.${subject}`;
     const how = !before ? "add" : !after ? "remove" : "change";
     const name = subject !== "member" ? first.name : (after ?? before ?? first.name);
     const text = t.has(key) ? t(key as "summary.node", { how, name, after: after ?? "" }) : `${subject} ${name}`;
-    return others.length > 0 ? t("andMore", { text, count: others.length }) : text;
+    return otherChanges.length > 0 ? t("andMore", { text, count: otherChanges.length }) : text;
   };
 }

@@ -28,6 +28,7 @@ export function useCallText(): (call: Call) => string {
   };
 }
 
+/** The item that a transaction affects, such as an authorization or a record. */
 type Subject = NonNullable<ListedTransaction["subject"]>;
 
 /** Returns the page of a transaction's subject, if the account may open one. */
@@ -48,13 +49,14 @@ function subjectPath(session: Session, { kind, id, member, number, type }: Subje
 const isUnnamed = ({ kind, name, number }: Subject): boolean =>
   (kind === "record" || kind === "document") && !name && !number;
 
+/** Marks the position of the subject's name in a translated sentence, so that the sentence can be split there. */
 const SUBJECT_PLACEHOLDER = "\uFFFC";
 
 /**
  * Returns a function that describes a transaction in three parts: the text before the subject's name, the name, and the
  * text after it.
  */
-function useParts(): (transaction: ListedTransaction) => [before: string, subject: string, after: string] {
+function useSentenceParts(): (transaction: ListedTransaction) => [before: string, subject: string, after: string] {
   const t = useText("subjects");
   const predicate = useCallText();
   return (transaction) => {
@@ -72,7 +74,7 @@ function useParts(): (transaction: ListedTransaction) => [before: string, subjec
 /** Returns a function that describes a transaction in a sentence, such as "Uruguay suspends Lanas del Este S.A." */
 export function useSentence(): (transaction: ListedTransaction) => string {
   const members = useMembers();
-  const parts = useParts();
+  const parts = useSentenceParts();
   return (transaction) => `${members.name(transaction.member)} ${parts(transaction).join("")}`;
 }
 
@@ -81,7 +83,7 @@ export function useSentence(): (transaction: ListedTransaction) => string {
  * that item's page.
  */
 export function Sentence({ of: transaction }: { of: ListedTransaction }): ReactElement {
-  const [before, subject, after] = useParts()(transaction);
+  const [before, subject, after] = useSentenceParts()(transaction);
   const session = useSession();
   const href = transaction.subject && subjectPath(session, transaction.subject);
   const [, verb = "", gap] = /^(.*?)([\s(]*)$/s.exec(before) ?? [];
@@ -104,7 +106,10 @@ export function BlockLink({ height }: { height: number }): ReactElement {
   return <Link href={`/ledger/blocks/${height}`}>{useFormat().number(height)}</Link>;
 }
 
-/** Fetches a file on request. A plain link would save an error response as the file. */
+/**
+ * A button that fetches a file and saves it. A plain link is not used, because the browser would save an error response
+ * as if it were the file.
+ */
 export function Download(props: {
   label: string;
   name: string;

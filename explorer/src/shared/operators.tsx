@@ -69,23 +69,23 @@ export function Standing({ standing, isRefused }: { standing: string; isRefused?
  */
 export function Eligible({ of: eligibility }: { of: Schemas["DecisionAnswer"] }): ReactElement {
   const t = useText("listCheck", "operators", "common");
-  const text = useDecisionText();
-  const withheld = [eligibility.withheld ?? [], eligibility.withheld_by ?? []].flat().map((decision) => (
+  const decisionText = useDecisionText();
+  const withholdingNotes = [eligibility.withheld ?? [], eligibility.withheld_by ?? []].flat().map((decision) => (
     <div key={decision.party}>
-      <small>{text(decision)}</small>
+      <small>{decisionText(decision)}</small>
     </div>
   ));
   if (eligibility.reason === "own-authorization")
     return (
       <>
         <small>{t("own")}</small>
-        {withheld}
+        {withholdingNotes}
       </>
     );
   return (
     <div title={eligibility.eligible ? undefined : t.code("reason", eligibility.reason)}>
       <Status tone={eligibility.eligible ? "valid" : "ended"}>{t(eligibility.eligible ? "yes" : "no")}</Status>
-      {withheld}
+      {withholdingNotes}
     </div>
   );
 }
@@ -118,8 +118,8 @@ export function OperatorLink({
  * Formats an identifier without its country, such as "RUT 214033020011". Use it in exports and in tables that show the
  * issuer separately.
  */
-export const identifierText = (it: { scheme: string; value: string }): string =>
-  `${it.scheme.replace(/^..-/, "").toUpperCase()} ${it.value}`;
+export const identifierText = (identifier: { scheme: string; value: string }): string =>
+  `${identifier.scheme.replace(/^..-/, "").toUpperCase()} ${identifier.value}`;
 
 /**
  * Returns a function that describes a period whose status is not affected by a change of the authorization's end date.

@@ -35,7 +35,7 @@ export const REREAD_MS = 2_000;
 /**
  * The polling interval for late records. A record can arrive long after its event if its owner's node was unreachable.
  */
-const LATE_RECORD_MS = 300_000;
+const LATE_RECORD_POLL_MS = 300_000;
 
 /**
  * The query for the notice counts and the arrangements. It reads no names or findings, so polling it causes no access
@@ -44,12 +44,13 @@ const LATE_RECORD_MS = 300_000;
 export const NOTICE_COUNTS = {
   ...statusChanges(0),
   refetchInterval({ state: { data } }: Query<Notices, Error, Notices, (string | number)[]>): number {
-    // `total_results` is absent while the node cannot list findings. Retry soon, but less often if the node is cut off,
-    // because it must catch up first.
-    return data && data.total_results === undefined ? REREAD_MS * (data.cut_off ? 15 : 1) : LATE_RECORD_MS;
+    // `total_results` is absent while the node cannot list findings, so retry soon. Retry less often if the node is cut
+    // off from the quorum, because the node must first catch up with the ledger.
+    return data && data.total_results === undefined ? REREAD_MS * (data.cut_off ? 15 : 1) : LATE_RECORD_POLL_MS;
   },
 };
 
+/** Returns the total number of notices of all kinds. */
 export const countOf = ({
   total,
   arrangements = [],

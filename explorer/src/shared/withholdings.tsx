@@ -67,9 +67,9 @@ export function useDecisionText(): (decision: Decision) => string {
  */
 export function useRefusalText(): (eligibility: { reason: string; withheld?: Decision | null }) => string {
   const t = useText("listCheck", "operators");
-  const text = useDecisionText();
+  const decisionText = useDecisionText();
   return ({ reason, withheld }) =>
-    [!(withheld && reason === "withheld") && t.code("reason", reason), withheld && text(withheld)]
+    [!(withheld && reason === "withheld") && t.code("reason", reason), withheld && decisionText(withheld)]
       .filter(Boolean)
       .join(" ");
 }

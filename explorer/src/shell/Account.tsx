@@ -21,10 +21,10 @@ export function Account({ onClose }: { onClose: () => void }): ReactElement {
   const c = useText("common");
   const format = useFormat();
   const { account } = useSession();
-  const [changing, setChanging] = useState(false);
+  const [isChangingPassword, setChangingPassword] = useState(false);
   const { data } = useQuery({ queryKey: ["channels"], queryFn: () => ok(api.GET("/v1/channels")) });
   const channels = ["main", ...(data?.channels.map((it) => it.name) ?? [])];
-  if (changing) return <ChangePassword onClose={onClose} />;
+  if (isChangingPassword) return <ChangePassword onClose={onClose} />;
   return (
     <Dialog title={account.name} onClose={onClose}>
       <p>{format.list(account.roles.map((role) => c.code("accountRole", role)))}</p>
@@ -44,7 +44,7 @@ export function Account({ onClose }: { onClose: () => void }): ReactElement {
         <p>{t("ssoAccount")}</p>
       ) : (
         <Actions>
-          <Button kind="link" onClick={() => setChanging(true)}>
+          <Button kind="link" onClick={() => setChangingPassword(true)}>
             {t("changePassword")}
           </Button>
         </Actions>
@@ -56,22 +56,22 @@ export function Account({ onClose }: { onClose: () => void }): ReactElement {
 
 function ChangePassword({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText("shell", "common");
-  const [current, setCurrent] = useState("");
+  const [currentPassword, setCurrentPassword] = useState("");
   const [newPassword, setNewPassword] = useState("");
-  const [repeated, setRepeated] = useState("");
-  async function change(): Promise<void> {
-    if (newPassword !== repeated) throw new Error(t("passwordsDiffer"));
-    await ok(api.PUT("/v1/session/password", { body: { current, new: newPassword } }));
+  const [repeatedPassword, setRepeatedPassword] = useState("");
+  async function changePassword(): Promise<void> {
+    if (newPassword !== repeatedPassword) throw new Error(t("passwordsDiffer"));
+    await ok(api.PUT("/v1/session/password", { body: { current: currentPassword, new: newPassword } }));
     announce(t("passwordChanged"));
   }
   const passwordProps = { type: "password", required: true, autoComplete: "new-password" };
   return (
-    <FormDialog title={t("changePassword")} submit={t("changePassword")} onSubmit={change} onClose={onClose}>
+    <FormDialog title={t("changePassword")} submit={t("changePassword")} onSubmit={changePassword} onClose={onClose}>
       <Input
         {...passwordProps}
         label={t("currentPassword")}
-        value={current}
-        onChange={setCurrent}
+        value={currentPassword}
+        onChange={setCurrentPassword}
         autoComplete="current-password"
       />
       <Input
@@ -82,7 +82,7 @@ function ChangePassword({ onClose }: { onClose: () => void }): ReactElement {
         onChange={setNewPassword}
         minLength={12}
       />
-      <Input {...passwordProps} label={t("repeatPassword")} value={repeated} onChange={setRepeated} />
+      <Input {...passwordProps} label={t("repeatPassword")} value={repeatedPassword} onChange={setRepeatedPassword} />
     </FormDialog>
   );
 }

@@ -37,7 +37,7 @@ export function App(): ReactElement {
   );
 }
 
-/** Keeps the session's members current, because a proposal can admit or remove one. */
+/** Keeps the session's list of members current, because a governance proposal can admit or remove a member. */
 function useCurrentMembers(session: Session): Session {
   const members = useQuery({
     queryKey: ["governance", "members"],
@@ -49,10 +49,10 @@ function useCurrentMembers(session: Session): Session {
   return useMemo(() => ({ ...session, members, former: former ?? [] }), [session, members, former]);
 }
 
-function LoggedIn({ session: atLogin, height }: { session: Session; height: number }): ReactElement {
+function LoggedIn({ session: sessionAtLogin, height }: { session: Session; height: number }): ReactElement {
   const t = useText("shell");
-  const session = useCurrentMembers(atLogin);
-  const [expired, setExpired] = useState(false);
+  const session = useCurrentMembers(sessionAtLogin);
+  const [isExpired, setExpired] = useState(false);
   useEffect(() => follow(height), [height]);
   useEffect(() => {
     const expire = (): void => setExpired(true);
@@ -68,10 +68,10 @@ function LoggedIn({ session: atLogin, height }: { session: Session; height: numb
   return (
     <SessionContext value={session}>
       {/* The pages stay mounted, so that their input is kept. */}
-      <div data-expired={expired || undefined}>
+      <div data-expired={isExpired || undefined}>
         <Frame />
       </div>
-      {expired && (
+      {isExpired && (
         <Dialog title={t("expired")}>
           <p>{t(session.account.sso ? "expiredHintSso" : "expiredHint")}</p>
           <Login account={session.account.sso ? undefined : session.account.name} onLogin={resume} />

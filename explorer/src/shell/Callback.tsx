@@ -1,4 +1,4 @@
-/** The page to which the identity provider returns. */
+/** The page to which the identity provider redirects the browser after single sign-on. */
 import { type ReactElement, useEffect, useState } from "react";
 import { ProviderError } from "../api/sso";
 import { useText } from "../text";
@@ -9,17 +9,17 @@ import { LoginPage, Login } from "./Login";
  * Opens the requested page, whose URL is already in the address bar. This needs a reload, because the channel is
  * selected when the page loads.
  */
-const proceed = (): void => location.reload();
+const openRequestedPage = (): void => location.reload();
 
 export function Callback({ login }: { login: Promise<Error | undefined> }): ReactElement {
   const [error, setError] = useState<Error>();
-  useEffect(() => void login.then((it) => (it ? setError(it) : proceed())), [login]);
+  useEffect(() => void login.then((loginError) => (loginError ? setError(loginError) : openRequestedPage())), [login]);
   return (
     <LoginPage>
       {error ? (
         <>
           {error instanceof ProviderError ? <Refusal error={error} /> : <ErrorNote error={error} />}
-          <Login onLogin={proceed} />
+          <Login onLogin={openRequestedPage} />
         </>
       ) : (
         <Loading />

@@ -56,20 +56,20 @@ export function Frame(): ReactElement {
   const { account, member, can } = useSession();
   const members = useMembers();
   const [path] = useLocation();
-  const [open, setOpen] = useState<"menu" | "account">();
+  const [openPanel, setOpenPanel] = useState<"menu" | "account">();
   const { connection, seal } = useConnection();
-  const since = useCutOff();
+  const cutOffSince = useCutOff();
   const format = useFormat();
   const isAllowed = ({ roles }: Section): boolean => !roles || can(...roles);
-  const current = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
+  const currentSection = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
   const mainSections = SECTIONS.filter(isAllowed).filter(({ usedBy }) => !usedBy || can(...usedBy));
   const moreSections = SECTIONS.filter(isAllowed).filter((it) => !mainSections.includes(it));
-  const link = (section: Section): ReactElement => (
+  const renderLink = (section: Section): ReactElement => (
     <Link
       key={section.path}
       href={section.path}
-      aria-current={section === current ? "page" : undefined}
-      onClick={() => setOpen(undefined)}
+      aria-current={section === currentSection ? "page" : undefined}
+      onClick={() => setOpenPanel(undefined)}
     >
       {t(section.name)}
     </Link>
@@ -81,7 +81,11 @@ export function Frame(): ReactElement {
         <a className={css.skip} href="#content">
           {t("skip")}
         </a>
-        <button className={css.menu} aria-expanded={open === "menu"} onClick={() => setOpen(open ? undefined : "menu")}>
+        <button
+          className={css.menu}
+          aria-expanded={openPanel === "menu"}
+          onClick={() => setOpenPanel(openPanel ? undefined : "menu")}
+        >
           {t("menu")}
         </button>
         <Link className={css.brand} href="/">
@@ -100,45 +104,45 @@ export function Frame(): ReactElement {
         <span className={css.help}>
           <ManualLink source={topicOf(path)}>{t("help")}</ManualLink>
         </span>
-        <button aria-haspopup="dialog" onClick={() => setOpen("account")}>
+        <button aria-haspopup="dialog" onClick={() => setOpenPanel("account")}>
           {account.name}
         </button>
       </header>
-      <nav className={css.navigation} aria-label={t("menu")} data-open={open === "menu"}>
-        {mainSections.map(link)}
+      <nav className={css.navigation} aria-label={t("menu")} data-open={openPanel === "menu"}>
+        {mainSections.map(renderLink)}
         {moreSections.length > 0 && (
-          <details open={moreSections.some((it) => it === current)}>
+          <details open={moreSections.some((it) => it === currentSection)}>
             <summary>{t("more")}</summary>
-            {moreSections.map(link)}
+            {moreSections.map(renderLink)}
           </details>
         )}
       </nav>
       <main id="content" className={css.content}>
         {connection !== "ready" && (
           <p className={css.warning} role="alert">
-            {connection === "degraded" && since !== undefined
-              ? t("warning.cutOff", { since: format.time(since) })
+            {connection === "degraded" && cutOffSince !== undefined
+              ? t("warning.cutOff", { since: format.time(cutOffSince) })
               : t(`warning.${connection}`)}
           </p>
         )}
         {can("admin") && path !== "/ledger/nodes" && <ProblemCount />}
-        {seal?.stuck && <StuckSeal of={seal} />}
-        <Boundary key={path}>
+        {seal?.stuck && <StuckSeal seal={seal} />}
+        <ErrorBoundary key={path}>
           <Suspense fallback={<Loading />}>
-            {!current ? (
+            {!currentSection ? (
               <NotFound />
-            ) : isAllowed(current) ? (
-              <SectionPage section={current} />
+            ) : isAllowed(currentSection) ? (
+              <SectionPage section={currentSection} />
             ) : (
               <Page title={t("refused")}>
                 <ErrorNote error={new ApiError("role-required")} />
               </Page>
             )}
           </Suspense>
-        </Boundary>
+        </ErrorBoundary>
         {connection !== "offline" && <Outdated />}
       </main>
-      {open === "account" && <Account onClose={() => setOpen(undefined)} />}
+      {openPanel === "account" && <Account onClose={() => setOpenPanel(undefined)} />}
     </div>
   );
 }
@@ -199,7 +203,7 @@ function SearchBox(): ReactElement {
 }
 
 /** Catches a page that fails, for example because the node was upgraded and no longer has the page's script. */
-class Boundary extends Component<{ children: ReactNode }, { error?: Error }> {
+class ErrorBoundary extends Component<{ children: ReactNode }, { error?: Error }> {
   override state: { error?: Error } = {};
 
   static getDerivedStateFromError(error: Error): { error: Error } {
@@ -207,11 +211,11 @@ class Boundary extends Component<{ children: ReactNode }, { error?: Error }> {
   }
 
   override render(): ReactNode {
-    return this.state.error ? <Failed error={this.state.error} /> : this.props.children;
+    return this.state.error ? <FailurePage error={this.state.error} /> : this.props.children;
   }
 }
 
-function Failed({ error }: { error: Error }): ReactElement {
+function FailurePage({ error }: { error: Error }): ReactElement {
   const t = useText("shell");
   return (
     <Page

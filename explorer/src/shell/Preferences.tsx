@@ -13,27 +13,27 @@ export function applyTheme(): void {
 
 function LanguageSelect(): ReactElement {
   const t = useText("shell");
-  const current = useLanguage();
-  const [loading, setLoading] = useState<string>();
-  const [failed, setFailed] = useState(false);
+  const currentLanguage = useLanguage();
+  const [loadingCode, setLoadingCode] = useState<string>();
+  const [hasFailed, setFailed] = useState(false);
   async function choose(code: string): Promise<void> {
-    setLoading(code);
+    setLoadingCode(code);
     setFailed(false);
     try {
-      if (!(await loadLanguage(LANGUAGES.find((it) => it.code === code) ?? current))) return;
+      if (!(await loadLanguage(LANGUAGES.find((it) => it.code === code) ?? currentLanguage))) return;
       localStorage.setItem("language", code);
     } catch {
       setFailed(true);
     }
-    setLoading(undefined);
+    setLoadingCode(undefined);
   }
   return (
     <Select
       label={t("language")}
       options={LANGUAGES.map((it) => [it.code, it.name])}
       blank={false}
-      value={loading ?? current.code}
-      error={failed ? t("languageFailed") : undefined}
+      value={loadingCode ?? currentLanguage.code}
+      error={hasFailed ? t("languageFailed") : undefined}
       onChange={(code) => void choose(code)}
     />
   );
@@ -42,9 +42,9 @@ function LanguageSelect(): ReactElement {
 export function Preferences(): ReactElement {
   const t = useText("shell");
   const [theme, setTheme] = useState(chosenTheme);
-  function choose(chosen: string): void {
-    localStorage.setItem("theme", chosen);
-    setTheme(chosen);
+  function choose(newTheme: string): void {
+    localStorage.setItem("theme", newTheme);
+    setTheme(newTheme);
     applyTheme();
   }
   const themes = ["system", "light", "dark"].map((it) => [it, t.code("theme", it)] as const);

@@ -69,25 +69,26 @@ export interface Format {
 const OFFSET = /[+-]\d\d:\d\d$/;
 
 export function useFormat(): Format {
-  const tag = useLanguage().locale;
-  function date(time: number | string, options: Intl.DateTimeFormatOptions): string {
-    const clock = new Date(typeof time === "string" ? time.replace(OFFSET, "Z") : time);
-    return clock.toLocaleString(tag, { timeZone: "UTC", year: "numeric", month: "short", ...options });
+  const locale = useLanguage().locale;
+  function formatDate(time: number | string, options: Intl.DateTimeFormatOptions): string {
+    // Replace the offset with "Z" and format in UTC, so that the date and time appear as the string has them.
+    const wallClockTime = new Date(typeof time === "string" ? time.replace(OFFSET, "Z") : time);
+    return wallClockTime.toLocaleString(locale, { timeZone: "UTC", year: "numeric", month: "short", ...options });
   }
   const zone = (time: number | string): string => `UTC${OFFSET.exec(String(time))?.[0].replace(/.00:00/, "") ?? ""}`;
   const country = (code: string): string =>
-    (/^[A-Z]{2}$/.test(code) && new Intl.DisplayNames(tag, { type: "region" }).of(code)) || code;
+    (/^[A-Z]{2}$/.test(code) && new Intl.DisplayNames(locale, { type: "region" }).of(code)) || code;
   function scheme(code: string): string {
     const [, region, register] = /^([A-Z]{2})-(.+)$/.exec(code.toUpperCase()) ?? [];
     return region ? `${register} (${country(region)})` : code.toUpperCase();
   }
   return {
-    day: (time) => date(time, { day: "numeric" }),
+    day: (time) => formatDate(time, { day: "numeric" }),
     time: (time) =>
-      `${date(time, { day: "numeric", hour: "2-digit", minute: "2-digit", hourCycle: "h23" })} ${zone(time)}`,
-    month: (month) => date(month, {}),
-    number: (value, options) => value.toLocaleString(tag, options),
-    list: (items) => new Intl.ListFormat(tag).format(items),
+      `${formatDate(time, { day: "numeric", hour: "2-digit", minute: "2-digit", hourCycle: "h23" })} ${zone(time)}`,
+    month: (month) => formatDate(month, {}),
+    number: (value, options) => value.toLocaleString(locale, options),
+    list: (items) => new Intl.ListFormat(locale).format(items),
     country,
     scheme,
     identifier: (it) => [it.scheme && scheme(it.scheme), it.value].filter(Boolean).join(" "),
@@ -98,23 +99,23 @@ export function useFormat(): Format {
  * Region codes that browsers know, but that are not ISO 3166-1 countries. Kosovo (XK) is treated as a country, because
  * its code is in common use.
  */
-const OTHER_REGIONS = "AC CP CQ DG EA EU EZ IC QO TA UN XA XB ZZ".split(" ");
+const NON_COUNTRY_REGIONS = "AC CP CQ DG EA EU EZ IC QO TA UN XA XB ZZ".split(" ");
 const LETTERS = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
 const countryLists = new Map<string, [code: string, name: string][]>();
 
 /** Returns all countries that the browser knows, sorted by name. */
 export function useCountries(): [code: string, name: string][] {
-  const tag = useLanguage().locale;
-  const cached = countryLists.get(tag);
+  const locale = useLanguage().locale;
+  const cached = countryLists.get(locale);
   if (cached) return cached;
-  const names = new Intl.DisplayNames(tag, { type: "region", fallback: "none" });
+  const names = new Intl.DisplayNames(locale, { type: "region", fallback: "none" });
   // Skip obsolete country codes. The browser would list them under the name of the successor country.
   const isCurrent = (code: string): boolean => new Intl.Locale(`und-${code}`).region === code;
   const list = LETTERS.flatMap((first) => LETTERS.map((second) => first + second))
     .map((code): [string, string] => [code, names.of(code) ?? ""])
-    .filter(([code, name]) => name && !OTHER_REGIONS.includes(code) && isCurrent(code))
-    .sort((a, b) => a[1].localeCompare(b[1], tag));
-  countryLists.set(tag, list);
+    .filter(([code, name]) => name && !NON_COUNTRY_REGIONS.includes(code) && isCurrent(code))
+    .sort((a, b) => a[1].localeCompare(b[1], locale));
+  countryLists.set(locale, list);
   return list;
 }
 

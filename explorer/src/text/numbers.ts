@@ -5,7 +5,8 @@
 import type { Language } from "./language";
 
 /**
- * `decimalSigns` is "." or ",". It contains both characters if the language's decimal separator depends on the country.
+ * A language's notation for numbers. `decimalSigns` is the decimal separator, "." or ",". It contains both characters
+ * if the separator depends on the country.
  */
 type Notation = Pick<Language, "decimalSigns">;
 

@@ -14,8 +14,8 @@ interface Props {
   /** Returns the headings and the rows. Codes and identifiers must be strings. */
   rows: (signal: AbortSignal, onProgress: (count: number) => void) => Cell[][] | Promise<Cell[][]>;
   /**
-   * The cached result from which the rows come, if any. The export marks rows that were read while the node was cut
-   * off.
+   * The cached query result from which the rows come, if any. If the rows were read while the node was cut off from the
+   * quorum, the export adds a column with the time at which the node was cut off.
    */
   of?: CachedResult;
 }
@@ -23,6 +23,7 @@ interface Props {
 export function Export({ label, name, rows, of: cachedResult }: Props): ReactElement {
   const c = useText("common");
   const controller = useRef<AbortController>(null);
+  // `count` is the number of rows that a running export has read so far.
   const [{ count, error }, setState] = useState<{ count?: number; error?: Error }>({});
   useEffect(() => () => controller.current?.abort(), [controller]);
 
@@ -33,8 +34,8 @@ export function Export({ label, name, rows, of: cachedResult }: Props): ReactEle
     try {
       const cutOffAtStart = cutOffSince;
       const loadedRows = await rows(signal, (count) => signal.aborted || setState({ count }));
-      const since = cachedResult?.cutOffSince ?? cutOffAtStart ?? cutOffSince;
-      const cutOffText = since === undefined ? undefined : new Date(since).toISOString().replace(/\.\d+/, "");
+      const cutOffMs = cachedResult?.cutOffSince ?? cutOffAtStart ?? cutOffSince;
+      const cutOffText = cutOffMs === undefined ? undefined : new Date(cutOffMs).toISOString().replace(/\.\d+/, "");
       const cells = cutOffText
         ? loadedRows.map((row, index) => [...row, index === 0 ? c("cutOffSince") : cutOffText])
         : loadedRows;

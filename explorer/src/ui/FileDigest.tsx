@@ -19,8 +19,8 @@ interface Props {
 
 export function FileDigest({ label, value, onChange, optional }: Props): ReactElement {
   const t = useText("documents", "common");
-  const [share, setShare] = useState<number>();
-  const [failed, setFailed] = useState(false);
+  const [fractionRead, setFractionRead] = useState<number>();
+  const [hasFailed, setFailed] = useState(false);
   const controller = useRef<AbortController>(null);
   useEffect(() => () => controller.current?.abort(), []);
 
@@ -28,23 +28,27 @@ export function FileDigest({ label, value, onChange, optional }: Props): ReactEl
     if (!file) return;
     controller.current?.abort();
     const { signal } = (controller.current = new AbortController());
-    const digest = await digestOf(file, signal, setShare).catch(() => undefined);
+    const digest = await digestOf(file, signal, setFractionRead).catch(() => undefined);
     if (signal.aborted) return;
-    setShare(undefined);
+    setFractionRead(undefined);
     setFailed(!digest);
     if (digest) onChange({ name: file.name, digest });
   }
   // A form must not submit the previous file's digest while the next file is read.
-  const incomplete = share !== undefined || (!optional && !value);
+  const isIncomplete = fractionRead !== undefined || (!optional && !value);
   return (
-    <Field label={label} optional={optional} hint={t("staysHere")} error={failed ? t("unreadable") : undefined}>
+    <Field label={label} optional={optional} hint={t("staysHere")} error={hasFailed ? t("unreadable") : undefined}>
       {(control) => (
         <FileDrop
           {...control}
           onFile={hashFile}
-          ref={(input) => input?.setCustomValidity(incomplete ? t("chooseFile") : "")}
+          ref={(input) => input?.setCustomValidity(isIncomplete ? t("chooseFile") : "")}
         >
-          <p role="status">{share === undefined ? value && <strong>{value.name}</strong> : t("reading", { share })}</p>
+          <p role="status">
+            {fractionRead === undefined
+              ? value && <strong>{value.name}</strong>
+              : t("reading", { share: fractionRead })}
+          </p>
           <span>{t("drop")}</span>
         </FileDrop>
       )}

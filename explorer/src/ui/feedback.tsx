@@ -24,7 +24,7 @@ export function Loading(): ReactElement {
   );
 }
 
-/** Without `done`, the bar shows only that work is in progress. */
+/** A progress bar. Without `done`, the bar shows only that work is in progress. */
 export function Progress({ label, done, total }: { label: string; done?: number; total?: number }): ReactElement {
   return (
     <label className={css.progress}>
@@ -51,8 +51,8 @@ export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknow
   const { code = "", hint = "" } = error instanceof ApiError ? error : {};
   const hasTranslation = t.has(`error.${code}`);
   const causeText = useFieldErrorText(error);
-  // Hide the detail of `irregular-rfc`. It tells the user to pass an API or command-line option, but the form has a
-  // checkbox instead.
+  // Hide the detail of `irregular-rfc`, an error about a Mexican tax id (RFC). The detail tells the user to pass an API
+  // or command-line option, but the form has a checkbox instead.
   const detail = error instanceof ApiError && error.fieldError.cause === "irregular-rfc" ? "" : error.message;
   return (
     <div className={css.note} data-tone="ended" role="alert">
@@ -79,7 +79,10 @@ interface Query<T> {
   refetch: () => unknown;
 }
 
-/** Shows a query's data. If a refetch fails, the error appears above the older data, so that open forms stay. */
+/**
+ * Shows a query's data. If a refetch fails, the older data stays visible below the error, so that open forms keep their
+ * input.
+ */
 export function Loaded<T>({ query, children }: { query: Query<T>; children: (data: T) => ReactNode }): ReactElement {
   return (
     <>

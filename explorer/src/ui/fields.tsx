@@ -16,7 +16,7 @@ import { useLanguage, useText } from "../text";
 import { readNumber, writeNumber } from "../text/numbers";
 import css from "./ui.module.css";
 
-/** A view has at most one filled button: `primary`, or `danger` for what cannot be undone. */
+/** A button's style. A view has at most one filled button: `primary`, or `danger` for an irreversible action. */
 type Kind = "primary" | "danger" | "link";
 export type Options = readonly (readonly [value: string, label: string])[];
 
@@ -36,7 +36,7 @@ interface FieldProps {
   label: string;
   hint?: string;
   error?: string;
-  /** Marks the field as optional. Set `required` on the others. */
+  /** Marks the field as optional. Set `required` on every field that is not optional. */
   optional?: boolean;
   /** The field's name in the API. The field shows the node's error for that name. */
   "data-field"?: string;
@@ -87,26 +87,29 @@ function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props 
   const t = useText("numbers");
   const language = useLanguage();
   const input = useRef<HTMLInputElement>(null);
-  const [typed, setTyped] = useState<{ text: string; value: string }>();
+  const [lastInput, setLastInput] = useState<{ text: string; value: string }>();
   const isAllowed = (number: string): boolean => step === "any" || !number.includes(".");
   // A form that stores the value as a JavaScript number passes back "NaN" for unparsed text.
-  const current = value === "NaN" ? (typed?.value ?? "") : value;
-  const unparsed = current.startsWith(UNPARSED_PREFIX) ? current.slice(UNPARSED_PREFIX.length) : undefined;
-  const choices = readNumber(unparsed ?? "").filter(isAllowed);
+  const currentValue = value === "NaN" ? (lastInput?.value ?? "") : value;
+  const unparsedText = currentValue.startsWith(UNPARSED_PREFIX)
+    ? currentValue.slice(UNPARSED_PREFIX.length)
+    : undefined;
+  const interpretations = readNumber(unparsedText ?? "").filter(isAllowed);
   function change(text: string): void {
-    const [number, other] = readNumber(text, language).filter(isAllowed);
-    const value = number && !other ? number : text.trim() && UNPARSED_PREFIX + text;
-    setTyped({ text, value });
+    const [number, secondInterpretation] = readNumber(text, language).filter(isAllowed);
+    const value = number && !secondInterpretation ? number : text.trim() && UNPARSED_PREFIX + text;
+    setLastInput({ text, value });
     onChange(value);
   }
-  function problem(): string {
-    if (unparsed) return t(choices.length > 0 ? "ambiguous" : step === "any" ? "notDecimal" : "notWhole");
-    if (current && Number(current) < Number(min)) return t("tooSmall", { min });
-    return Number(current) > Number(max) ? t("tooLarge", { max }) : "";
+  function validationMessage(): string {
+    if (unparsedText) return t(interpretations.length > 0 ? "ambiguous" : step === "any" ? "notDecimal" : "notWhole");
+    if (currentValue && Number(currentValue) < Number(min)) return t("tooSmall", { min });
+    return Number(currentValue) > Number(max) ? t("tooLarge", { max }) : "";
   }
-  useLayoutEffect(() => input.current?.setCustomValidity(problem()));
+  useLayoutEffect(() => input.current?.setCustomValidity(validationMessage()));
   // Show no error while the user is still typing a number, as in "62,".
-  const isUnfinished = typed && /^[\d.,\s]*[.,\s]$/.test(typed.text) && document.activeElement === input.current;
+  const isUnfinished =
+    lastInput && /^[\d.,\s]*[.,\s]$/.test(lastInput.text) && document.activeElement === input.current;
   return (
     <div>
       <TextInput
@@ -114,18 +117,20 @@ function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props 
         ref={input}
         type="text"
         inputMode={step === "any" ? "decimal" : "numeric"}
-        error={(!isUnfinished && problem()) || props.error}
-        value={unparsed ?? (typed?.value === current ? typed.text : writeNumber(current, language))}
+        error={(!isUnfinished && validationMessage()) || props.error}
+        value={
+          unparsedText ?? (lastInput?.value === currentValue ? lastInput.text : writeNumber(currentValue, language))
+        }
         onChange={change}
         onInvalid={(event) => {
           // Suppress the browser's validation popup, which would hide the suggested interpretations.
-          if (choices.length === 0) return;
+          if (interpretations.length === 0) return;
           event.preventDefault();
           event.currentTarget.focus();
         }}
-        onBlur={() => setTyped(unparsed ? { text: unparsed, value: current } : undefined)}
+        onBlur={() => setLastInput(unparsedText ? { text: unparsedText, value: currentValue } : undefined)}
       />
-      {choices.map((choice) => (
+      {interpretations.map((choice) => (
         <div key={choice}>
           <Button
             kind="link"
@@ -145,7 +150,9 @@ function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props 
 function TextInput({ label, hint, error, optional, onChange, ...props }: Props<"input">): ReactElement {
   return (
     <Field {...{ label, hint, error, optional }} data-field={props["data-field"]}>
-      {(control) => <input autoComplete="off" {...control} {...props} onChange={(it) => onChange(it.target.value)} />}
+      {(control) => (
+        <input autoComplete="off" {...control} {...props} onChange={(event) => onChange(event.target.value)} />
+      )}
     </Field>
   );
 }
@@ -165,21 +172,21 @@ export function DayInput({
   value: string;
   onChange: (day: string) => void;
 }): ReactElement {
-  const [typed, setTyped] = useState<string>();
+  const [typedText, setTypedText] = useState<string>();
   const [min, max] = ["1970-01-01", "9999-12-31"].map((it) => (type === "month" ? it.slice(0, 7) : it));
   function change(day: string): void {
-    const partial = day !== "" && (day < "1970" || day.length !== max?.length);
-    setTyped(partial || day === "" ? day : undefined);
-    if (!partial) onChange(day);
+    const isPartial = day !== "" && (day < "1970" || day.length !== max?.length);
+    setTypedText(isPartial || day === "" ? day : undefined);
+    if (!isPartial) onChange(day);
   }
   return (
     <Input
       type={type}
       label={label}
       placeholder={max?.replace(/\d/g, "0")}
-      value={typed ?? value}
+      value={typedText ?? value}
       onChange={change}
-      onBlur={() => setTyped(undefined)}
+      onBlur={() => setTypedText(undefined)}
       min={min}
       max={max}
     />
@@ -193,22 +200,22 @@ export function TextFilter(props: {
   value: string;
   onChange: (value: string) => void;
 }): ReactElement {
-  const [typed, setTyped] = useState<string>();
+  const [typedText, setTypedText] = useState<string>();
   function apply(): void {
-    if (typed !== undefined) props.onChange(typed.trim());
-    setTyped(undefined);
+    if (typedText !== undefined) props.onChange(typedText.trim());
+    setTypedText(undefined);
   }
   return (
     <Input
       label={props.label}
       placeholder={props.placeholder}
       enterKeyHint="search"
-      value={typed ?? props.value}
-      onChange={setTyped}
+      value={typedText ?? props.value}
+      onChange={setTypedText}
       onBlur={apply}
       onKeyDown={({ key }) => {
         if (key !== "Enter") return;
-        if ((typed?.trim() ?? props.value) === props.value) void refreshLists();
+        if ((typedText?.trim() ?? props.value) === props.value) void refreshLists();
         apply();
       }}
     />
@@ -218,7 +225,7 @@ export function TextFilter(props: {
 export function TextArea({ label, hint, error, optional, onChange, ...props }: Props<"textarea">): ReactElement {
   return (
     <Field {...{ label, hint, error, optional }} data-field={props["data-field"]}>
-      {(control) => <textarea {...control} {...props} onChange={(it) => onChange(it.target.value)} />}
+      {(control) => <textarea {...control} {...props} onChange={(event) => onChange(event.target.value)} />}
     </Field>
   );
 }
@@ -233,7 +240,7 @@ export function Select(allProps: Props<"select"> & { options: Options; blank?: s
   return (
     <Field {...{ label, hint, error, optional }} data-field={props["data-field"]}>
       {(control) => (
-        <select {...control} {...props} onChange={(it) => onChange(it.target.value)}>
+        <select {...control} {...props} onChange={(event) => onChange(event.target.value)}>
           {blank !== false && <option value="">{blank}</option>}
           {options.map(([value, text]) => (
             <option key={value} value={value}>
@@ -254,7 +261,7 @@ type CheckProps = Omit<ComponentProps<"input">, "onChange"> & {
 export function Check({ label, onChange, ...props }: CheckProps): ReactElement {
   return (
     <label className={css.check}>
-      <input type="checkbox" {...props} onChange={(it) => onChange(it.target.checked)} />
+      <input type="checkbox" {...props} onChange={(event) => onChange(event.target.checked)} />
       <span>{label}</span>
     </label>
   );
@@ -271,7 +278,7 @@ export function Checks(props: {
 }): ReactElement {
   const { options, value, onChange } = props;
   const c = useText("common");
-  const problem = props.required && value.length === 0 ? c("chooseOne") : "";
+  const validationMessage = props.required && value.length === 0 ? c("chooseOne") : "";
   return (
     <fieldset className={css.field}>
       <legend>{props.label}</legend>
@@ -279,7 +286,7 @@ export function Checks(props: {
         {options.map(([option, label]) => (
           <Check
             key={option}
-            ref={(input) => input?.setCustomValidity(problem)}
+            ref={(input) => input?.setCustomValidity(validationMessage)}
             label={label}
             checked={value.includes(option)}
             onChange={(checked) => onChange(checked ? [...value, option] : value.filter((it) => it !== option))}

@@ -59,13 +59,13 @@ interface FormProps {
   onCancel?: () => void;
   /** The stored input of the form, which Cancel discards. */
   draft?: Pick<Draft<object>, "clear" | "isRestored">;
-  /** Label of the second button; by default, "Cancel". */
+  /** Label of the cancel button; by default, "Cancel". */
   cancel?: string;
-  /** Further controls after the buttons. */
+  /** Additional controls after the buttons. */
   further?: ReactNode;
   /** Whether the alerts and the buttons stick to the bottom of the window when the form is taller than the window. */
   sticky?: boolean;
-  /** Further alerts of a sticky form. */
+  /** Additional alerts of a sticky form. */
   alerts?: ReactNode;
   children?: ReactNode;
 }
@@ -85,17 +85,23 @@ export function Form({
   children,
 }: FormProps): ReactElement {
   const c = useText("common");
-  const { mutate, isPending, error, variables } = useMutation({
+  const {
+    mutate,
+    isPending,
+    error,
+    variables: isOtherSubmitted,
+  } = useMutation({
     mutationFn: (isOther: boolean) => (other && isOther ? other.onSubmit() : onSubmit()),
   });
   const form = useRef<HTMLFormElement>(null);
-  const text = useFieldErrorText(error);
+  const fieldErrorText = useFieldErrorText(error);
   // Set to the current error when the user edits the invalid field. The field then stops showing that error.
   const [dismissedError, setDismissedError] = useState<Error | null>(null);
   const field = (error instanceof ApiError && error.fieldError.field) || undefined;
   useEffect(() => {
-    if (field && text) form.current?.querySelector<HTMLElement>(`[data-field="${CSS.escape(field)}"]`)?.focus();
-  }, [error, field, text, form]);
+    if (field && fieldErrorText)
+      form.current?.querySelector<HTMLElement>(`[data-field="${CSS.escape(field)}"]`)?.focus();
+  }, [error, field, fieldErrorText, form]);
   const buttons = (
     <Actions>
       <Button
@@ -103,11 +109,11 @@ export function Form({
         kind={danger ? "danger" : secondary || other ? undefined : "primary"}
         aria-disabled={isPending}
       >
-        {isPending && !variables ? c("working") : submit}
+        {isPending && !isOtherSubmitted ? c("working") : submit}
       </Button>
       {other && (
         <Button ref={other.ref} type="submit" name="other" kind="primary" aria-disabled={isPending}>
-          {isPending && variables ? c("working") : other.submit}
+          {isPending && isOtherSubmitted ? c("working") : other.submit}
         </Button>
       )}
       {onCancel && <Button onClick={discarding(draft, onCancel)}>{cancel ?? c("cancel")}</Button>}
@@ -127,7 +133,9 @@ export function Form({
       }}
     >
       {draft?.isRestored && <Note>{c("restored")}</Note>}
-      <FieldError value={field && text && dismissedError !== error ? { field, text } : undefined}>
+      <FieldError
+        value={field && fieldErrorText && dismissedError !== error ? { field, text: fieldErrorText } : undefined}
+      >
         {children}
       </FieldError>
       {sticky ? (

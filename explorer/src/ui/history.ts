@@ -5,9 +5,9 @@ import { queries } from "../api/client";
 import { isCacheStale } from "../api/live";
 
 /** The time for which a list's rows stay in memory after the user has left its page. */
-const KEEP_MS = 1_800_000;
+const ROW_RETENTION_MS = 1_800_000;
 /** The maximum time to wait for a page to load far enough to restore its scroll position. */
-const RESTORE_MS = 5_000;
+const RESTORE_TIMEOUT_MS = 5_000;
 
 interface Position {
   top: number;
@@ -17,28 +17,28 @@ interface Position {
 
 const currentAddress = (): string => location.pathname + location.search;
 const positions = new Map<string, Position>();
-let address = currentAddress();
-let returning = false;
-let frame = 0;
+let shownAddress = currentAddress();
+let isBackOrForward = false;
+let animationFrameId = 0;
 
 /** Whether the user came to the page with Back or Forward. */
-export const isReturning = (): boolean => returning;
+export const isReturning = (): boolean => isBackOrForward;
 
 /**
  * Restores the scroll position on every animation frame until the page has loaded, because content higher up may arrive
  * late.
  */
-function restore(position: Position, until: number): void {
-  frame = requestAnimationFrame(() => {
+function restore(position: Position, deadlineMs: number): void {
+  animationFrameId = requestAnimationFrame(() => {
     scrollTo(0, position.top);
     const isLoaded = Math.abs(scrollY - position.top) < 1 && !document.querySelector("[data-loading]");
-    if (!isLoaded && Date.now() < until) return restore(position, until);
+    if (!isLoaded && Date.now() < deadlineMs) return restore(position, deadlineMs);
     const links = [...document.querySelectorAll<HTMLElement>("main a")];
     links.find((it) => it.getAttribute("href") === position.link)?.focus({ preventScroll: true });
   });
 }
 
-const stop = (): void => cancelAnimationFrame(frame);
+const stopRestoring = (): void => cancelAnimationFrame(animationFrameId);
 
 /**
  * Saves the position on the old page, and restores the new page's position after Back or Forward. This runs before the
@@ -46,18 +46,18 @@ const stop = (): void => cancelAnimationFrame(frame);
  */
 function onNavigate({ type }: Event): void {
   // A link to a fragment also causes `popstate`.
-  if (type === "popstate" && currentAddress() === address) return;
-  stop();
-  positions.set(address, { top: scrollY, link: document.activeElement?.getAttribute("href") });
-  address = currentAddress();
-  returning = type === "popstate";
-  if (returning) restore(positions.get(address) ?? { top: 0 }, Date.now() + RESTORE_MS);
+  if (type === "popstate" && currentAddress() === shownAddress) return;
+  stopRestoring();
+  positions.set(shownAddress, { top: scrollY, link: document.activeElement?.getAttribute("href") });
+  shownAddress = currentAddress();
+  isBackOrForward = type === "popstate";
+  if (isBackOrForward) restore(positions.get(shownAddress) ?? { top: 0 }, Date.now() + RESTORE_TIMEOUT_MS);
 }
 
 history.scrollRestoration = "manual";
 // `pushState` and `replaceState` are custom events that the router dispatches.
 for (const type of ["popstate", "pushState", "replaceState"]) addEventListener(type, onNavigate);
-for (const type of ["wheel", "pointerdown", "keydown"]) addEventListener(type, stop, { passive: true });
+for (const type of ["wheel", "pointerdown", "keydown"]) addEventListener(type, stopRestoring, { passive: true });
 
 /**
  * Returns the query options of a list or a search. A normal visit always queries the node. Back and Forward show the
@@ -68,11 +68,11 @@ export function useListQuery(queryKey: QueryKey) {
   // Remove the cached rows during rendering, not in an effect. Otherwise the first render would show the rows of an
   // earlier visit.
   useMemo(() => {
-    if (!returning) queries.removeQueries({ type: "inactive", predicate: (it) => it.queryHash === queryHash });
+    if (!isBackOrForward) queries.removeQueries({ type: "inactive", predicate: (it) => it.queryHash === queryHash });
   }, [queryHash]);
   return {
     queryKey,
-    gcTime: KEEP_MS,
+    gcTime: ROW_RETENTION_MS,
     meta: { list: true },
     staleTime: (query: unknown) => (isCacheStale(query as Query) ? 0 : Infinity),
   };

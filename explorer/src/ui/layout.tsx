@@ -15,7 +15,10 @@ export const Row = ({ children }: Parent): ReactElement => <div className={css.r
 /** Buttons side by side. They are not printed. */
 export const Actions = ({ children }: Parent): ReactElement => <div className={css.actions}>{children}</div>;
 
-/** The filters of a list, side by side or in the layout of `className`. On a phone, a button shows them. */
+/**
+ * The filters of a list, side by side or in the layout of `className`. On a phone, the filters are collapsed behind a
+ * button.
+ */
 export function FilterBar({
   of: filters,
   className = css.row,
@@ -82,7 +85,7 @@ export function Section({ title, actions, screenOnly, children }: SectionProps):
   );
 }
 
-/** A detail page: the content, and a margin with its provenance. */
+/** The two columns of a detail page: the content, and a margin that shows where the content comes from. */
 export function Columns({ margin, children }: Parent & { margin: ReactNode }): ReactElement {
   return (
     <div className={css.columns}>

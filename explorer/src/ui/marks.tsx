@@ -10,7 +10,7 @@ import css from "./ui.module.css";
 
 export type Tone = "valid" | "suspended" | "ended" | "neutral" | "open";
 
-/** A status has a shape as well as a colour. */
+/** The SVG path of the icon for each tone, so that a status does not depend on colour alone. */
 const SHAPES: Record<Tone, string> = {
   valid: "M1 6.5l3.5 3.5L11 2",
   suspended: "M3.5 1v10M8.5 1v10",
@@ -47,8 +47,8 @@ interface VerdictProps {
 export function Verdict({ tone, children, then, of: cachedResult }: VerdictProps): ReactElement {
   const c = useText("common");
   const format = useFormat();
-  const current = useCutOff();
-  const since = cachedResult?.cutOffSince ?? current;
+  const currentCutOffSince = useCutOff();
+  const since = cachedResult?.cutOffSince ?? currentCutOffSince;
   return (
     <p className={css.verdict} data-tone={tone} role="status">
       <span>
@@ -87,8 +87,8 @@ export function useMembers(): Members {
   const name = (id: string): string => {
     const member = find(id);
     if (!member) return id;
-    const peers = members.includes(member) ? members : allMembers;
-    const sharesCountry = peers.some((it) => it.id !== id && it.country === member.country);
+    const comparedMembers = members.includes(member) ? members : allMembers;
+    const sharesCountry = comparedMembers.some((it) => it.id !== id && it.country === member.country);
     const text = sharesCountry ? member.name : format.country(member.country);
     return members.includes(member) ? text : `${text} (${c("formerMember")})`;
   };
@@ -141,7 +141,7 @@ export function Issuer({ id }: { id: string }): ReactElement {
   );
 }
 
-/** An id or digest, shortened, with a button that copies all of it. */
+/** An id or digest, with a button that copies the full value. The text is shortened unless `whole` is set. */
 export function Hash({ value, href, whole }: { value: string; href?: string; whole?: boolean }): ReactElement {
   const c = useText("common");
   const text = (

@@ -8,27 +8,29 @@ export interface Rows<T> {
   total?: number | null;
 }
 
-const ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 const RETRY_MS = 1_000;
 
-/** Yields the rows of each page, and throws `tooLong` instead of requesting more than `maxPages`. */
+/**
+ * Yields the rows of each page. If the list has more than `maxPages` pages, throws an error with the message `tooLong`.
+ */
 export async function* pagesOf<T>(
   load: (cursor: string | undefined) => Promise<Rows<T>>,
   { maxPages, tooLong, signal }: { maxPages: number; tooLong: string; signal?: AbortSignal },
 ): AsyncGenerator<T[]> {
-  async function read(cursor: string | undefined, attempt = 1): Promise<Rows<T>> {
+  async function loadWithRetries(cursor: string | undefined, attempt = 1): Promise<Rows<T>> {
     signal?.throwIfAborted();
     try {
       return await load(cursor);
     } catch (error) {
-      if (attempt === ATTEMPTS || !(error instanceof ApiError && error.retryable)) throw error;
+      if (attempt === MAX_ATTEMPTS || !(error instanceof ApiError && error.retryable)) throw error;
       await new Promise((resolve) => setTimeout(resolve, attempt * RETRY_MS));
-      return read(cursor, attempt + 1);
+      return loadWithRetries(cursor, attempt + 1);
     }
   }
   let cursor: string | undefined;
   for (let count = 0; count < maxPages; count++) {
-    const { rows, next } = await read(cursor);
+    const { rows, next } = await loadWithRetries(cursor);
     yield rows;
     if (!next) return;
     cursor = next;

@@ -1,17 +1,17 @@
 /** Whether the page is being printed. */
 import { useSyncExternalStore } from "react";
 
-const PRINT = matchMedia("print");
+const PRINT_MEDIA = matchMedia("print");
 let isBeingPrinted = false;
 addEventListener("beforeprint", () => (isBeingPrinted = true));
 addEventListener("afterprint", () => (isBeingPrinted = false));
 
 function subscribe(onChange: () => void): () => void {
-  const stop = new AbortController();
-  PRINT.addEventListener("change", onChange, stop);
-  addEventListener("beforeprint", onChange, stop);
-  addEventListener("afterprint", onChange, stop);
-  return () => stop.abort();
+  const controller = new AbortController();
+  PRINT_MEDIA.addEventListener("change", onChange, controller);
+  addEventListener("beforeprint", onChange, controller);
+  addEventListener("afterprint", onChange, controller);
+  return () => controller.abort();
 }
 
 /**
@@ -19,5 +19,5 @@ function subscribe(onChange: () => void): () => void {
  * hide whole elements.
  */
 export function usePrinting(): boolean {
-  return useSyncExternalStore(subscribe, () => isBeingPrinted || PRINT.matches);
+  return useSyncExternalStore(subscribe, () => isBeingPrinted || PRINT_MEDIA.matches);
 }

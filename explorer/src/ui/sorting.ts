@@ -20,7 +20,7 @@ export interface Sortable<T> {
 export interface Sorting<T> {
   order?: Order;
   /** Whether the order differs from the initial one. */
-  isChosen: boolean;
+  isCustomOrder: boolean;
   /** Sorts by a column, or reverses the order if the table is sorted by that column. */
   toggle: (sort: string) => void;
   reset: () => void;
@@ -34,15 +34,15 @@ export function useSorting<T>(columns: (Sortable<T> | false)[], initial?: string
   const { locale } = useLanguage();
   const columnOf = (text = "") => columns.find((it) => it && it.sort === text.replace(/^-/, "")) || undefined;
   // Ignore a `sort` parameter that matches none of these columns. It may belong to another table.
-  const current = columnOf(filters.value.sort) ? filters.value.sort : initial;
-  const column = columnOf(current);
-  const order = column?.sort ? { sort: column.sort, descending: current !== column.sort } : undefined;
-  const set = (sort?: string): void => filters.set({ sort: sort === initial ? "" : sort });
+  const currentSort = columnOf(filters.value.sort) ? filters.value.sort : initial;
+  const column = columnOf(currentSort);
+  const order = column?.sort ? { sort: column.sort, descending: currentSort !== column.sort } : undefined;
+  const setSort = (sort?: string): void => filters.set({ sort: sort === initial ? "" : sort });
   return {
     order,
-    isChosen: current !== initial,
-    toggle: (sort) => set(current === sort ? `-${sort}` : sort),
-    reset: () => set(initial),
+    isCustomOrder: currentSort !== initial,
+    toggle: (sort) => setSort(currentSort === sort ? `-${sort}` : sort),
+    reset: () => setSort(initial),
     apply(rows) {
       const rank = column?.rank ?? column?.text;
       if (!rank) return rows;

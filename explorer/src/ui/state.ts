@@ -21,18 +21,21 @@ export interface Draft<T> {
  * Stores a form's input. The input survives navigation, a reload and an expired session, until the user logs out. Do
  * not use it for secrets.
  *
- * The field `pinned` is stored as soon as the user changes any field. Later changes to `initial` then do not affect it.
+ * As soon as the user changes any field, the initial value of `pinnedField` is stored too. Later changes to `initial`
+ * then do not affect that field.
  */
-export function useDraft<T extends object>(name: string, initial: T, pinned?: keyof T): Draft<T> {
+export function useDraft<T extends object>(name: string, initial: T, pinnedField?: keyof T): Draft<T> {
   const { account, genesis } = useSession();
   const key = `draft:${genesis}:${account.name}:${name}`;
   // Only changed fields are stored. The other fields always take their values from `initial`.
-  const [changed, setChanged] = useState(() => JSON.parse(sessionStorage.getItem(key) ?? "{}") as Partial<T>);
-  const [isRestored, setRestored] = useState(Object.keys(changed).length > 0);
-  const value = { ...initial, ...changed };
+  const [changedFields, setChangedFields] = useState(
+    () => JSON.parse(sessionStorage.getItem(key) ?? "{}") as Partial<T>,
+  );
+  const [isRestored, setRestored] = useState(Object.keys(changedFields).length > 0);
+  const value = { ...initial, ...changedFields };
   const set = (changes: Partial<T>): void =>
-    setChanged((before) => {
-      const after = { ...(pinned ? { [pinned]: initial[pinned] } : {}), ...before, ...changes };
+    setChangedFields((before) => {
+      const after = { ...(pinnedField ? { [pinnedField]: initial[pinnedField] } : {}), ...before, ...changes };
       sessionStorage.setItem(key, JSON.stringify(after));
       return after;
     });
@@ -47,7 +50,7 @@ export function useDraft<T extends object>(name: string, initial: T, pinned?: ke
     }),
     clear() {
       sessionStorage.removeItem(key);
-      setChanged({});
+      setChangedFields({});
       setRestored(false);
     },
   };

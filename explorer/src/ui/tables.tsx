@@ -20,7 +20,7 @@ export interface Column<T> extends Sortable<T> {
   /** Renders the cell. Without this function, the table shows `text`. */
   cell?: (row: T) => ReactNode;
   numeric?: boolean;
-  /** Leaves the column out of the page. */
+  /** Includes the column only in exports, and hides it on the page. */
   exportOnly?: boolean;
 }
 
@@ -57,14 +57,14 @@ interface TableViewProps<T> extends TableProps<T> {
 export function Table<T>(props: TableViewProps<T>): ReactElement {
   const { label, columns, rows, empty, rowKey, span, sorting, pending, grid } = props;
   if (rows.length === 0 && !pending) return <Empty>{empty}</Empty>;
-  const shown = columns.filter((it) => it !== false).filter((it) => !it.exportOnly);
+  const visibleColumns = columns.filter((it) => it !== false).filter((it) => !it.exportOnly);
   return (
     <div className={css.scroll} role="group" aria-label={label} tabIndex={0}>
       <table className={css.table} data-cards={!grid || undefined}>
         <caption className={css.hidden}>{label}</caption>
         <thead>
           <tr>
-            {shown.map((it, index) => (
+            {visibleColumns.map((it, index) => (
               <Heading key={index} column={it} sorting={sorting} />
             ))}
           </tr>
@@ -72,7 +72,7 @@ export function Table<T>(props: TableViewProps<T>): ReactElement {
         <tbody>
           {rows.map((row, index) => {
             const spanningCell = span?.cell(row);
-            const cells = spanningCell ? shown.slice(0, span?.from) : shown;
+            const cells = spanningCell ? visibleColumns.slice(0, span?.from) : visibleColumns;
             return (
               <tr key={rowKey?.(row) ?? index}>
                 {cells.map((column, index) => (
@@ -80,7 +80,7 @@ export function Table<T>(props: TableViewProps<T>): ReactElement {
                     {(column.cell ?? column.text)?.(row)}
                   </td>
                 ))}
-                {spanningCell && <td colSpan={shown.length - cells.length}>{spanningCell}</td>}
+                {spanningCell && <td colSpan={visibleColumns.length - cells.length}>{spanningCell}</td>}
               </tr>
             );
           })}
@@ -118,13 +118,13 @@ const MAX_EMPTY_PAGES = 20;
  * Limits of an export. Rows are limited because they are held in memory. Pages are limited separately, because a page
  * may be short or empty.
  */
-const EXPORT = { rows: 100_000, pages: 10_000, pageSize: 100 };
+const EXPORT_LIMITS = { rows: 100_000, pages: 10_000, pageSize: 100 };
 
 /** Limits of sorting in the browser: the maximum number of rows, and how many more rows each click shows. */
-const SORT = { rows: 10_000, step: 50 };
+const SORT_LIMITS = { rows: 10_000, step: 50 };
 
 /** Remembers how many rows each browser-sorted list shows, so that Back can restore them. */
-const shownRows = new WeakMap<object, number>();
+const shownRowCounts = new WeakMap<object, number>();
 
 /** The reason for reading all rows of a list. */
 type Purpose = "count" | "sort" | "export";
@@ -166,19 +166,25 @@ export function List<T>(props: ListProps<T>): ReactElement {
   const c = useText("common");
   const sorting = useSorting(table.columns, initialSort);
   const [hasSorted, setSorted] = useState(false);
-  const sortsInBrowser = sorting.isChosen && nodeSorts !== true && !nodeSorts.includes(sorting.order?.sort ?? "");
+  const sortsInBrowser = sorting.isCustomOrder && nodeSorts !== true && !nodeSorts.includes(sorting.order?.sort ?? "");
   const order = sortsInBrowser ? undefined : sorting.order;
   const key = [...queryKey, sortsInBrowser ? "all" : order];
 
-  const tooSparse = c("exportTooSparse", EXPORT);
-  const loadFor = (purpose: Purpose) => (cursor: string | undefined) => load(cursor, EXPORT.pageSize, order, purpose);
+  const tooSparse = c("exportTooSparse", EXPORT_LIMITS);
+  const loadFor = (purpose: Purpose) => (cursor: string | undefined) =>
+    load(cursor, EXPORT_LIMITS.pageSize, order, purpose);
   const query = useInfiniteQuery({
     ...useListQuery(key),
     initialPageParam: undefined as string | undefined,
     getNextPageParam: (page: Rows<T>) => page.next,
     async queryFn(context): Promise<Rows<T>> {
       if (sortsInBrowser) {
-        const limits = { max: SORT.rows, tooLong: c("sortTooLong", SORT), tooSparse, signal: context.signal };
+        const limits = {
+          max: SORT_LIMITS.rows,
+          tooLong: c("sortTooLong", SORT_LIMITS),
+          tooSparse,
+          signal: context.signal,
+        };
         return { rows: await readAll(loadFor("sort"), limits) };
       }
       let page = await load(context.pageParam, undefined, order);
@@ -187,20 +193,20 @@ export function List<T>(props: ListProps<T>): ReactElement {
       return page;
     },
   });
-  const [, render] = useReducer((count: number) => count + 1, 0);
-  const loaded = query.data?.pages.flatMap((page) => page.rows) ?? [];
-  const limit = (query.data && shownRows.get(query.data)) ?? SORT.step;
-  const rows = sortsInBrowser ? sorting.apply(loaded).slice(0, limit) : loaded;
-  const hasMore = query.hasNextPage || rows.length < loaded.length;
-  const total = query.hasNextPage ? query.data?.pages[0]?.total : loaded.length;
+  const [, forceRender] = useReducer((count: number) => count + 1, 0);
+  const loadedRows = query.data?.pages.flatMap((page) => page.rows) ?? [];
+  const limit = (query.data && shownRowCounts.get(query.data)) ?? SORT_LIMITS.step;
+  const rows = sortsInBrowser ? sorting.apply(loadedRows).slice(0, limit) : loadedRows;
+  const hasMore = query.hasNextPage || rows.length < loadedRows.length;
+  const total = query.hasNextPage ? query.data?.pages[0]?.total : loadedRows.length;
   function showMore(): void {
     if (!sortsInBrowser) return void query.fetchNextPage({ cancelRefetch: false });
-    if (query.data) shownRows.set(query.data, limit + SORT.step);
-    render();
+    if (query.data) shownRowCounts.set(query.data, limit + SORT_LIMITS.step);
+    forceRender();
   }
   const canExport = exportAs && (rows.length > 0 || hasMore);
   // Keep the headings visible while the re-sorted rows load, so that the clicked sort button keeps the focus.
-  const isSorting = !query.data && (hasSorted || sorting.isChosen);
+  const isSorting = !query.data && (hasSorted || sorting.isCustomOrder);
   function toggle(sort: string): void {
     setSorted(true);
     sorting.toggle(sort);
@@ -216,11 +222,11 @@ export function List<T>(props: ListProps<T>): ReactElement {
               shown={rows.length}
               total={total}
               queryKey={[...key, "total"]}
-              automatic={Boolean(count)}
+              countsAutomatically={Boolean(count)}
               count={count ?? ((signal) => countAll(loadFor("count"), tooSparse, signal))}
             />
           )}
-          {sorting.isChosen && (
+          {sorting.isCustomOrder && (
             <Button kind="link" onClick={sorting.reset}>
               <small>{c("resetSort")}</small>
             </Button>
@@ -241,11 +247,11 @@ export function List<T>(props: ListProps<T>): ReactElement {
             name={exportAs}
             load={loadFor("export")}
             columns={table.columns}
-            arrange={sortsInBrowser ? sorting.apply : undefined}
+            sortRows={sortsInBrowser ? sorting.apply : undefined}
           />
         )}
       </Actions>
-      {canExport && hasMore && <small>{[c("exportLimit", EXPORT), exportHint].join(" ")}</small>}
+      {canExport && hasMore && <small>{[c("exportLimit", EXPORT_LIMITS), exportHint].join(" ")}</small>}
     </div>
   );
 }
@@ -257,13 +263,13 @@ interface TotalProps {
   queryKey: QueryKey;
   count: (signal: AbortSignal) => Promise<Count>;
   /** Whether counting starts without a click. */
-  automatic: boolean;
+  countsAutomatically: boolean;
 }
 
 /** The number of matching rows. While the total is unknown, the text states only how many rows are shown. */
-function Total({ shown, total, queryKey, count, automatic }: TotalProps): ReactElement {
+function Total({ shown, total, queryKey, count, countsAutomatically }: TotalProps): ReactElement {
   const c = useText("common");
-  const [isRequested, setRequested] = useState(automatic);
+  const [isRequested, setRequested] = useState(countsAutomatically);
   const hasTotal = typeof total === "number";
   const query = useQuery({
     ...useListQuery(queryKey),
@@ -294,36 +300,39 @@ function Total({ shown, total, queryKey, count, automatic }: TotalProps): ReactE
 
 type Load<T> = (cursor: string | undefined) => Promise<Rows<T>>;
 
-/** Reads all matching rows, and throws `tooLong` if there are more than `max`. */
+/**
+ * Reads all matching rows. `tooLong` is the error message if there are more than `max` rows. `tooSparse` is the error
+ * message if the rows are spread over too many pages.
+ */
 async function readAll<T>(
   load: Load<T>,
   limits: { max: number; tooLong: string; tooSparse: string; signal: AbortSignal },
   onProgress?: (count: number) => void,
 ): Promise<T[]> {
-  const all: T[] = [];
+  const allRows: T[] = [];
   async function loadPage(cursor: string | undefined): Promise<Rows<T>> {
     const page = await load(cursor);
-    if (Math.max(page.total ?? 0, all.length + page.rows.length) > limits.max) throw new Error(limits.tooLong);
+    if (Math.max(page.total ?? 0, allRows.length + page.rows.length) > limits.max) throw new Error(limits.tooLong);
     return page;
   }
   onProgress?.(0);
   for await (const rows of pagesOf(loadPage, {
-    maxPages: EXPORT.pages,
+    maxPages: EXPORT_LIMITS.pages,
     tooLong: limits.tooSparse,
     signal: limits.signal,
   })) {
-    all.push(...rows);
-    onProgress?.(all.length);
+    allRows.push(...rows);
+    onProgress?.(allRows.length);
   }
-  return all;
+  return allRows;
 }
 
 /** Counts rows by reading them, for a list that the node cannot count. */
 async function countAll<T>(load: Load<T>, tooLong: string, signal: AbortSignal): Promise<Count> {
   let count = 0;
-  for await (const rows of pagesOf(load, { maxPages: EXPORT.pages, tooLong, signal })) {
+  for await (const rows of pagesOf(load, { maxPages: EXPORT_LIMITS.pages, tooLong, signal })) {
     count += rows.length;
-    if (count > SORT.rows) return { count, exact: false };
+    if (count > SORT_LIMITS.rows) return { count, exact: false };
   }
   return { count, exact: true };
 }
@@ -334,17 +343,20 @@ interface ExportProps<T> {
   load: Load<T>;
   columns: (Column<T> | false)[];
   /** Sorts all rows. */
-  arrange?: (rows: T[]) => readonly T[];
+  sortRows?: (rows: T[]) => readonly T[];
 }
 
 /** The buttons that export all rows of a list, which they read from the node. */
-export function ExportAll<T>({ name, load, columns, arrange = (it) => it }: ExportProps<T>): ReactElement {
+export function ExportAll<T>({ name, load, columns, sortRows = (it) => it }: ExportProps<T>): ReactElement {
   const c = useText("common");
   async function cells(signal: AbortSignal, onProgress: (count: number) => void): Promise<Cell[][]> {
-    const exported = columns.filter((it) => it !== false).filter((it) => it.text);
-    const texts = { tooLong: c("exportTooLong", EXPORT), tooSparse: c("exportTooSparse", EXPORT) };
-    const all = arrange(await readAll(load, { max: EXPORT.rows, ...texts, signal }, onProgress));
-    return [exported.map((it) => it.title), ...all.map((row) => exported.map((it) => it.text?.(row)))];
+    const exportedColumns = columns.filter((it) => it !== false).filter((it) => it.text);
+    const texts = { tooLong: c("exportTooLong", EXPORT_LIMITS), tooSparse: c("exportTooSparse", EXPORT_LIMITS) };
+    const allRows = sortRows(await readAll(load, { max: EXPORT_LIMITS.rows, ...texts, signal }, onProgress));
+    return [
+      exportedColumns.map((it) => it.title),
+      ...allRows.map((row) => exportedColumns.map((it) => it.text?.(row))),
+    ];
   }
   return <Export label={c("exportAll")} name={name} rows={cells} />;
 }
@@ -354,7 +366,7 @@ const MAX_PAGES = 100;
 /** Reads all pages of a list that is expected to be short. */
 export async function allPages<T>(load: Load<T>): Promise<T[]> {
   const tooLong = `The list has more than ${MAX_PAGES} pages. Use the command line.`;
-  const all: T[] = [];
-  for await (const rows of pagesOf(load, { maxPages: MAX_PAGES, tooLong })) all.push(...rows);
-  return all;
+  const allRows: T[] = [];
+  for await (const rows of pagesOf(load, { maxPages: MAX_PAGES, tooLong })) allRows.push(...rows);
+  return allRows;
 }

@@ -18,10 +18,10 @@ const TYPE = "application/vnd.openxmlformats-officedocument.spreadsheetml";
 const SHEET = "worksheets/sheet1.xml";
 
 function relations(targets: Record<string, string>): string {
-  const all = Object.entries(targets).map(
+  const elements = Object.entries(targets).map(
     ([id, to]) => `<Relationship Id="${id}" Type="${RELATIONS}/${id}" Target="${to}"/>`,
   );
-  return `<Relationships xmlns="${SCHEMAS}/package/2006/relationships">${all.join("")}</Relationships>`;
+  return `<Relationships xmlns="${SCHEMAS}/package/2006/relationships">${elements.join("")}</Relationships>`;
 }
 
 /** The parts that every workbook has. Cell style 1 is text, and 2 is bold text. */
@@ -50,7 +50,7 @@ const PARTS = {
  */
 const UNWRITABLE = /[^\t\n -\ufffd]|_(?=x[0-9A-Fa-f]{4})/g;
 
-const escaped = (text: string): string =>
+const escapeXml = (text: string): string =>
   text
     .replace(UNWRITABLE, (it) => `_x${it.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}_`)
     .replace(/[&<>]/g, (it) => `&#${it.charCodeAt(0)};`);
@@ -58,14 +58,14 @@ const escaped = (text: string): string =>
 const columnLetters = (column: number): string =>
   column < 0 ? "" : columnLetters(Math.floor(column / 26) - 1) + String.fromCharCode(65 + (column % 26));
 
-function cell(value: Cell, line: number, column: number): string {
+function cell(value: Cell, rowNumber: number, column: number): string {
   const text = String(value ?? "");
-  const cellReference = `r="${columnLetters(column)}${line}"`;
+  const cellReference = `r="${columnLetters(column)}${rowNumber}"`;
   // Spreadsheets keep only 15 significant digits, so larger numbers are written as text.
   if (typeof value === "number" && Math.abs(value) < 1e15) return `<c ${cellReference}><v>${text}</v></c>`;
-  const style = line === 1 ? 2 : 1;
+  const style = rowNumber === 1 ? 2 : 1;
   return (
-    text && `<c ${cellReference} s="${style}" t="inlineStr"><is><t xml:space="preserve">${escaped(text)}</t></is></c>`
+    text && `<c ${cellReference} s="${style}" t="inlineStr"><is><t xml:space="preserve">${escapeXml(text)}</t></is></c>`
   );
 }
 

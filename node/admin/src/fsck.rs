@@ -82,8 +82,8 @@ impl Report {
     /// Returns the highest severity of the findings. Ignores notices, which the node resolves
     /// automatically.
     pub fn worst(&self) -> Option<Severity> {
-        let all = self.checks.iter().flat_map(|check| &check.findings);
-        all.map(|finding| finding.severity).filter(|it| *it != Severity::Notice).max()
+        let findings = self.checks.iter().flat_map(|check| &check.findings);
+        findings.map(|finding| finding.severity).filter(|it| *it != Severity::Notice).max()
     }
 }
 
@@ -134,7 +134,8 @@ impl StoppedNode {
     fn replay(&self, examination: &Examination) -> anyhow::Result<CheckResult> {
         let started = Instant::now();
         let mut result = CheckResult::new(REPLAY);
-        let (Some(stored), Some(height)) = (examination.ledger(), examination.height()) else {
+        let (Some(stored_ledger), Some(height)) = (examination.ledger(), examination.height())
+        else {
             result.unchecked = Some("cannot read the ledger's head".into());
             return Ok(result);
         };
@@ -144,11 +145,11 @@ impl StoppedNode {
             );
             return Ok(result);
         }
-        let rebuild = self.execute(examination, height)?;
+        let rebuild = self.rebuild_ledger(examination, height)?;
         let rebuilt_height = rebuild.ledger().head().map_or(0, |head| head.block.height);
         if rebuilt_height == height {
             (result.rows, result.count, result.findings) =
-                differences(&stored, &rebuild.ledger().view())?;
+                differences(&stored_ledger, &rebuild.ledger().view())?;
         } else {
             result.unchecked = Some(format!("block {} is missing", rebuilt_height + 1));
         }
@@ -157,27 +158,33 @@ impl StoppedNode {
         Ok(result)
     }
 
-    /// Builds a second ledger by executing the stored blocks up to height `last`.
+    /// Builds a second ledger by executing the stored blocks up to `last_height`.
     ///
     /// The limit is needed because the Raft log may hold newer blocks, which the node has not
     /// applied yet.
-    fn execute(&self, examination: &Examination, last: u64) -> anyhow::Result<Rebuild> {
+    fn rebuild_ledger(
+        &self,
+        examination: &Examination,
+        last_height: u64,
+    ) -> anyhow::Result<Rebuild> {
         let code = Box::new(CodeDirectory(self.config.code.clone()));
         let (tools, _) = boot::tools(Runtime::new, code, &self.config.data)?;
         let rebuild = self.directory.begin_rebuild(examination.identity())?;
         let mut replay = Replay::begin(rebuild.ledger().clone(), &self.genesis, &tools)?;
-        while replay.height() < last {
+        while replay.height() < last_height {
             let height = replay.height() + 1;
             let block = examination.next_block(height, replay.entry().index, &replay.content())?;
             let Some(block) = block else { break };
-            // Treat an unreadable summary as missing. A stale summary also gives the same result as
-            // a missing one.
+            // The block's summary supplies the expected state root. Replay also works without that
+            // root, so treat an unreadable summary as missing. A stale summary gives the same
+            // result as a missing summary.
             let summary = examination.ledger().and_then(|view| view.summary(height).ok().flatten());
             let failure_context = || format!("cannot re-execute block {height}");
             let prepared =
                 verify::prepare_again(&block, &tools.keys).with_context(failure_context)?;
-            let expected = summary.map(|summary| summary.state_root);
-            let executed = replay.execute(&prepared, expected).with_context(failure_context)?;
+            let expected_root = summary.map(|summary| summary.state_root);
+            let executed =
+                replay.execute(&prepared, expected_root).with_context(failure_context)?;
             replay.commit(executed, block)?;
         }
         Ok(rebuild)
@@ -217,7 +224,7 @@ impl StoppedNode {
         // that applied, and newer blocks have no known root. The node applies those blocks itself,
         // with the membership changes between them.
         let height = examination.height().or_else(|| examination.ends_at()).unwrap_or(0);
-        let rebuild = self.execute(&examination, height)?;
+        let rebuild = self.rebuild_ledger(&examination, height)?;
         let rebuilt_height = rebuild.ledger().head().map_or(0, |head| head.block.height);
         drop(examination);
         if rebuilt_height < height {
@@ -230,13 +237,13 @@ impl StoppedNode {
 
 fn run_check(examination: &mut Examination, check: Check) -> CheckResult {
     let started = Instant::now();
-    let checked = examination.run(check);
+    let outcome = examination.run(check);
     CheckResult {
         name: check.name(),
-        rows: checked.rows,
+        rows: outcome.rows,
         took: started.elapsed(),
-        count: checked.count,
-        findings: checked.findings,
-        unchecked: checked.unchecked,
+        count: outcome.count,
+        findings: outcome.findings,
+        unchecked: outcome.unchecked,
     }
 }

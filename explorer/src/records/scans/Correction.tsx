@@ -55,20 +55,20 @@ export function Correction(props: Props): ReactElement {
 function Fields(props: Props & { scan: StoredRecord; document: JsonObject; result?: JsonObject }): ReactElement {
   const { id, link, scan, document, result, onClose } = props;
   const t = useText("scanFacts", "upload");
-  const outcomes = useText("scan");
+  const scanText = useText("scan");
   const format = useFormat();
   const handleConflict = useConflicts();
   const concealments = useCodes("concealment-methods");
-  const stored = cargoOf(document);
-  // The draft stores only the fields that the user changed. If a colleague saves a new version, the other fields show
-  // its values.
-  const draft = useDraft(`scan-facts:${id}:${link}`, result ? proposedCargo(document, result) : stored);
+  const storedCargo = cargoOf(document);
+  // The draft stores only the fields that the user changed. If a colleague saves a new version of the scan, the
+  // untouched fields show the colleague's values.
+  const draft = useDraft(`scan-facts:${id}:${link}`, result ? proposedCargo(document, result) : storedCargo);
   const linkedResultId = textAt(document, "/control_result");
   const containers = result ? containersOf(result) : [];
   const containerHint = [
-    stored.identifier &&
-      stored.identifier !== draft.value.identifier &&
-      t("hadContainer", { container: stored.identifier }),
+    storedCargo.identifier &&
+      storedCargo.identifier !== draft.value.identifier &&
+      t("hadContainer", { container: storedCargo.identifier }),
     containers.length > 1 && t("resultContainers", { containers: format.list(containers) }),
   ];
   async function submit(): Promise<void> {
@@ -78,16 +78,16 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
     const { outcome } = await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type } }, body }))
       .then(({ results }) => requireFiled(results[0]))
       .catch(handleConflict);
-    announce(outcomes.code("outcome", outcome));
+    announce(scanText.code("outcome", outcome));
     draft.clear();
     onClose();
     await reload(SCANS);
   }
-  const names = { scan: textAt(document, "/reference"), result: textAt(result, "/reference") };
+  const references = { scan: textAt(document, "/reference"), result: textAt(result, "/reference") };
   const action = link === undefined ? "correct" : link ? "link" : "unlink";
   return (
     <Form submit={t(`submit.${action}`)} draft={draft} onSubmit={submit} onCancel={onClose}>
-      <p>{t(`lead.${action}`, names)}</p>
+      <p>{t(`lead.${action}`, references)}</p>
       {link && linkedResultId && linkedResultId !== link && <Note tone="suspended">{t("replacesLink")}</Note>}
       <ThreatFields {...draft.bind("threats")} />
       {isIrregular(draft.value.threats) && (

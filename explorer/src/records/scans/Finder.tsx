@@ -9,7 +9,7 @@ import { Button, Input } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { Day } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { type RelatedRecord, listedScan } from "../consignment";
+import { type RelatedRecord, scanToRelatedRecord } from "../consignment";
 import { scansOf } from "./scans";
 
 /** The maximum number of matches that the dialog lists. */
@@ -22,18 +22,18 @@ interface Props {
   onClose: () => void;
 }
 
-async function find(
+async function findByReference(
   type: Props["type"],
   member: string,
   reference: string,
-): Promise<{ rows: RelatedRecord[]; more: boolean }> {
+): Promise<{ rows: RelatedRecord[]; hasMore: boolean }> {
   const query = { member, reference, limit: MAX_MATCHES };
   if (type === "reference-data") {
     const { rows, next } = await scansOf(query);
-    return { rows: rows.map(listedScan), more: Boolean(next) };
+    return { rows: rows.map(scanToRelatedRecord), hasMore: Boolean(next) };
   }
   const params = { path: { type }, query: { ...query, outline: true, withdrawn: false } };
-  return { rows: (await ok(api.GET("/v1/records/{type}", { params }))).records, more: false };
+  return { rows: (await ok(api.GET("/v1/records/{type}", { params }))).records, hasMore: false };
 }
 
 export function Finder({ type, onChoose, onClose }: Props): ReactElement {
@@ -43,7 +43,7 @@ export function Finder({ type, onChoose, onClose }: Props): ReactElement {
   const [reference, setReference] = useState("");
   const query = useQuery({
     queryKey: ["link-search", type, reference],
-    queryFn: () => find(type, member, reference),
+    queryFn: () => findByReference(type, member, reference),
     enabled: Boolean(reference),
     gcTime: 0,
   });
@@ -56,7 +56,7 @@ export function Finder({ type, onChoose, onClose }: Props): ReactElement {
       <Input label={t(`search.${type}`)} value={searchText} onChange={setSearchText} pattern=".*\S.*" required />
       {reference && (
         <Loaded query={query}>
-          {({ rows, more }) => (
+          {({ rows, hasMore }) => (
             <>
               <Table
                 label={t("matches")}
@@ -79,7 +79,7 @@ export function Finder({ type, onChoose, onClose }: Props): ReactElement {
                   },
                 ]}
               />
-              {more && <small>{t("moreMatches", { count: MAX_MATCHES })}</small>}
+              {hasMore && <small>{t("moreMatches", { count: MAX_MATCHES })}</small>}
             </>
           )}
         </Loaded>

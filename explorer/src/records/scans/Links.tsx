@@ -6,7 +6,7 @@ import { useText } from "../../text";
 import { Button } from "../../ui/fields";
 import { Dialog } from "../../ui/forms";
 import { allPages } from "../../ui/tables";
-import { type Consignment, type RelatedRecord, listedScan } from "../consignment";
+import { type Consignment, type RelatedRecord, scanToRelatedRecord } from "../consignment";
 import { listAt, textAt } from "../json";
 import { documentOf } from "../record";
 import { SameConsignment } from "../SameConsignment";
@@ -50,14 +50,14 @@ export function LinkedScans({ result, current }: { result: StoredRecord; current
   const type = "reference-data";
   const query = { member: result.member, control_result: result.id };
   const load = async (): Promise<RelatedRecord[]> =>
-    (await allPages((cursor) => scansOf({ ...query, cursor }))).map(listedScan);
-  const isOwn = current && result.member === member;
+    (await allPages((cursor) => scansOf({ ...query, cursor }))).map(scanToRelatedRecord);
+  const isEditable = current && result.member === member;
   return (
     <Links
       consignment={{ type, identifiers: listAt(document, "/identifiers"), at: textAt(document, "/controlled") }}
       linked={{ key: result.id, load }}
-      canLink={isOwn && !result.withdrawn}
-      canUnlink={isOwn}
+      canLink={isEditable && !result.withdrawn}
+      canUnlink={isEditable}
       pairWith={(scan) => ({ scan, result: result.id })}
     />
   );
@@ -76,16 +76,18 @@ function Links({ consignment, linked, canLink, canUnlink, pairWith }: Props): Re
   const t = useText("scanFacts");
   const { member, can } = useSession();
   // The dialog shows a search form until the user has chosen the record to link.
-  const [open, setOpen] = useState<{ other?: string; unlinks?: boolean }>();
+  const [dialog, setDialog] = useState<{ chosenId?: string; isUnlinking?: boolean }>();
   const { type } = consignment;
   const isOfficer = can("officer");
-  const pair = open?.other ? pairWith(open.other) : undefined;
-  const close = (): void => setOpen(undefined);
+  const pair = dialog?.chosenId ? pairWith(dialog.chosenId) : undefined;
+  const close = (): void => setDialog(undefined);
   function rowAction({ id, member: owner, isLinked }: RelatedRecord): ReactElement | false {
     return (
       owner === member &&
       (isLinked ? canUnlink : canLink) && (
-        <Button onClick={() => setOpen({ other: id, unlinks: isLinked })}>{t(isLinked ? "unlink" : "linkRow")}</Button>
+        <Button onClick={() => setDialog({ chosenId: id, isUnlinking: isLinked })}>
+          {t(isLinked ? "unlink" : "linkRow")}
+        </Button>
       )
     );
   }
@@ -93,16 +95,16 @@ function Links({ consignment, linked, canLink, canUnlink, pairWith }: Props): Re
     <>
       <SameConsignment
         {...{ consignment, linked }}
-        ifWithdrawn={type === "control-result" && canUnlink ? t("resultWithdrawn") : undefined}
-        action={isOfficer && canLink && <Button onClick={() => setOpen({})}>{t(`link.${type}`)}</Button>}
+        withdrawnAdvice={type === "control-result" && canUnlink ? t("resultWithdrawn") : undefined}
+        action={isOfficer && canLink && <Button onClick={() => setDialog({})}>{t(`link.${type}`)}</Button>}
         rowAction={isOfficer && canUnlink ? rowAction : undefined}
       />
-      {open && (
-        <Dialog key={open.other} title={t(open.unlinks ? "submit.unlink" : `link.${type}`)} onClose={close}>
+      {dialog && (
+        <Dialog key={dialog.chosenId} title={t(dialog.isUnlinking ? "submit.unlink" : `link.${type}`)} onClose={close}>
           {pair ? (
-            <Correction id={pair.scan} link={open.unlinks ? null : pair.result} onClose={close} />
+            <Correction id={pair.scan} link={dialog.isUnlinking ? null : pair.result} onClose={close} />
           ) : (
-            <Finder type={type} onChoose={(other) => setOpen({ other })} onClose={close} />
+            <Finder type={type} onChoose={(chosenId) => setDialog({ chosenId })} onClose={close} />
           )}
         </Dialog>
       )}

@@ -1,6 +1,6 @@
 /**
- * Warns that saving a new version of a scan discards its adjudication, or the partners' endorsement of its annotations.
- * The surrounding form cannot be submitted until the user confirms.
+ * Warns about what a new version of a scan discards: the adjudication (the decision between conflicting annotations),
+ * or the partners' endorsement of the annotations. The surrounding form cannot be submitted until the user confirms.
  */
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../text";

@@ -20,38 +20,38 @@ interface Props {
   /** The hint to show while "not examined" is selected. */
   notExaminedHint?: string;
   /** Returns the error of the threat at an index. */
-  errorAt?: (at: number) => string | undefined;
+  errorAt?: (index: number) => string | undefined;
 }
 
 export function ThreatFields({ value: threats, onChange, notExaminedHint, errorAt }: Props): ReactElement {
   const t = useText("upload", "images", "common");
-  const types = useCodes("irregularity-types");
-  const states: Options = [
+  const threatOptions = useCodes("irregularity-types");
+  const placeholderOptions: Options = [
     [NOT_EXAMINED, t("notExamined")],
     [NO_THREAT, t("category.none")],
   ];
-  function choose(at: number, threat: string): void {
-    const changed = threats.with(at, threat);
-    onChange(isIrregular(changed) ? changed : [threat]);
+  function choose(index: number, threat: string): void {
+    const newThreats = threats.with(index, threat);
+    onChange(isIrregular(newThreats) ? newThreats : [threat]);
   }
   return (
     <>
-      {threats.map((threat, at) => {
-        const label = at === 0 ? t("threat") : `${t("threat")} ${at + 1}`;
+      {threats.map((threat, index) => {
+        const label = index === 0 ? t("threat") : `${t("threat")} ${index + 1}`;
         return (
-          <div key={at} className={css.threat}>
+          <div key={index} className={css.threat}>
             <Select
               label={label}
               hint={threat === NOT_EXAMINED ? notExaminedHint : undefined}
-              options={at === 0 ? [...states, ...types] : types}
+              options={index === 0 ? [...placeholderOptions, ...threatOptions] : threatOptions}
               blank={threat ? false : undefined}
-              error={errorAt?.(at)}
+              error={errorAt?.(index)}
               value={threat}
-              onChange={(it) => choose(at, it)}
+              onChange={(it) => choose(index, it)}
               required
             />
             {threats.length > 1 && (
-              <Button aria-label={`${t("remove")}: ${label}`} onClick={() => onChange(threats.toSpliced(at, 1))}>
+              <Button aria-label={`${t("remove")}: ${label}`} onClick={() => onChange(threats.toSpliced(index, 1))}>
                 {t("remove")}
               </Button>
             )}

@@ -17,6 +17,7 @@ export interface Cargo {
   identifier: string;
 }
 
+/** Whether a list of threats names an irregularity, as opposed to being blank or holding a placeholder. */
 export const isIrregular = ([first = ""]: string[]): boolean => !["", NOT_EXAMINED, NO_THREAT].includes(first);
 
 /** Converts `threats` to the record's list of irregularities. Returns undefined if nobody has examined the cargo. */
@@ -51,21 +52,22 @@ export function proposedCargo(scan: JsonObject, result: JsonObject): Cargo {
   const irregularityValues = (field: string): string[] =>
     listAt(result, "/irregularities").flatMap((it) => textAt(it, field) || []);
   const types = [...new Set([...(irregularitiesOf(cargo.threats) ?? []), ...irregularityValues("/type")])];
-  const [container, another] = containersOf(result);
-  const isNew = container && !another && !containersOf(scan).includes(container);
+  const [container, secondContainer] = containersOf(result);
+  const shouldCopyContainer = container && !secondContainer && !containersOf(scan).includes(container);
   return {
     ...cargo,
     threats: types.length > 0 ? types : cargo.threats,
     concealment: cargo.concealment || (irregularityValues("/concealment")[0] ?? ""),
-    identifier: isNew ? container : cargo.identifier,
+    identifier: shouldCopyContainer ? container : cargo.identifier,
   };
 }
 
+/** Sets the first container number to `value`, or removes that container if `value` is empty. */
 function withContainer(identifiers: Json[], value: string): Json[] | undefined {
-  const at = identifiers.findIndex(isContainer);
+  const index = identifiers.findIndex(isContainer);
   const entries = value ? [{ scheme: "container", value }] : [];
-  const changed = at < 0 ? [...identifiers, ...entries] : identifiers.toSpliced(at, 1, ...entries);
-  return changed.length > 0 ? changed : undefined;
+  const newIdentifiers = index < 0 ? [...identifiers, ...entries] : identifiers.toSpliced(index, 1, ...entries);
+  return newIdentifiers.length > 0 ? newIdentifiers : undefined;
 }
 
 /** Returns a copy of the scan's document with these cargo details. All other fields are unchanged. */

@@ -73,11 +73,11 @@ pub struct Auditor {
     source: Arc<dyn Source>,
     network: String,
     tools: Tools,
-    steps: Audit,
+    audit: Audit,
     findings: Findings,
     /// For each node, the height of the newest block at which its checkpoint matches the audited
     /// log.
-    agreed: BTreeMap<NodeId, u64>,
+    matched_heights: BTreeMap<NodeId, u64>,
     /// The recoveries found so far. `recoveries_file` stores them for a resumed audit.
     recoveries: Vec<Recovered>,
     recoveries_file: PathBuf,
@@ -110,14 +110,23 @@ impl Auditor {
         }
         let code = FetchingCodeSource { cache: code, source: source.clone() };
         let (tools, _) = boot::tools(Runtime::on_demand, Box::new(code), &data)?;
-        let steps = Audit::open(ledger, genesis, &tools)?;
+        let audit = Audit::open(ledger, genesis, &tools)?;
         let findings = Findings::open(directory.join("findings"))?;
         let network = genesis.name.clone();
         // Drop any recovery that is ahead of the ledger. An interrupted audit may have recorded a
         // recovery without storing its block.
-        recoveries.retain(|it| it.epoch <= steps.replay().origin().epoch);
-        let agreed = BTreeMap::new();
-        Ok(Auditor { source, network, tools, steps, findings, agreed, recoveries, recoveries_file })
+        recoveries.retain(|it| it.epoch <= audit.replay().origin().epoch);
+        let matched_heights = BTreeMap::new();
+        Ok(Auditor {
+            source,
+            network,
+            tools,
+            audit,
+            findings,
+            matched_heights,
+            recoveries,
+            recoveries_file,
+        })
     }
 
     /// Audits up to the source's newest block, then waits briefly for a majority of the members to
@@ -127,7 +136,9 @@ impl Auditor {
     /// If the source stops responding, or a local operation fails. The progress so far stays
     /// stored.
     pub fn run(mut self, on_progress: OnProgress<'_>) -> anyhow::Result<Summary> {
-        let mut goal = None;
+        // The height that a majority must sign, and the end of the wait. Both are fixed after the
+        // first pass, so that new blocks cannot prolong the audit.
+        let mut target_and_deadline = None;
         let mut can_continue = self.agrees_with_source()?;
         while can_continue {
             // If the source is a running node, fetch the checkpoints first, so that the blocks
@@ -137,23 +148,25 @@ impl Auditor {
                 self.source.is_live().then(|| self.checkpoints()).transpose()?;
             can_continue = self.catch_up(u64::MAX, on_progress)?;
             let checkpoints = prefetched_checkpoints.map_or_else(|| self.checkpoints(), Ok)?;
-            self.compare(&checkpoints, can_continue)?;
-            let (height, deadline) = *goal
+            self.compare_checkpoints(&checkpoints, can_continue)?;
+            let (height, deadline) = *target_and_deadline
                 .get_or_insert_with(|| (self.head().height, Instant::now() + CONFIRMATION_TIMEOUT));
             let should_wait = self.source.is_live() && self.findings.all().is_empty();
-            let settled = self.confirmed()? >= height && !self.awaits_signatures()?;
-            if settled || !should_wait || Instant::now() >= deadline {
+            let is_confirmed =
+                self.confirmed_height()? >= height && !self.ends_with_unsigned_recovery()?;
+            if is_confirmed || !should_wait || Instant::now() >= deadline {
                 break;
             }
             thread::sleep(POLL_INTERVAL);
         }
-        self.steps.ledger().sync()?;
-        self.summary(goal.map_or(0, |(height, _)| height))
+        self.audit.ledger().sync()?;
+        self.summary(target_and_deadline.map_or(0, |(height, _)| height))
     }
 
-    /// Replays the source's last `blocks` blocks with the replacement `modules`, which are keyed by
-    /// contract name. Each block starts from its real prior state. The stored audit advances only
-    /// to the start of those blocks, so that later dry runs can reuse the directory.
+    /// Replays the source's last `block_count` blocks with the replacement `modules`, which are
+    /// keyed by contract name. Each block starts from its real prior state. The stored audit
+    /// advances only to the start of the replayed blocks, so that later dry runs can reuse the
+    /// directory.
     ///
     /// # Errors
     /// If a module is missing or fails admission, the stored audit is already past the first block
@@ -161,7 +174,7 @@ impl Auditor {
     pub fn dry_run(
         mut self,
         modules: &BTreeMap<String, Hash>,
-        blocks: u64,
+        block_count: u64,
         on_progress: OnProgress<'_>,
     ) -> anyhow::Result<DryRun> {
         for (name, hash) in modules {
@@ -173,18 +186,18 @@ impl Auditor {
         }
         let audited_height = self.head().height;
         let to = self.source.blocks(audited_height + 1)?.newest;
-        let start = to.saturating_sub(blocks);
+        let start = to.saturating_sub(block_count);
         ensure!(
             audited_height <= start,
-            "the audit directory is already at block {audited_height}, but the last {blocks} blocks start at block {}: use a \
+            "the audit directory is already at block {audited_height}, but the last {block_count} blocks start at block {}: use a \
              separate directory for dry runs, or at most {} blocks",
             start + 1,
             to.saturating_sub(audited_height)
         );
-        let valid = self.agrees_with_source()? && self.catch_up(start, on_progress)?;
-        self.steps.ledger().sync()?;
+        let is_valid = self.agrees_with_source()? && self.catch_up(start, on_progress)?;
+        self.audit.ledger().sync()?;
         ensure!(
-            valid && self.head().height == start,
+            is_valid && self.head().height == start,
             "the audit stopped after block {}: see findings/ in the audit directory",
             self.head().height
         );
@@ -195,65 +208,66 @@ impl Auditor {
             let blocks = pipeline::start(scope, source, start + 1, keys)?;
             let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
             let executor = thread.spawn_scoped(scope, move || {
-                self.compare_all(blocks, modules, report, on_progress)
+                self.execute_dry_run(blocks, modules, report, on_progress)
             })?;
-            executor.join().expect("execution answers bad blocks with errors")
+            executor.join().expect("the execution thread does not panic on a bad block")
         })
     }
 
     /// Executes the blocks of a dry run in memory.
-    fn compare_all(
+    fn execute_dry_run(
         mut self,
         blocks: mpsc::Receiver<anyhow::Result<FetchedBlock>>,
         modules: &BTreeMap<String, Hash>,
         mut report: DryRun,
         on_progress: OnProgress<'_>,
     ) -> anyhow::Result<DryRun> {
-        let mut held_bytes = 0;
+        let mut buffered_bytes = 0;
         for height in report.from..=report.to {
-            let next =
+            let fetched_block =
                 blocks.recv().with_context(|| format!("the node did not send block {height}"))?;
-            let FetchedBlock { block, raw, .. } = next?;
+            let FetchedBlock { block, raw, .. } = fetched_block?;
             let error_context = || format!("cannot execute block {height}");
             let block = block.with_context(error_context)?;
-            let real = self.steps.execute(&block, raw.state_root).with_context(error_context)?;
+            let real_execution =
+                self.audit.execute(&block, raw.state_root).with_context(error_context)?;
             ensure!(
-                real.effects.state_root == raw.state_root,
+                real_execution.effects.state_root == raw.state_root,
                 "block {height} gives another state root than the node reports: run `precinto audit`"
             );
             let calls = Calls::of(block.block(), |name| modules.contains_key(name));
             if !calls.replaced.is_empty() {
-                let dry =
-                    self.steps.replay().dry_run(&block, modules).with_context(error_context)?;
-                report.compare(&calls, &real.effects, &dry);
+                let dry_effects =
+                    self.audit.replay().dry_run(&block, modules).with_context(error_context)?;
+                report.compare(&calls, &real_execution.effects, &dry_effects);
             }
-            let writes = &real.effects.writes;
-            held_bytes += writes.plain.values().flatten().map(Vec::len).sum::<usize>();
-            held_bytes +=
+            let writes = &real_execution.effects.writes;
+            buffered_bytes += writes.plain.values().flatten().map(Vec::len).sum::<usize>();
+            buffered_bytes +=
                 writes.record_logs.values().flat_map(|it| &it.entries).map(Vec::len).sum::<usize>();
             ensure!(
-                held_bytes <= MAX_DRY_RUN_BYTES,
+                buffered_bytes <= MAX_DRY_RUN_BYTES,
                 "the blocks from {} to {height} write more than 512 MiB of state: replay fewer blocks",
                 report.from
             );
-            self.steps.advance(real)?;
+            self.audit.advance(real_execution)?;
             on_progress(height, report.to);
         }
         Ok(report)
     }
 
     fn checkpoints(&self) -> anyhow::Result<Vec<NodeCheckpoint>> {
-        let nodes: Vec<_> = self.steps.signers()?.nodes().cloned().collect();
+        let nodes: Vec<_> = self.audit.signers()?.nodes().cloned().collect();
         self.source.checkpoints(&nodes)
     }
 
     /// Whether the ledger ends with a recovery whose root signatures are not recorded.
-    fn awaits_signatures(&self) -> anyhow::Result<bool> {
-        Ok(Registry::new(&StatePort(self.steps.ledger().view())).recovery()?.is_some())
+    fn ends_with_unsigned_recovery(&self) -> anyhow::Result<bool> {
+        Ok(Registry::new(&StatePort(self.audit.ledger().view())).recovery()?.is_some())
     }
 
     fn head(&self) -> BlockSummary {
-        self.steps.ledger().head().expect("an opened ledger has a genesis").block
+        self.audit.ledger().head().expect("an opened ledger has a genesis").block
     }
 
     /// Checks that the source agrees with the newest audited block, which may have come from
@@ -271,7 +285,7 @@ impl Auditor {
             return Ok(true);
         }
         let detail = if header
-            .is_some_and(|it| it.origin.epoch > self.steps.replay().origin().epoch)
+            .is_some_and(|it| it.origin.epoch > self.audit.replay().origin().epoch)
         {
             "the source claims a recovery that cut off blocks which were audited earlier in this directory. Audit into a \
              new directory, which verifies the members' signatures of that recovery"
@@ -288,22 +302,23 @@ impl Auditor {
         Ok(false)
     }
 
-    /// Executes the source's blocks that are not audited yet, up to height `last`. Returns whether
+    /// Executes the source's blocks that are not audited yet, up to `last_height`. Returns whether
     /// the audit can continue.
-    fn catch_up(&mut self, last: u64, on_progress: OnProgress<'_>) -> anyhow::Result<bool> {
+    fn catch_up(&mut self, last_height: u64, on_progress: OnProgress<'_>) -> anyhow::Result<bool> {
         let source = self.source.clone();
         let keys = self.tools.keys.clone();
         let from = self.head().height + 1;
         thread::scope(|scope| {
             let blocks = pipeline::start(scope, source, from, keys)?;
-            let (batch_sender, writer) = pipeline::write(scope, self.steps.ledger().clone())?;
+            let (batch_sender, writer) = pipeline::write(scope, self.audit.ledger().clone())?;
             // Contracts run on this thread, and need a large native stack.
             let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
             let executor = thread.spawn_scoped(scope, move || {
-                self.execute_all(blocks, last, &batch_sender, on_progress)
+                self.execute_all(blocks, last_height, &batch_sender, on_progress)
             })?;
-            let can_continue = executor.join().expect("execution answers bad blocks with errors");
-            writer.join().expect("storage answers with errors")?;
+            let can_continue =
+                executor.join().expect("the execution thread does not panic on a bad block");
+            writer.join().expect("the writer thread does not panic on a storage error")?;
             can_continue
         })
     }
@@ -311,13 +326,13 @@ impl Auditor {
     fn execute_all(
         &mut self,
         blocks: mpsc::Receiver<anyhow::Result<FetchedBlock>>,
-        last: u64,
+        last_height: u64,
         batch_sender: &mpsc::SyncSender<Arc<BlockBatch>>,
         on_progress: OnProgress<'_>,
     ) -> anyhow::Result<bool> {
-        for (height, next) in (self.head().height + 1..=last).zip(blocks) {
-            let next = match next {
-                Ok(next) => next,
+        for (height, fetched_block) in (self.head().height + 1..=last_height).zip(blocks) {
+            let fetched_block = match fetched_block {
+                Ok(fetched_block) => fetched_block,
                 Err(error) if is_damage(&error) => {
                     let detail = format!("cannot read the block: {error:#}");
                     self.add_finding(height, "unreadable-block", detail, &Evidence::None)?;
@@ -325,8 +340,8 @@ impl Auditor {
                 }
                 Err(error) => return Err(error),
             };
-            let newest = next.newest;
-            let Some(batch) = self.execute(height, next)? else { return Ok(false) };
+            let newest = fetched_block.newest;
+            let Some(batch) = self.execute(height, fetched_block)? else { return Ok(false) };
             if batch_sender.send(batch).is_err() {
                 // The writer thread has failed, and returns its error when it is joined.
                 return Ok(false);
@@ -341,14 +356,14 @@ impl Auditor {
     fn execute(
         &mut self,
         height: u64,
-        next: FetchedBlock,
+        fetched_block: FetchedBlock,
     ) -> anyhow::Result<Option<Arc<BlockBatch>>> {
-        let FetchedBlock { block, raw, .. } = next;
+        let FetchedBlock { block, raw, .. } = fetched_block;
         let ExecutedBlock { block: bytes, state_root: claimed_root } = raw;
         let executed = match block {
             Ok(block) => {
                 let leader = block.block().header.leader;
-                self.steps.execute(&block, claimed_root).map(|executed| (leader, executed))
+                self.audit.execute(&block, claimed_root).map(|executed| (leader, executed))
             }
             Err(error) => Err(Refusal::from(error).into()),
         };
@@ -360,9 +375,9 @@ impl Auditor {
                     claimed_root,
                     &Evidence::Block(&bytes),
                 )?;
-                let previous_epoch = self.steps.replay().origin().epoch;
-                let batch = self.steps.advance(executed)?;
-                let epoch = self.steps.replay().origin().epoch;
+                let previous_epoch = self.audit.replay().origin().epoch;
+                let batch = self.audit.advance(executed)?;
+                let epoch = self.audit.replay().origin().epoch;
                 if epoch != previous_epoch {
                     self.recoveries.push(Recovered { epoch, height });
                     replace(&self.recoveries_file, &serde_json::to_vec(&self.recoveries)?)?;
@@ -395,10 +410,10 @@ impl Auditor {
             );
             self.add_finding(height, "state-root", detail, block)?;
         }
-        let mut blamed = effects.items_blamed_on_leader();
-        if let Some((index, reason)) = blamed.next() {
-            let other_count = blamed.count();
-            let leader = self.steps.leader(&leader)?.map(|node| (node.id, node.member.clone()));
+        let mut invalid_items = effects.items_blamed_on_leader();
+        if let Some((index, reason)) = invalid_items.next() {
+            let other_count = invalid_items.count();
+            let leader = self.audit.leader(&leader)?.map(|node| (node.id, node.member.clone()));
             let (node, member) = leader.unwrap_or_default();
             let detail = format!(
                 "node {node} of {member} ordered invalid items: item {index} ({}), and {other_count} more",
@@ -409,17 +424,21 @@ impl Auditor {
         Ok(())
     }
 
-    /// Compares the source's checkpoints with the audited log. `complete` is true if all of the
+    /// Compares the source's checkpoints with the audited log. `is_caught_up` is true if all of the
     /// source's blocks were executed.
-    fn compare(&mut self, checkpoints: &[NodeCheckpoint], complete: bool) -> anyhow::Result<()> {
-        let signers = self.steps.signers()?;
+    fn compare_checkpoints(
+        &mut self,
+        checkpoints: &[NodeCheckpoint],
+        is_caught_up: bool,
+    ) -> anyhow::Result<()> {
+        let signers = self.audit.signers()?;
         let head = self.head();
         for NodeCheckpoint { node, note } in checkpoints {
             // A recently registered node is not a signer yet.
             let Some(signer) = signers.nodes().find(|it| it.node == *node) else { continue };
             let signer_label = format!("node {node} of {}", signer.member);
-            let (height, code, detail) = match self.steps.compare(note, *node, &signer.key)? {
-                CheckpointComparison::Ahead if !complete => continue,
+            let (height, code, detail) = match self.audit.compare(note, *node, &signer.key)? {
+                CheckpointComparison::Ahead if !is_caught_up => continue,
                 CheckpointComparison::Ahead => {
                     let detail = format!(
                         "{signer_label} signed more than the {} leaves in the source's blocks",
@@ -428,8 +447,8 @@ impl Auditor {
                     (head.height, "checkpoint", detail)
                 }
                 CheckpointComparison::Same(block) => {
-                    let agreed_height = self.agreed.entry(*node).or_default();
-                    *agreed_height = block.height.max(*agreed_height);
+                    let matched_height = self.matched_heights.entry(*node).or_default();
+                    *matched_height = block.height.max(*matched_height);
                     continue;
                 }
                 CheckpointComparison::Differs { signed, block } => {
@@ -455,15 +474,16 @@ impl Auditor {
     }
 
     /// Height up to which a majority of the members signed the same log.
-    fn confirmed(&self) -> Result<u64, StorageError> {
-        let signers = self.steps.signers()?;
-        let mut members: BTreeMap<&str, u64> = BTreeMap::new();
+    fn confirmed_height(&self) -> Result<u64, StorageError> {
+        let signers = self.audit.signers()?;
+        let mut height_by_member: BTreeMap<&str, u64> = BTreeMap::new();
         for signer in &signers.signers {
-            let agreed = self.agreed.get(&signer.node).copied().unwrap_or_default();
-            let member = members.entry(&signer.member).or_default();
-            *member = agreed.max(*member);
+            let matched_height =
+                self.matched_heights.get(&signer.node).copied().unwrap_or_default();
+            let member_height = height_by_member.entry(&signer.member).or_default();
+            *member_height = matched_height.max(*member_height);
         }
-        let mut heights: Vec<u64> = members.into_values().collect();
+        let mut heights: Vec<u64> = height_by_member.into_values().collect();
         heights.sort_unstable_by(|one, other| other.cmp(one));
         Ok(heights.get(signers.majority() - 1).copied().unwrap_or_default())
     }
@@ -480,14 +500,14 @@ impl Auditor {
     }
 
     /// Builds the summary. A clean verdict requires that a majority has signed up to the height
-    /// `goal`.
-    fn summary(&self, goal: u64) -> anyhow::Result<Summary> {
+    /// `target_height`.
+    fn summary(&self, target_height: u64) -> anyhow::Result<Summary> {
         let head = self.head();
-        let confirmed = self.confirmed()?;
-        let signers = self.steps.signers()?;
+        let confirmed = self.confirmed_height()?;
+        let signers = self.audit.signers()?;
         let mut findings = self.findings.all().to_vec();
         // This finding is not stored: a later block may still record the signatures.
-        if self.awaits_signatures()? {
+        if self.ends_with_unsigned_recovery()? {
             findings.push(Finding {
                 height: self.recoveries.last().map_or(head.height, |it| it.height),
                 code: "unsigned-recovery".into(),
@@ -499,14 +519,14 @@ impl Auditor {
             findings.sort();
         }
         let verdict = match findings.as_slice() {
-            [] if confirmed >= goal => Verdict::Clean,
+            [] if confirmed >= target_height => Verdict::Clean,
             [] => Verdict::Unconfirmed,
             _ => Verdict::Differs,
         };
         let signer_progress = |signer: &precinto_protocol::registry::Signer| SignerProgress {
             node: signer.node,
             member: signer.member.clone(),
-            height: self.agreed.get(&signer.node).copied(),
+            height: self.matched_heights.get(&signer.node).copied(),
         };
         Ok(Summary {
             format: Summary::format(),
@@ -515,11 +535,11 @@ impl Auditor {
             program: format!("precinto {}", env!("CARGO_PKG_VERSION")),
             source: self.source.name(),
             network: self.network.clone(),
-            channel: self.steps.ledger().identity().genesis.to_hex(),
+            channel: self.audit.ledger().identity().genesis.to_hex(),
             verdict,
             height: head.height,
             time_ms: head.time_ms,
-            transactions: count_transactions(self.steps.ledger())?,
+            transactions: count_transactions(self.audit.ledger())?,
             log_size: head.log_size,
             log_root: head.log_root.to_hex(),
             state_root: head.state_root.to_hex(),

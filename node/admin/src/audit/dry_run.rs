@@ -75,6 +75,7 @@ impl Calls {
             let id = transaction.id();
             let call = transaction.statement.call();
             calls.methods.insert(id, format!("{}.{}", call.contract, call.method));
+            // The node executes root statements natively, so they never run the governance module.
             let is_native = call.contract == CONTRACT && call.method == ROOT_STATEMENT;
             if is_replaced(&call.contract) && !is_native {
                 calls.replaced.insert(id);
@@ -99,49 +100,51 @@ impl DryRun {
             before,
             after,
         };
-        let sides = [real, dry].map(transactions);
-        let mut compared = Vec::new();
+        let real_transactions = executed_transactions(real);
+        let dry_transactions = executed_transactions(dry);
+        let mut compared_ids = Vec::new();
         let mut outcome_differs = false;
         for id in calls.methods.keys() {
-            let before = sides[0].get(id);
-            let after = sides[1].get(id);
+            let before = real_transactions.get(id);
+            let after = dry_transactions.get(id);
             if calls.replaced.contains(id) && (before.is_some() || after.is_some()) {
-                compared.push(id);
-                self.fuel_before += before.map_or(0, |it| it.0.fuel);
-                self.fuel_after += after.map_or(0, |it| it.0.fuel);
+                compared_ids.push(id);
+                self.fuel_before += before.map_or(0, |it| it.record.fuel);
+                self.fuel_after += after.map_or(0, |it| it.record.fuel);
             }
-            let outcomes =
-                [before, after].map(|it| outcome(it.map(|executed| &executed.0.outcome)));
+            let outcomes = [before, after].map(|transaction| {
+                describe_outcome(transaction.map(|executed| &executed.record.outcome))
+            });
             if outcomes[0] != outcomes[1] {
                 outcome_differs = true;
                 self.add(difference(Some(id), "outcome", outcomes));
             } else if let (Some(before), Some(after)) = (before, after) {
-                if before.0.result != after.0.result {
+                if before.record.result != after.record.result {
                     self.add(difference(
                         Some(id),
                         "result",
-                        [before, after].map(|it| format_bytes(&it.0.result)),
+                        [before, after].map(|it| format_bytes(&it.record.result)),
                     ));
                 }
-                if before.1 != after.1 {
+                if before.events != after.events {
                     self.add(difference(
                         Some(id),
                         "events",
-                        [before, after].map(|it| it.1.join(", ")),
+                        [before, after].map(|it| it.events.join(", ")),
                     ));
                 }
             }
         }
-        self.compared += compared.len() as u64;
-        let sole_transaction = compared.first().copied().filter(|_| compared.len() == 1);
+        self.compared += compared_ids.len() as u64;
+        let sole_transaction = compared_ids.first().copied().filter(|_| compared_ids.len() == 1);
         // If only one transaction was compared and an outcome differs, the differing writes add no
         // information.
         if sole_transaction.is_some() && outcome_differs {
             return;
         }
-        let sides = [real, dry].map(writes);
+        let writes_by_run = [real, dry].map(describe_writes);
         let keys: BTreeSet<&StateKey> =
-            sides.iter().flat_map(|side| side.keys().copied()).collect();
+            writes_by_run.iter().flat_map(|run| run.keys().copied()).collect();
         // Skip the key of the Raft membership: execution writes it, but a dry run does not repeat
         // the membership changes between blocks.
         let membership_key = RegistryKey::membership();
@@ -149,8 +152,8 @@ impl DryRun {
             .into_iter()
             .filter(|key| key.contract() != SYSTEM_CONTRACT && **key != membership_key)
         {
-            let values = [0, 1].map(|side: usize| {
-                sides[side].get(key).cloned().unwrap_or_else(|| "not written".into())
+            let values = [0, 1].map(|run: usize| {
+                writes_by_run[run].get(key).cloned().unwrap_or_else(|| "not written".into())
             });
             if values[0] != values[1] {
                 self.add(Difference {
@@ -169,12 +172,23 @@ impl DryRun {
     }
 }
 
-/// Returns the record and the events of each executed transaction.
-fn transactions(effects: &BlockEffects) -> BTreeMap<TransactionId, (&OutcomeRecord, Vec<String>)> {
-    let mut all: BTreeMap<TransactionId, (&OutcomeRecord, Vec<String>)> =
-        effects.outcomes.iter().map(|(id, record)| (*id, (record, Vec::new()))).collect();
+struct ExecutedTransaction<'a> {
+    record: &'a OutcomeRecord,
+    /// The topic and payload of each emitted event, as text.
+    events: Vec<String>,
+}
+
+/// Returns the outcome record and the events of each executed transaction.
+fn executed_transactions(
+    effects: &BlockEffects,
+) -> BTreeMap<TransactionId, ExecutedTransaction<'_>> {
+    let mut by_id: BTreeMap<TransactionId, ExecutedTransaction<'_>> = effects
+        .outcomes
+        .iter()
+        .map(|(id, record)| (*id, ExecutedTransaction { record, events: Vec::new() }))
+        .collect();
     for emitted in &effects.events {
-        if let Some((_, events)) = all.get_mut(&emitted.transaction) {
+        if let Some(ExecutedTransaction { events, .. }) = by_id.get_mut(&emitted.transaction) {
             events.push(format!(
                 "{} {}",
                 emitted.event.topic,
@@ -182,17 +196,18 @@ fn transactions(effects: &BlockEffects) -> BTreeMap<TransactionId, (&OutcomeReco
             ));
         }
     }
-    all
+    by_id
 }
 
 /// Describes the write to each key.
-fn writes(effects: &BlockEffects) -> BTreeMap<&StateKey, String> {
-    let mut all = BTreeMap::new();
+fn describe_writes(effects: &BlockEffects) -> BTreeMap<&StateKey, String> {
+    let mut descriptions = BTreeMap::new();
     for (key, value) in &effects.writes.plain {
-        all.insert(key, value.as_deref().map_or_else(|| "removed".to_owned(), format_bytes));
+        descriptions
+            .insert(key, value.as_deref().map_or_else(|| "removed".to_owned(), format_bytes));
     }
     for (key, append) in &effects.writes.record_logs {
-        all.insert(
+        descriptions.insert(
             key,
             format!(
                 "{} appended: {}",
@@ -201,10 +216,10 @@ fn writes(effects: &BlockEffects) -> BTreeMap<&StateKey, String> {
             ),
         );
     }
-    all
+    descriptions
 }
 
-fn outcome(outcome: Option<&Outcome>) -> String {
+fn describe_outcome(outcome: Option<&Outcome>) -> String {
     match outcome {
         Some(Outcome::Committed) => "committed".into(),
         Some(Outcome::Rejected { code }) => format!("rejected: {code}"),

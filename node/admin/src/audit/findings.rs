@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 const MAX_FINDINGS: usize = 100;
 
 /// Number of hex digits of the evidence's hash that are included in the file name.
-const NAME_CHARS: usize = 12;
+const NAME_HASH_CHARS: usize = 12;
 
 /// A discrepancy that an audit found.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -102,18 +102,19 @@ impl Findings {
             Evidence::None => (None, None, &[][..]),
         };
         let digest = sha256(&[finding.code.as_bytes(), bytes]).to_hex();
-        let name = format!("{:010}-{}-{}", finding.height, finding.code, &digest[..NAME_CHARS]);
-        let stored = FindingFile { finding, block, note };
-        write(&self.directory, &name, &serde_json::to_vec_pretty(&stored)?)
+        let name =
+            format!("{:010}-{}-{}", finding.height, finding.code, &digest[..NAME_HASH_CHARS]);
+        let finding_file = FindingFile { finding, block, note };
+        write(&self.directory, &name, &serde_json::to_vec_pretty(&finding_file)?)
             .with_context(|| format!("cannot write to {}", self.directory.display()))?;
-        self.all.insert(index, stored.finding);
+        self.all.insert(index, finding_file.finding);
         Ok(())
     }
 }
 
 fn read(path: &Path) -> anyhow::Result<Finding> {
-    let stored: FindingFile = serde_json::from_slice(&fs::read(path)?)?;
-    Ok(stored.finding)
+    let finding_file: FindingFile = serde_json::from_slice(&fs::read(path)?)?;
+    Ok(finding_file.finding)
 }
 
 /// Writes a finding's file atomically, because a resumed audit reads the file.

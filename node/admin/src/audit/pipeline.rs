@@ -23,8 +23,9 @@ use super::source::Source;
 /// Capacity of the queue of fetched block ranges. Each range takes a few megabytes.
 const MAX_QUEUED_RANGES: usize = 2;
 
-/// Capacity of the queue of prepared blocks. The queue is short, because a signature can be checked
-/// in advance only if execution has already seen its key.
+/// Capacity of the queue of prepared blocks. Preparation can check a signature only if execution
+/// has already seen the signer's key. The queue is short, so that preparation does not run far
+/// ahead of execution.
 const MAX_PREPARED_BLOCKS: usize = 16;
 
 /// Capacity of the queue of executed blocks that wait to be written.
@@ -88,7 +89,7 @@ fn prepare(
     blocks: &SyncSender<anyhow::Result<FetchedBlock>>,
 ) {
     for range in ranges {
-        let BlockRange { newest, blocks: raw } = match range {
+        let BlockRange { newest, blocks: raw_blocks } = match range {
             Ok(range) => range,
             Err(error) => {
                 // If the receiver is gone, the audit has already ended and does not need the error.
@@ -96,7 +97,7 @@ fn prepare(
                 return;
             }
         };
-        for raw in raw {
+        for raw in raw_blocks {
             let block = verify::prepare_again(&raw.block, keys);
             if blocks.send(Ok(FetchedBlock { block, raw, newest })).is_err() {
                 return;

@@ -26,9 +26,9 @@ const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Maximum size of the blocks that one read takes from a directory. A running node applies the same
 /// limit.
-const MAX_BYTES: usize = 4 * 1024 * 1024;
+const MAX_RANGE_BYTES: usize = 4 * 1024 * 1024;
 
-/// A node's signature over the log, as a signed note.
+/// A node's signature over the ledger's Merkle log, as a signed note.
 pub struct NodeCheckpoint {
     /// The signing node, according to the source.
     pub node: NodeId,
@@ -175,7 +175,7 @@ impl Source for StoppedNode {
     }
 
     fn blocks(&self, from: u64) -> anyhow::Result<BlockRange> {
-        match read_block_range(&self.view, from, MAX_BYTES)? {
+        match read_block_range(&self.view, from, MAX_RANGE_BYTES)? {
             BlockRead::Available(range) => Ok(range),
             BlockRead::BeforeSnapshot { first } => {
                 Err(UnusableSource::BlocksElsewhere { first }.into())
@@ -184,16 +184,16 @@ impl Source for StoppedNode {
     }
 
     fn checkpoints(&self, signers: &[Signer]) -> anyhow::Result<Vec<NodeCheckpoint>> {
-        let mut found = Vec::new();
+        let mut checkpoints = Vec::new();
         for signer in signers {
-            for stored in self.view.checkpoints(signer.node, 0, MAX_READ_ITEMS)? {
-                let signed: SignedCheckpoint = cbor::decode(&stored.bytes)?;
+            for stored_checkpoint in self.view.checkpoints(signer.node, 0, MAX_READ_ITEMS)? {
+                let signed: SignedCheckpoint = cbor::decode(&stored_checkpoint.bytes)?;
                 let signatures = vec![signed.note_signature(&signer.key)];
                 let note = Note { text: signed.checkpoint.body(), signatures }.to_string();
-                found.push(NodeCheckpoint { node: signer.node, note });
+                checkpoints.push(NodeCheckpoint { node: signer.node, note });
             }
         }
-        Ok(found)
+        Ok(checkpoints)
     }
 
     fn module(&self, hash: &Hash) -> anyhow::Result<Option<Vec<u8>>> {

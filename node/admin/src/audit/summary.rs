@@ -43,7 +43,7 @@ pub struct Summary {
     pub format: String,
     /// The auditor's public key (Ed25519), if the summary is signed.
     pub auditor: Option<String>,
-    /// When the audit ended, by the auditor's clock.
+    /// The time at which the audit ended, by the auditor's clock.
     pub ended_ms: u64,
     /// Version of the binary that executed the blocks.
     pub program: String,
@@ -84,7 +84,7 @@ pub struct Summary {
 /// A recovery from the loss of a majority of the voters.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Recovered {
-    /// The epoch that it started.
+    /// The epoch that the recovery started.
     pub epoch: u32,
     /// Height of the recovery block.
     pub height: u64,
@@ -96,9 +96,10 @@ pub struct Recovered {
 pub struct SignerProgress {
     /// The node.
     pub node: u64,
-    /// Its member.
+    /// The member that runs the node.
     pub member: String,
-    /// Height of the newest block that its checkpoints cover; absent if there is none.
+    /// Height of the newest block that the node's checkpoints cover; absent if no checkpoint
+    /// matches.
     pub height: Option<u64>,
 }
 
@@ -113,7 +114,8 @@ impl Summary {
         let public_key = key.public();
         let auditor = Some(hex::encode(public_key.to_bytes()));
         let signed = Summary { auditor, recoveries: Vec::new(), ..self.clone() };
-        let text = serde_json::to_string_pretty(&signed).expect("our own types serialize") + "\n";
+        let text =
+            serde_json::to_string_pretty(&signed).expect("a summary serializes to JSON") + "\n";
         let name = signer_name(&self.channel);
         let signature = key.sign(text.as_bytes()).to_vec();
         let line = NoteSignature { key_id: key_id(&name, &public_key), name, signature };
@@ -221,17 +223,17 @@ mod tests {
         let auditor = Some(hex::encode(key.public().to_bytes()));
         assert_eq!(Summary::check(&note).unwrap(), Summary { auditor, ..summary() });
 
-        let other = SigningKey::from_seed(&[2; 32]).public().to_bytes();
-        let forged = [
+        let other_key = SigningKey::from_seed(&[2; 32]).public().to_bytes();
+        let forgeries = [
             note.replace("\"height\": 9", "\"height\": 8"),
             note.replace("\"verdict\": \"differs\"", "\"verdict\": \"clean\""),
-            note.replace(&hex::encode(key.public().to_bytes()), &hex::encode(other)),
+            note.replace(&hex::encode(key.public().to_bytes()), &hex::encode(other_key)),
             note.replace("audit/1", "audit/2"),
             note.replace("/auditor ", "/node/1 "),
             note.lines().next().unwrap().to_owned(),
             summary().sign(&key).replace("}\n\n", "}\n"),
         ];
-        for forged in forged {
+        for forged in forgeries {
             assert!(forged != note && Summary::check(&forged).is_err(), "{forged}");
         }
     }

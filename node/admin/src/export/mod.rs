@@ -80,9 +80,9 @@ pub struct ChannelReport {
 /// The newest block of a ledger.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct AsOf {
-    /// Its height.
+    /// The block's height.
     pub height: u64,
-    /// Its time, as Unix time in milliseconds.
+    /// The block's time, as Unix time in milliseconds.
     pub time_ms: u64,
 }
 
@@ -95,9 +95,10 @@ pub struct AsOf {
 pub fn export(from: &Path, to: &Path, options: &Options<'_>) -> anyhow::Result<Report> {
     let canonical_source =
         from.canonicalize().with_context(|| format!("cannot read {}", from.display()))?;
-    let parent = std::path::absolute(to)?.ancestors().find_map(|it| it.canonicalize().ok());
+    let existing_ancestor =
+        std::path::absolute(to)?.ancestors().find_map(|it| it.canonicalize().ok());
     ensure!(
-        !parent.is_some_and(|it| it.starts_with(&canonical_source)),
+        !existing_ancestor.is_some_and(|it| it.starts_with(&canonical_source)),
         "{} is inside the node's directory, so backups would include the plaintext: specify another directory",
         to.display()
     );
@@ -117,7 +118,7 @@ pub fn export(from: &Path, to: &Path, options: &Options<'_>) -> anyhow::Result<R
             }
         }
         let reasons: Vec<_> =
-            failed.iter().map(|(name, it)| format!("channel {name}: {it}")).collect();
+            failed.iter().map(|(name, error)| format!("channel {name}: {error}")).collect();
         ensure!(!channels.is_empty(), "nothing was exported: {}", reasons.join("; "));
         let complete = failed.is_empty() && channels.iter().all(|it| it.problem_count == 0);
         let report = Report { format: 1, complete, channels, failed };

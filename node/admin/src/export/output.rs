@@ -22,10 +22,10 @@ use crate::setup::backup::create_below;
 
 /// Size at which an output file is closed and the next one is started. Files are kept small because
 /// `precinto record file` reads each one into memory.
-const PART_BYTES: usize = 32 << 20;
+const MAX_PART_BYTES: usize = 32 << 20;
 
 /// Maximum number of problems in the report. `problems.txt` lists all of them.
-const MAX_REPORTED: usize = 20;
+const MAX_REPORTED_PROBLEMS: usize = 20;
 
 const INDEX: &str = "index.jsonl";
 const TABLES: &str = "tables.jsonl";
@@ -63,10 +63,11 @@ impl Status {
     }
 }
 
-/// The file to which the documents of one type are being written.
+/// The progress of writing the documents of one type, which are split into numbered files (parts).
+/// `lines` and `bytes` measure the current file.
 #[derive(Default)]
-struct Part {
-    finished: u32,
+struct PartProgress {
+    finished_files: u32,
     lines: u64,
     bytes: usize,
 }
@@ -75,20 +76,20 @@ struct Part {
 /// recorded as a problem.
 pub(super) struct Output {
     directory: PathBuf,
-    open: BTreeMap<String, BufWriter<File>>,
-    parts: BTreeMap<RecordType, Part>,
+    open_files: BTreeMap<String, BufWriter<File>>,
+    parts: BTreeMap<RecordType, PartProgress>,
     report: ChannelReport,
 }
 
 impl Output {
     pub(super) fn create(root: &Path, name: &str) -> anyhow::Result<Output> {
         let directory = root.join(name);
-        let mut open = BTreeMap::new();
+        let mut open_files = BTreeMap::new();
         for file in [INDEX, TABLES] {
-            open.insert(file.to_owned(), BufWriter::new(create_below(&directory, file)?));
+            open_files.insert(file.to_owned(), BufWriter::new(create_below(&directory, file)?));
         }
         let report = ChannelReport { name: name.into(), ..ChannelReport::default() };
-        Ok(Output { directory, open, parts: BTreeMap::new(), report })
+        Ok(Output { directory, open_files, parts: BTreeMap::new(), report })
     }
 
     /// Writes a document and its attached files. A document that is neither current nor unverified
@@ -108,7 +109,7 @@ impl Output {
             Status::Unverified => "unverified",
             _ => "history",
         };
-        let mut line = self.line(record_type, entry.id, version, status);
+        let mut line = self.start_index_line(record_type, entry.id, version, status);
         line["commitment"] = json!(entry.commitment.to_hex());
         line["schema"] = json!(entry.schema.to_hex());
         if let Opening::Secret(secret) = &entry.opening {
@@ -121,22 +122,25 @@ impl Output {
         for digest in &entry.files {
             let path = format!("{directory}/files/{}", digest.to_hex());
             line["files"][digest.to_hex()] =
-                json!(self.file(Some(vault), digest, path, &record_label, is_required)?);
+                json!(self.export_file(Some(vault), digest, path, &record_label, is_required)?);
         }
         if is_importable {
             let part = self.parts.entry(record_type).or_default();
-            let path = format!("{directory}/{record_type}-{:04}.jsonl", part.finished + 1);
+            let path = format!("{directory}/{record_type}-{:04}.jsonl", part.finished_files + 1);
             part.lines += 1;
             part.bytes += entry.text.len();
             line["path"] = json!(path);
             line["line"] = json!(part.lines);
-            let is_full = part.bytes >= PART_BYTES;
+            let is_full = part.bytes >= MAX_PART_BYTES;
             if is_full {
-                *part = Part { finished: part.finished + 1, ..Part::default() };
+                *part = PartProgress {
+                    finished_files: part.finished_files + 1,
+                    ..PartProgress::default()
+                };
             }
             // Removing line breaks is safe, because JSON has them only between tokens.
             self.append(&path, &entry.text.replace(['\n', '\r'], ""))?;
-            if is_full && let Some(mut file) = self.open.remove(&path) {
+            if is_full && let Some(mut file) = self.open_files.remove(&path) {
                 file.flush()?;
             }
             *self.report.records.entry(record_type.name()).or_default() += 1;
@@ -153,7 +157,7 @@ impl Output {
         version: &Version<()>,
         status: Status,
     ) -> anyhow::Result<()> {
-        let line = self.line(record_type, version.id, Some(version), status);
+        let line = self.start_index_line(record_type, version.id, Some(version), status);
         self.append(INDEX, &line.to_string())
     }
 
@@ -167,7 +171,7 @@ impl Output {
     ) -> anyhow::Result<()> {
         let path = format!("tables/{}", edition.digest.to_hex());
         let table = format!("table {owner}/{name}, version {}", edition.label);
-        let Some(path) = self.file(vault, &edition.digest, path, &table, true)? else {
+        let Some(path) = self.export_file(vault, &edition.digest, path, &table, true)? else {
             return Ok(());
         };
         let line = json!({
@@ -187,19 +191,19 @@ impl Output {
     pub(super) fn problem(&mut self, text: String) -> anyhow::Result<()> {
         self.append(PROBLEMS, &text)?;
         self.report.problem_count += 1;
-        if self.report.problems.len() < MAX_REPORTED {
+        if self.report.problems.len() < MAX_REPORTED_PROBLEMS {
             self.report.problems.push(text);
         }
         Ok(())
     }
 
     pub(super) fn finish(mut self) -> anyhow::Result<ChannelReport> {
-        self.open.values_mut().try_for_each(Write::flush)?;
+        self.open_files.values_mut().try_for_each(Write::flush)?;
         Ok(self.report)
     }
 
     /// Returns the common fields of a line of the index, and counts the line's status.
-    fn line(
+    fn start_index_line(
         &mut self,
         record_type: RecordType,
         id: RecordId,
@@ -218,8 +222,8 @@ impl Output {
     }
 
     fn append(&mut self, path: &str, line: &str) -> anyhow::Result<()> {
-        let file = match self.open.entry(path.into()) {
-            btree_map::Entry::Occupied(open) => open.into_mut(),
+        let file = match self.open_files.entry(path.into()) {
+            btree_map::Entry::Occupied(entry) => entry.into_mut(),
             btree_map::Entry::Vacant(new) => {
                 new.insert(BufWriter::new(create_below(&self.directory, path)?))
             }
@@ -229,7 +233,7 @@ impl Output {
 
     /// Decrypts a file to `path` and checks its digest. Returns the file's path within the export,
     /// or `None` if the file is missing or damaged.
-    fn file(
+    fn export_file(
         &mut self,
         vault: Option<&Vault>,
         digest: &Hash,

@@ -20,14 +20,14 @@ use super::{
 pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<ChannelReport> {
     let member = &channel.member;
     let vault = channel.vault.as_ref();
-    let ledger = channel.ledger.as_ref().map(|it| &it.0);
+    let ledger = channel.ledger.as_ref().map(|(ledger, _)| ledger);
     if let Some(ledger) = ledger {
         let duplicates = vault.map(|it| Duplicates::new(ledger.view(), it)).transpose()?;
         let vault = vault.zip(duplicates.as_ref());
         // Iterate over the ledger instead of the vault. This detects missing records, and damage
         // elsewhere in the vault cannot hide a current record.
-        ledger.each_record(member, |record_type, it| {
-            export_current(vault, record_type, &it, &mut output)
+        ledger.each_record(member, |record_type, newest| {
+            export_current(vault, record_type, &newest, &mut output)
         })?;
     }
     if let Some(vault) = vault {
@@ -55,7 +55,7 @@ pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<Ch
         ));
     }
     let genesis = channel.genesis.to_hex();
-    let ledger = channel.ledger.as_ref().map(|it| it.1);
+    let ledger = channel.ledger.as_ref().map(|(_, as_of)| *as_of);
     Ok(ChannelReport { genesis, member: member.clone(), ledger, warnings, ..report })
 }
 
@@ -72,7 +72,9 @@ fn export_current(
     if newest.withdrawn.is_some() {
         return Ok(());
     }
-    let cause = match vault.map(|it| (it, it.0.get_verified(&newest.commitment))) {
+    let cause = match vault
+        .map(|(vault, duplicates)| ((vault, duplicates), vault.get_verified(&newest.commitment)))
+    {
         // Check the entry's owner and id, because a member can notarize any commitment, including
         // that of a partner's record.
         Some(((vault, duplicates), Ok(Some(entry))))
@@ -84,9 +86,11 @@ fn export_current(
                 Ok(None) => {}
                 // Keep a duplicate out of the importable files. Importing it would turn one record
                 // into a correction of the other, or undo an erasure.
-                Ok(Some(other)) => {
+                Ok(Some(duplicate_message)) => {
                     status = Status::Duplicate;
-                    output.problem(format!("{name} {other}, and is only in index.jsonl"))?;
+                    output.problem(format!(
+                        "{name} {duplicate_message}, and is only in index.jsonl"
+                    ))?;
                 }
                 Err(error) => {
                     output.problem(format!("{name}: cannot search for duplicates: {error}"))?
@@ -110,7 +114,7 @@ fn export_other_documents(
 ) -> anyhow::Result<()> {
     for commitment in vault.commitments() {
         let entry =
-            commitment.and_then(|it| vault.get_verified(&it)?.ok_or(VaultError::Damaged(it)));
+            commitment.and_then(|hash| vault.get_verified(&hash)?.ok_or(VaultError::Damaged(hash)));
         let entry = match entry {
             Ok(entry) if entry.member == member => entry,
             Ok(_) => continue,
@@ -126,13 +130,15 @@ fn export_other_documents(
             && let Some(newest) = ledger.newest(&record)?
         {
             let withdrawn = newest.withdrawn;
-            let found = ledger.version_with(&record, &entry.commitment)?;
-            let is_written_or_erased =
-                |it: &(_, CopyState)| it.1.is_usable() || !it.1.is_readable();
-            if is_erased(&newest) || found.as_ref().is_some_and(is_written_or_erased) {
+            let ledger_version = ledger.version_with(&record, &entry.commitment)?;
+            // A usable version is current, so `export_current` has already written it. A version
+            // that is not readable must be erased, so it is never exported.
+            let is_exported_or_erased =
+                |(_, state): &(_, CopyState)| state.is_usable() || !state.is_readable();
+            if is_erased(&newest) || ledger_version.as_ref().is_some_and(is_exported_or_erased) {
                 continue;
             }
-            version = found.map(|it| Version { withdrawn, ..it.0 });
+            version = ledger_version.map(|(version, _)| Version { withdrawn, ..version });
             status =
                 version.as_ref().map(|_| withdrawn.map_or(Status::Replaced, |_| Status::Withdrawn));
         }
@@ -190,12 +196,14 @@ fn is_table_file(vault: &Vault, ledger: &OfflineLedger, version: &TableVersion) 
         record_of(&entry).is_ok_and(|record| {
             record.record_type == RecordType::ReferenceTable
                 && [COMMON, &record.owner].contains(&&*version.owner)
-                && ledger.newest(&record).is_ok_and(|it| !it.as_ref().is_some_and(is_erased))
+                && ledger
+                    .newest(&record)
+                    .is_ok_and(|newest| !newest.as_ref().is_some_and(is_erased))
         })
     };
     let mut records = vault.records_referring_to(&version.edition.digest).peekable();
     records.peek().is_none()
-        || records.filter_map(|it| vault.get(&it.ok()?).ok()?).any(describes_table)
+        || records.filter_map(|commitment| vault.get(&commitment.ok()?).ok()?).any(describes_table)
 }
 
 fn is_erased(newest: &Version<()>) -> bool {

@@ -59,7 +59,7 @@ impl StoppedNode {
             }
         }
         let mut locks = Vec::new();
-        for ChannelFiles { config, .. } in channels.iter().flat_map(|it| &it.1) {
+        for ChannelFiles { config, .. } in channels.iter().flat_map(|(_, files)| files) {
             let databases = [ChannelDirectory::new(&config.data).raft_path(), config.vault.clone()];
             for database in databases.iter().filter(|it| it.join("LOCK").exists()) {
                 match Vault::lock(database) {
@@ -78,8 +78,8 @@ impl StoppedNode {
     }
 
     /// Returns the data directory of the channel with this genesis.
-    fn data(&self, genesis: &Hash) -> Option<&Path> {
-        let mut channels = self.channels.iter().flat_map(|it| &it.1);
+    fn data_directory(&self, genesis: &Hash) -> Option<&Path> {
+        let mut channels = self.channels.iter().flat_map(|(_, files)| files);
         channels.find(|it| it.genesis.hash() == *genesis).map(|it| &*it.config.data)
     }
 }
@@ -101,7 +101,7 @@ struct ChannelData {
 /// The node or backup that is exported, and the directory of `--ledger-from`.
 pub(super) struct Source {
     origin: Origin,
-    other: Option<StoppedNode>,
+    ledger_from: Option<StoppedNode>,
 }
 
 impl Source {
@@ -111,10 +111,11 @@ impl Source {
         scratch: &Path,
         options: &Options<'_>,
     ) -> anyhow::Result<Source> {
-        let other = options.ledger_from.as_deref().map(StoppedNode::open).transpose();
-        let other = other.context("--ledger-from needs a stopped node or a ledger archive")?;
+        let ledger_from = options.ledger_from.as_deref().map(StoppedNode::open).transpose();
+        let ledger_from =
+            ledger_from.context("--ledger-from needs a stopped node or a ledger archive")?;
         if from.is_dir() {
-            return Ok(Source { origin: Origin::Node(StoppedNode::open(from)?), other });
+            return Ok(Source { origin: Origin::Node(StoppedNode::open(from)?), ledger_from });
         }
         let backup = ExtractedBackup::new(from, options.identity.as_deref(), scratch, true)?;
         ensure!(
@@ -122,22 +123,23 @@ impl Source {
             "{} has format 1, which holds no private records: export the node's directory, with its vault/ and keys/vault.key",
             from.display()
         );
-        Ok(Source { origin: Origin::Backup(backup), other })
+        Ok(Source { origin: Origin::Backup(backup), ledger_from })
     }
 
     /// Opens every channel.
     pub(super) fn channels(&self, options: &Options<'_>) -> anyhow::Result<ByChannel<Channel>> {
-        let mut found: ByChannel<ChannelData> = Vec::new();
+        let mut channels: ByChannel<ChannelData> = Vec::new();
         match &self.origin {
             Origin::Node(stopped) => {
                 for (name, files) in &stopped.channels {
-                    let files = files.as_ref().map_err(|it| anyhow::anyhow!("{it:#}"));
-                    found.push((name.clone(), files.and_then(|it| open_node_channel(it, options))));
+                    let files = files.as_ref().map_err(|error| anyhow::anyhow!("{error:#}"));
+                    channels
+                        .push((name.clone(), files.and_then(|it| open_node_channel(it, options))));
                 }
             }
             Origin::Backup(backup) => {
-                for (saved, location) in backup.channels() {
-                    let name = saved.name.clone();
+                for (saved_channel, location) in backup.channels() {
+                    let name = saved_channel.name.clone();
                     let base_name = name.strip_suffix(".left").unwrap_or(&name);
                     ensure!(
                         base_name == MAIN_CHANNEL || is_channel_name(base_name),
@@ -149,36 +151,37 @@ impl Source {
                             node: backup.description.node,
                             member: backup.description.member.clone(),
                             data: location.join("data"),
-                            vault: open_extracted(saved, &location, options.keys)?,
+                            vault: open_extracted(saved_channel, &location, options.keys)?,
                         })
                     });
-                    found.push((name, channel));
+                    channels.push((name, channel));
                 }
             }
         }
-        if let (Some(other), Some((name, Ok(first)))) = (&self.other, found.first()) {
+        if let (Some(ledger_from), Some((name, Ok(first)))) = (&self.ledger_from, channels.first())
+        {
             ensure!(
-                other.data(&first.genesis.hash()).is_some(),
+                ledger_from.data_directory(&first.genesis.hash()).is_some(),
                 "the directory of --ledger-from belongs to another network, or lacks channel {name}"
             );
         }
-        let open = |found| self.with_ledger(found, options.unverified);
-        Ok(found.into_iter().map(|(name, it)| (name, it.and_then(open))).collect())
+        let open = |channel| self.with_ledger(channel, options.unverified);
+        Ok(channels.into_iter().map(|(name, channel)| (name, channel.and_then(open))).collect())
     }
 
     /// Selects the newest ledger of a channel, and determines the node's member.
-    fn with_ledger(&self, channel: ChannelData, unverified: bool) -> anyhow::Result<Channel> {
+    fn with_ledger(&self, channel: ChannelData, allow_unverified: bool) -> anyhow::Result<Channel> {
         let genesis = channel.genesis.hash();
         let node = channel.node;
         let mut warnings = Vec::new();
-        let other_ledger = self.other.as_ref().and_then(|it| it.data(&genesis));
+        let other_ledger = self.ledger_from.as_ref().and_then(|it| it.data_directory(&genesis));
         let other_ledger =
             other_ledger.map(|data| newest_ledger(data, &genesis)).transpose()?.flatten();
-        if self.other.is_some() && other_ledger.is_none() {
+        if self.ledger_from.is_some() && other_ledger.is_none() {
             warnings.push("the directory of --ledger-from has no ledger of this channel".into());
         }
         let source_ledger = match newest_ledger(&channel.data, &genesis) {
-            Err(error) if other_ledger.is_some() || unverified => {
+            Err(error) if other_ledger.is_some() || allow_unverified => {
                 warnings.push(format!("the source's own ledger cannot be read: {error}"));
                 None
             }
@@ -197,9 +200,10 @@ impl Source {
                 );
             }
         }
-        let ledger = source_ledger.into_iter().chain(other_ledger).max_by_key(|it| it.1.time_ms);
+        let ledger =
+            source_ledger.into_iter().chain(other_ledger).max_by_key(|(_, as_of)| as_of.time_ms);
         ensure!(
-            ledger.is_some() || unverified || channel.vault.is_none(),
+            ledger.is_some() || allow_unverified || channel.vault.is_none(),
             "there is no ledger, and only a ledger shows which records are current, withdrawn or erased: pass any member's \
              stopped node or ledger archive with --ledger-from DIR, or pass --unverified"
         );
@@ -247,5 +251,5 @@ fn newest_ledger(data: &Path, genesis: &Hash) -> Result<Option<(LedgerView, AsOf
             ledgers.push((view, AsOf { height: block.height, time_ms: block.time_ms }));
         }
     }
-    Ok(ledgers.into_iter().max_by_key(|it| it.1.time_ms))
+    Ok(ledgers.into_iter().max_by_key(|(_, as_of)| as_of.time_ms))
 }

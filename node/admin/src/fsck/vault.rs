@@ -36,7 +36,7 @@ pub(super) fn check(
         Err(error) => {
             let detail = format!("{error:#}");
             let is_damage =
-                |it: &VaultError| it.is_damage() || matches!(it, VaultError::Storage(_));
+                |error: &VaultError| error.is_damage() || matches!(error, VaultError::Storage(_));
             if error.downcast_ref().is_some_and(is_damage) {
                 let problem = Problem::StoreUnreadable;
                 let severity = Severity::Vault;
@@ -60,8 +60,9 @@ pub(super) fn check(
     }
     vault_result.took = started.elapsed();
     let comparison = ledger.context("cannot open the ledger");
-    let comparison =
-        comparison.and_then(|view| compare(vault.as_ref(), view, config.node, &mut records_result));
+    let comparison = comparison.and_then(|view| {
+        compare_with_ledger(vault.as_ref(), view, config.node, &mut records_result)
+    });
     records_result.unchecked =
         comparison.err().map(|error| format!("{error:#}")).or(records_result.unchecked);
     records_result.took = started.elapsed() - vault_result.took;
@@ -81,7 +82,7 @@ fn finding(Defect { kind, table, key, detail }: Defect) -> Finding {
 
 /// Compares the vault with the member's records on the ledger. Reports a record if its newest
 /// version is missing or damaged, or if another record has the same reference.
-fn compare(
+fn compare_with_ledger(
     vault: Option<&Vault>,
     view: LedgerView,
     node: NodeId,
@@ -90,17 +91,19 @@ fn compare(
     let nodes = Registry::new(&StatePort(view.clone())).nodes()?;
     let local_node = nodes.iter().find(|it| it.id == node);
     let member = &local_node.context("the ledger does not list this node yet")?.member;
+    // A sibling is another active node of the same member. It can supply a missing record.
     let sibling = nodes.iter().find(|it| it.member == *member && it.id != node && it.is_active());
     let duplicates = vault.map(|it| Duplicates::new(view.clone(), it)).transpose()?;
     Ok(each_expected(view, member, |expected| {
         result.rows += 1;
         let RecordRef { record_type, id, .. } = expected.record;
-        let (severity, state) = match (vault.map(|it| it.get(&expected.commitment)), sibling) {
+        let (severity, description) = match (vault.map(|it| it.get(&expected.commitment)), sibling)
+        {
             (Some(Ok(Some(entry))), _) if (&entry.member, entry.id) == (member, id) => {
                 match duplicates.as_ref().map(|it| it.of(record_type, &entry)) {
-                    Some(Ok(Some(state))) => {
+                    Some(Ok(Some(description))) => {
                         let key = id.to_string();
-                        let detail = format!("own {record_type} {id} {state}");
+                        let detail = format!("own {record_type} {id} {description}");
                         let problem = Problem::DuplicateReference;
                         let severity = Severity::Vault;
                         result.add(Finding { problem, severity, table: "records", key, detail });
@@ -112,15 +115,15 @@ fn compare(
                 }
                 return Ok(());
             }
-            (None | Some(Ok(None)), Some(other)) => (
+            (None | Some(Ok(None)), Some(sibling)) => (
                 Severity::Notice,
-                format!("has not arrived yet; the node requests it from node {}", other.id),
+                format!("has not arrived yet; the node requests it from node {}", sibling.id),
             ),
             (None | Some(Ok(None)), None) => (Severity::Vault, "is missing".into()),
             _ => (Severity::Vault, "is damaged".into()),
         };
         let key = id.to_string();
-        let detail = format!("own {record_type} {id} {state}");
+        let detail = format!("own {record_type} {id} {description}");
         result.add(Finding { problem: Problem::Missing, severity, table: "records", key, detail });
         Ok(())
     })?)

@@ -41,11 +41,11 @@ const PUBLIC_KEY_PREFIX: &str = "ed25519-public:";
 /// A key that can sign.
 pub struct MemberKey {
     public: [u8; 32],
-    holder: Holder,
+    location: KeyLocation,
     is_protected: bool,
 }
 
-enum Holder {
+enum KeyLocation {
     Memory(Box<SigningKey>),
     Token(TokenKey),
 }
@@ -53,13 +53,13 @@ enum Holder {
 impl From<SigningKey> for MemberKey {
     fn from(key: SigningKey) -> MemberKey {
         let public = key.public().to_bytes();
-        MemberKey { public, holder: Holder::Memory(Box::new(key)), is_protected: false }
+        MemberKey { public, location: KeyLocation::Memory(Box::new(key)), is_protected: false }
     }
 }
 
 impl From<TokenKey> for MemberKey {
     fn from(key: TokenKey) -> MemberKey {
-        MemberKey { public: key.public, holder: Holder::Token(key), is_protected: true }
+        MemberKey { public: key.public, location: KeyLocation::Token(key), is_protected: true }
     }
 }
 
@@ -96,7 +96,7 @@ impl MemberKey {
 
     /// Writes the key to a new file, unless a token holds it.
     pub fn store(&self, file: &Path, with_passphrase: bool) -> anyhow::Result<()> {
-        let Holder::Memory(key) = &self.holder else { return Ok(()) };
+        let KeyLocation::Memory(key) = &self.location else { return Ok(()) };
         if !with_passphrase {
             return keyfile::create(file, &key.seed());
         }
@@ -105,7 +105,7 @@ impl MemberKey {
         let text = Zeroizing::new(hex::encode(key.seed()) + "\n");
         create_private(
             file,
-            &age::encrypt(&recipient, text.as_bytes()).map_err(|it| anyhow!("{it}"))?,
+            &age::encrypt(&recipient, text.as_bytes()).map_err(|error| anyhow!("{error}"))?,
         )
     }
 
@@ -121,9 +121,9 @@ impl MemberKey {
 
     /// Signs a message.
     pub fn sign(&self, message: &[u8]) -> anyhow::Result<Signature> {
-        let signature = match &self.holder {
-            Holder::Memory(key) => key.sign(message),
-            Holder::Token(key) => key.sign(message).context("the token did not sign")?,
+        let signature = match &self.location {
+            KeyLocation::Memory(key) => key.sign(message),
+            KeyLocation::Token(key) => key.sign(message).context("the token did not sign")?,
         };
         ensure!(
             verify_signature(&self.public, message, &signature),
@@ -223,8 +223,8 @@ fn decrypt(bytes: &[u8], file: &Path) -> anyhow::Result<SigningKey> {
         read_secret(&format!("Passphrase of {}", file.display()), PASSPHRASE_VARIABLE)?;
     let mut identity = scrypt::Identity::new(passphrase.as_str().into());
     identity.set_max_work_factor(MAX_WORK_FACTOR);
-    let text = age::decrypt(&identity, bytes).map_err(|it| {
-        anyhow!("the passphrase is wrong, or the file is damaged or has no passphrase ({it})")
+    let text = age::decrypt(&identity, bytes).map_err(|error| {
+        anyhow!("the passphrase is wrong, or the file is damaged or has no passphrase ({error})")
     })?;
     Ok(SigningKey::from_seed(&*keyfile::parse(&String::from_utf8_lossy(&Zeroizing::new(text)))?))
 }

@@ -57,7 +57,9 @@ impl TokenKey {
 }
 
 /// The attributes of a URI, decoded.
-pub(super) struct Uri(BTreeMap<&'static str, Vec<u8>>);
+pub(super) struct Uri {
+    attributes: BTreeMap<&'static str, Vec<u8>>,
+}
 
 impl Uri {
     /// Parses the text after `pkcs11:`. Unsupported attributes are refused, because ignoring one
@@ -65,26 +67,26 @@ impl Uri {
     pub(super) fn parse(text: &str) -> anyhow::Result<Uri> {
         let (path, query) = text.split_once('?').unwrap_or((text, ""));
         let mut attributes = BTreeMap::new();
-        for (part, separator, known) in
+        for (part, separator, supported_names) in
             [(path, ';', &PATH_ATTRIBUTES[..]), (query, '&', &QUERY_ATTRIBUTES[..])]
         {
             for attribute in part.split(separator).filter(|it| !it.is_empty()) {
                 let (name, value) = attribute.split_once('=').context("an attribute has no `=`")?;
-                let name = known.iter().find(|it| **it == name).with_context(|| {
+                let name = supported_names.iter().find(|it| **it == name).with_context(|| {
                     format!(
                         "the attribute {name:?} is not supported there: the path may have {}, and the query after `?` {}",
                         PATH_ATTRIBUTES.join(", "),
                         QUERY_ATTRIBUTES.join(", ")
                     )
                 })?;
-                let earlier = attributes.insert(*name, percent_decode_str(value).collect());
-                ensure!(earlier.is_none(), "the attribute {name} is given twice");
+                let previous_value = attributes.insert(*name, percent_decode_str(value).collect());
+                ensure!(previous_value.is_none(), "the attribute {name} is given twice");
             }
         }
-        let uri = Uri(attributes);
+        let uri = Uri { attributes };
         ensure!(uri.text("type").is_none_or(|it| it == "private"), "the type must be `private`");
         ensure!(
-            !uri.names().is_empty(),
+            !uri.key_selectors().is_empty(),
             "the URI needs `object` or `id`; in a shell, put it in quotes"
         );
         Ok(uri)
@@ -92,23 +94,23 @@ impl Uri {
 
     /// Opens the key that matches the URI. Exactly one key must match.
     pub(super) fn open(&self) -> anyhow::Result<TokenKey> {
-        self.key_in(self.log_in(false)?)
+        self.find_key(self.log_in(false)?)
     }
 
     /// Generates a key that never leaves the token.
     pub(super) fn generate(&self) -> anyhow::Result<TokenKey> {
         let session = self.log_in(true)?;
         ensure!(
-            session.find_objects(&self.names())?.is_empty(),
+            session.find_objects(&self.key_selectors())?.is_empty(),
             "the token already has an object of this name"
         );
-        let mut common = self.names();
-        if !self.0.contains_key("id") {
+        let mut common_attributes = self.key_selectors();
+        if !self.attributes.contains_key("id") {
             // Generate an id, because other tools use it to pair the public key with the private
             // key.
-            common.push(Attribute::Id(keyfile::random::<16>().into()));
+            common_attributes.push(Attribute::Id(keyfile::random::<16>().into()));
         }
-        common.push(Attribute::Token(true));
+        common_attributes.push(Attribute::Token(true));
         let public = [
             Attribute::Private(false),
             Attribute::Verify(true),
@@ -123,27 +125,27 @@ impl Uri {
         session
             .generate_key_pair(
                 &Mechanism::EccEdwardsKeyPairGen,
-                &[&common[..], &public].concat(),
-                &[&common[..], &private].concat(),
+                &[&common_attributes[..], &public].concat(),
+                &[&common_attributes[..], &private].concat(),
             )
             .context("the token did not generate an Ed25519 key")?;
-        self.key_in(session)
+        self.find_key(session)
     }
 
     fn text(&self, name: &str) -> Option<String> {
-        self.0.get(name).map(|it| String::from_utf8_lossy(it).into_owned())
+        self.attributes.get(name).map(|it| String::from_utf8_lossy(it).into_owned())
     }
 
     /// Returns the attributes that select the key's objects.
-    fn names(&self) -> Vec<Attribute> {
-        let label = self.0.get("object").cloned().map(Attribute::Label);
-        label.into_iter().chain(self.0.get("id").cloned().map(Attribute::Id)).collect()
+    fn key_selectors(&self) -> Vec<Attribute> {
+        let label = self.attributes.get("object").cloned().map(Attribute::Label);
+        label.into_iter().chain(self.attributes.get("id").cloned().map(Attribute::Id)).collect()
     }
 
-    fn key_in(&self, session: Session) -> anyhow::Result<TokenKey> {
+    fn find_key(&self, session: Session) -> anyhow::Result<TokenKey> {
         let find = |class, class_name: &str| {
             let kind = [Attribute::Class(class), Attribute::KeyType(KeyType::EC_EDWARDS)];
-            match session.find_objects(&[&self.names()[..], &kind].concat())?[..] {
+            match session.find_objects(&[&self.key_selectors()[..], &kind].concat())?[..] {
                 [object] => Ok(object),
                 [] => bail!("the token has no {class_name} Ed25519 key of this name"),
                 _ => bail!(
@@ -222,7 +224,7 @@ impl Uri {
         for slot in module.get_slots_with_initialized_token()? {
             tokens.push((slot, module.get_token_info(slot)?));
         }
-        let labels = Vec::from_iter(tokens.iter().map(|it| it.1.label().to_owned()));
+        let labels = Vec::from_iter(tokens.iter().map(|(_, info)| info.label().to_owned()));
         tokens.retain(|(_, info)| {
             let fields = [
                 ("token", info.label()),
@@ -260,10 +262,10 @@ mod tests {
     use crate::member_key::display_name;
 
     #[test]
-    fn a_uri_is_decoded_and_one_that_could_select_another_key_is_refused() {
+    fn parsing_decodes_a_valid_uri_and_refuses_an_ambiguous_uri() {
         let uri = Uri::parse("token=Root%20keys;id=%01%ff?module-path=/a.so&pin-value=1").unwrap();
         assert_eq!(uri.text("token").unwrap(), "Root keys");
-        assert_eq!(uri.names(), [Attribute::Id(vec![1, 255])]);
+        assert_eq!(uri.key_selectors(), [Attribute::Id(vec![1, 255])]);
         for (text, cause) in [
             ("token=a", "needs `object` or `id`"),
             ("object=a;slot-id=1", "\"slot-id\" is not supported"),

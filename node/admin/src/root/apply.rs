@@ -80,9 +80,11 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
     let node = storage.ledger.identity().node;
     let successor = recovery.successors.iter().find(|it| it.request.successor.id == node);
     let epoch = statement.checkpoint.epoch.saturating_add(1);
+    // A successor that is listed among the survivors starts the new Raft group. Any other successor
+    // joins that group later.
     let joins_group = successor.is_some() && !recovery.survivors.contains(node);
-    // A survivor stores the statement first and restarts its Raft log last. Check both, so that an
-    // interrupted run can be repeated.
+    // A survivor stores the statement first and restarts its Raft log last. The recovery counts as
+    // applied only if both steps are done, so that an interrupted run can be repeated.
     if is_stored(&file, dir)? && (joins_group || storage.raft_log.mark().index >= recovery.index) {
         return Err(invalid_statement(format!(
             "the statement was already applied to node {node}, and started epoch {epoch}"
@@ -123,8 +125,8 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
     apply_to_survivor(&file, &storage, dir, report)
 }
 
-/// Returns whether the node has stored this statement. Fails if it has stored another one for the
-/// same epoch.
+/// Returns whether the node has stored this statement. Fails if the node has stored a different
+/// statement for the same epoch.
 fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
     let stored_file = dir.join(RECOVERY_FILE);
     if !stored_file.exists() {
@@ -137,7 +139,7 @@ fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
         return Ok(new == old);
     }
     // Each file carries its own configuration. A member has therefore signed both statements only
-    // if both files list the same root key for it.
+    // if both files list the same root key for that member.
     let root_key = |file: &StatementFile, member: &str| {
         file.configuration.member(member).map(|it| it.root_key)
     };
@@ -174,39 +176,40 @@ fn apply_to_survivor(
     file: &StatementFile,
     storage: &Storage,
     dir: &Path,
-    applied: RecoveryReport,
+    base_report: RecoveryReport,
 ) -> anyhow::Result<RecoveryReport> {
-    let report_file = dir.join(format!("lost-epoch-{}.json", applied.epoch));
-    let report = |outcome: Outcome, lost: &[TransactionId]| -> anyhow::Result<RecoveryReport> {
-        let lost = lost.iter().map(|id| id.0.to_hex()).collect();
-        let digest = applied.digest.clone();
-        let report = Some(report_file.display().to_string());
-        let applied = RecoveryReport {
-            node: applied.node,
-            outcome,
-            epoch: applied.epoch,
-            digest,
-            lost,
-            report,
+    let report_file = dir.join(format!("lost-epoch-{}.json", base_report.epoch));
+    let write_report =
+        |outcome: Outcome, lost: &[TransactionId]| -> anyhow::Result<RecoveryReport> {
+            let lost = lost.iter().map(|id| id.0.to_hex()).collect();
+            let digest = base_report.digest.clone();
+            let report = Some(report_file.display().to_string());
+            let final_report = RecoveryReport {
+                node: base_report.node,
+                outcome,
+                epoch: base_report.epoch,
+                digest,
+                lost,
+                report,
+            };
+            replace(&report_file, &serde_json::to_vec_pretty(&final_report)?)?;
+            Ok(final_report)
         };
-        replace(&report_file, &serde_json::to_vec_pretty(&applied)?)?;
-        Ok(applied)
-    };
     let mut written_report = None;
     let result = storage.execute(|survivor| {
         survivor.apply(&file.signed, |lost| -> anyhow::Result<()> {
-            written_report = Some(report(Outcome::Survivor, lost)?);
+            written_report = Some(write_report(Outcome::Survivor, lost)?);
             replace(&dir.join(RECOVERY_FILE), &cbor::encode(file))
         })
     });
     if let Err(error) = result {
         return match error.downcast_ref::<RecoveryError>() {
-            Some(RecoveryError::BeyondCut(lost)) => report(Outcome::BeyondCut, lost),
+            Some(RecoveryError::BeyondCut(lost)) => write_report(Outcome::BeyondCut, lost),
             _ => Err(error),
         };
     }
     match written_report {
-        Some(applied) => Ok(applied),
+        Some(report) => Ok(report),
         // An earlier call, which was interrupted, has already written the report.
         None => {
             let context =

@@ -1,5 +1,6 @@
-//! Recovery from an archive, when no node survives. Nothing in an archive is trusted: its blocks
-//! are executed again.
+//! Recovery from a ledger archive, when no node survives. Nothing in an archive is trusted: its
+//! blocks are executed again. The *cut* is the checkpoint from which the recovered ledger
+//! continues.
 
 use std::{
     fs,
@@ -80,7 +81,7 @@ impl AuditedArchive {
         }
         for entry in fs::read_dir(&self.code)? {
             let file = entry?.path();
-            let hash = file.file_stem().and_then(|it| it.to_str()?.parse().ok());
+            let hash = file.file_stem().and_then(|stem| stem.to_str()?.parse().ok());
             if let Some(hash) = hash
                 && let Some(module) = self.source.module(&hash)?.filter(|it| sha256(&[it]) == hash)
             {
@@ -90,10 +91,11 @@ impl AuditedArchive {
         storage.execute(|node| {
             let mut replay = Replay::begin(node.ledger.clone(), node.genesis, node.tools)?;
             while replay.height() < *height {
-                for next in self.source.blocks(replay.height() + 1)?.blocks {
-                    let block = PreparedBlock::new(Block::decode(&next.block)?, &node.tools.keys);
-                    let executed = replay.execute(&block, Some(next.state_root))?;
-                    replay.commit(executed, next.block)?;
+                for archived_block in self.source.blocks(replay.height() + 1)?.blocks {
+                    let block =
+                        PreparedBlock::new(Block::decode(&archived_block.block)?, &node.tools.keys);
+                    let executed = replay.execute(&block, Some(archived_block.state_root))?;
+                    replay.commit(executed, archived_block.block)?;
                 }
             }
             Ok(())

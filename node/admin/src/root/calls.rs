@@ -63,12 +63,12 @@ impl NextKey {
 }
 
 /// Returns the sorted names in a directory, which need not exist.
-fn names(dir: &Path) -> anyhow::Result<Vec<String>> {
+fn list_names(dir: &Path) -> anyhow::Result<Vec<String>> {
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         other => other.with_context(|| format!("cannot list {}", dir.display()))?,
     };
-    let names = entries.map(|it| Ok(it?.file_name().to_string_lossy().into_owned()));
+    let names = entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()));
     let mut names = names.collect::<io::Result<Vec<_>>>()?;
     names.sort_unstable();
     Ok(names)
@@ -77,7 +77,7 @@ fn names(dir: &Path) -> anyhow::Result<Vec<String>> {
 /// Returns the genesis of each additional channel in a node's directory.
 pub fn channels_of(node_dir: &Path) -> anyhow::Result<BTreeMap<Hash, Genesis>> {
     let dir = node_dir.join(CHANNELS_DIRECTORY);
-    let names = names(&dir)?.into_iter().filter(|it| is_channel_name(it));
+    let names = list_names(&dir)?.into_iter().filter(|it| is_channel_name(it));
     let files = names.map(|name| dir.join(name).join(GENESIS_FILE)).filter(|it| it.exists());
     files.map(|file| read_genesis(&file).map(|it| (it.hash(), it))).collect()
 }
@@ -93,22 +93,25 @@ pub fn call_files(
     to: &Path,
 ) -> anyhow::Result<Vec<(Hash, PathBuf)>> {
     let (first, other_geneses) = geneses.split_first().context("a genesis is required")?;
-    let mut files = vec![(read_genesis(first)?.hash(), to.to_owned())];
-    let mut others = BTreeMap::new();
+    let first_hash = read_genesis(first)?.hash();
+    let mut files = vec![(first_hash, to.to_owned())];
+    let mut other_channels = BTreeMap::new();
     let nodes_dir = first.with_file_name("nodes");
     // Ignore errors during discovery, because `root submit` reports every channel that has no call.
-    let dirs = names(&nodes_dir).unwrap_or_default().into_iter().map(|it| nodes_dir.join(it));
+    let dirs = list_names(&nodes_dir).unwrap_or_default().into_iter().map(|it| nodes_dir.join(it));
     for dir in dirs.chain([first.with_file_name(".")]) {
-        if ChannelFiles::read(&dir).is_ok_and(|it| it.member().is_some_and(|id| id == member)) {
-            others.extend(channels_of(&dir).unwrap_or_default());
+        if ChannelFiles::read(&dir)
+            .is_ok_and(|channel| channel.member().is_some_and(|id| id == member))
+        {
+            other_channels.extend(channels_of(&dir).unwrap_or_default());
         }
     }
     for file in other_geneses {
         let genesis = read_genesis(file)?;
-        others.insert(genesis.hash(), genesis);
+        other_channels.insert(genesis.hash(), genesis);
     }
-    others.remove(&files[0].0);
-    for (hash, Genesis { name, .. }) in others {
+    other_channels.remove(&first_hash);
+    for (hash, Genesis { name, .. }) in other_channels {
         ensure!(
             is_channel_name(&name),
             "{name:?} is no additional channel: name its genesis first"
@@ -127,15 +130,16 @@ pub fn call(
     member: &str,
     change: RootChange,
     root_key: &MemberKey,
-    next: &NextKey,
+    next_key: &NextKey,
 ) -> anyhow::Result<Vec<RootCall>> {
     ensure!(is_member_id(member), "{member:?} is not a valid member id");
     files.iter().try_for_each(|(_, file)| check_absent(file))?;
-    let new_key = next.obtain()?;
+    let new_key = next_key.obtain()?;
     let key = new_key.public();
     let expires_ms = now_ms()? + CALL_VALID_MS;
-    // The key is stored first and removed last: a call without its key would lock the member out.
-    next.store(&new_key, root_key.is_protected())?;
+    // Store the new key before the calls, and after a failure remove it last. Submitting a call
+    // whose key no longer exists would lock the member out.
+    next_key.store(&new_key, root_key.is_protected())?;
     let mut calls = Vec::new();
     for (channel, file) in files {
         let request =
@@ -150,8 +154,9 @@ pub fn call(
         match write() {
             Ok(call) => calls.push(call),
             Err(error) => {
-                let written = files[..=calls.len()].iter().map(|it| &it.1).chain(&next.new_key);
-                written.filter(|it| it.exists()).try_for_each(fs::remove_file)?;
+                let written_files =
+                    files[..=calls.len()].iter().map(|(_, path)| path).chain(&next_key.new_key);
+                written_files.filter(|it| it.exists()).try_for_each(fs::remove_file)?;
                 return Err(error);
             }
         }
@@ -166,15 +171,15 @@ pub fn find_sibling_calls(
     first: &RootRequest,
 ) -> anyhow::Result<Vec<(String, RootCall)>> {
     let prefix = format!("{}.", file.file_name().unwrap_or_default().to_string_lossy());
-    let mut found = Vec::new();
-    for entry in names(&file.with_file_name("."))? {
+    let mut sibling_calls = Vec::new();
+    for entry in list_names(&file.with_file_name("."))? {
         if let Some(name) = entry.strip_prefix(&prefix).filter(|it| is_channel_name(it))
             && let Ok(Document::Call(call)) = Document::read(&file.with_file_name(&entry))
             && call.request.channel != first.channel
             && (RootRequest { channel: first.channel, ..call.request.clone() }) == *first
         {
-            found.push((name.to_owned(), call));
+            sibling_calls.push((name.to_owned(), call));
         }
     }
-    Ok(found)
+    Ok(sibling_calls)
 }

@@ -61,15 +61,15 @@ pub struct Decision {
 /// A node in a recovery or a seal.
 #[derive(Debug, Serialize)]
 pub struct NodeSummary {
-    /// Its id.
+    /// The node's id.
     pub node: NodeId,
-    /// Its member.
+    /// The node's member.
     pub member: MemberId,
-    /// Its role.
+    /// The node's role.
     pub role: String,
-    /// Its peer addresses.
+    /// The node's peer addresses.
     pub addresses: Vec<String>,
-    /// The ids of its keys, by purpose.
+    /// The ids of the node's keys, by purpose.
     pub key_ids: BTreeMap<&'static str, String>,
 }
 
@@ -103,37 +103,39 @@ impl Decision {
     /// Describes a statement, or refuses one that does not fit the configuration in its file.
     pub fn of(file: &StatementFile) -> anyhow::Result<Decision> {
         let statement = &file.signed.statement;
-        let before = &file.configuration;
-        let after = effect(file)?;
+        let old_configuration = &file.configuration;
+        let new_configuration = effect(file)?;
         let digest = statement.digest();
-        let cut = statement.checkpoint;
+        let checkpoint = statement.checkpoint;
         let mut signed = Vec::new();
         let mut unsigned = Vec::new();
-        for member in &before.members {
-            let valid = file.signed.signatures.iter().any(|it| {
-                it.member == member.id
+        for member in &old_configuration.members {
+            let has_signed = file.signed.signatures.iter().any(|entry| {
+                entry.member == member.id
                     && verify_signature(
                         &statement.action.key_of(member),
                         digest.as_bytes(),
-                        &it.signature,
+                        &entry.signature,
                     )
             });
-            let list = if valid { &mut signed } else { &mut unsigned };
+            let list = if has_signed { &mut signed } else { &mut unsigned };
             list.push(member.id.clone());
         }
-        let problem = file.signed.verify(before, &verify_signature).err().map(|it| it.message);
+        let problem =
+            file.signed.verify(old_configuration, &verify_signature).err().map(|it| it.message);
         let mut decision = Decision {
             action: statement.action.name(),
             digest: digest.to_hex(),
-            channel: cut.genesis.to_hex(),
-            epoch: cut.epoch,
-            size: cut.size,
-            root: cut.root.to_hex(),
-            activates: (after.protocol != before.protocol).then_some(after.protocol),
+            channel: checkpoint.genesis.to_hex(),
+            epoch: checkpoint.epoch,
+            size: checkpoint.size,
+            root: checkpoint.root.to_hex(),
+            activates: (new_configuration.protocol != old_configuration.protocol)
+                .then_some(new_configuration.protocol),
             cut_off: file.cut_off.iter().map(|id| id.0.to_hex()).collect(),
             signed,
             unsigned,
-            needed: statement.needed(before),
+            needed: statement.needed(old_configuration),
             complete: problem.is_none(),
             problem,
             ..Decision::default()
@@ -156,8 +158,8 @@ impl Decision {
                 ));
             }
             RootAction::Recover(_) => {
-                for node in &after.nodes {
-                    let list = match before.node(node.id) {
+                for node in &new_configuration.nodes {
+                    let list = match old_configuration.node(node.id) {
                         None => &mut decision.added,
                         Some(_) if node.is_active() => &mut decision.kept,
                         Some(old) if old.is_active() => &mut decision.retired,

@@ -94,7 +94,8 @@ mod tests {
     #[test]
     fn a_root_call_is_read_back_and_overwrites_nothing() {
         let dir = tempfile::tempdir().unwrap();
-        let [key, file, other] = ["new.key", "call.cbor", "other"].map(|it| dir.path().join(it));
+        let [key, file, unused_path] =
+            ["new.key", "call.cbor", "other"].map(|it| dir.path().join(it));
         let root = SigningKey::from_seed(&[1; 32]).into();
         let write_call = |key: &Path, to: &Path| {
             let next = NextKey { new_key: Some(key.into()), key: None };
@@ -104,9 +105,14 @@ mod tests {
         assert!(matches!(Document::read(&file).unwrap(), Document::Call(it) if it == written_call));
         assert!(read_statement(&file).is_err());
 
-        for (key, to) in [(&key, &other), (&other, &key), (&other, &file), (&other, &other)] {
+        for (key, to) in [
+            (&key, &unused_path),
+            (&unused_path, &key),
+            (&unused_path, &file),
+            (&unused_path, &unused_path),
+        ] {
             assert!(write_call(key, to).is_err());
-            assert!(!other.exists());
+            assert!(!unused_path.exists());
         }
         assert_eq!(
             keyfile::read_signing_key(&key).unwrap().public().to_bytes(),

@@ -36,8 +36,8 @@ use super::{
 };
 use crate::audit::Summary;
 
-/// Time in which a repair must be signed and submitted.
-const REPAIR_VALID_MS: u64 = 30 * DAY_MS;
+/// Time in which a repair or a root key replacement must be signed and submitted.
+const STATEMENT_VALID_MS: u64 = 30 * DAY_MS;
 
 pub(super) fn now_ms() -> anyhow::Result<u64> {
     Ok(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64)
@@ -63,28 +63,29 @@ pub fn repair(
     module: Installation,
 ) -> anyhow::Result<StatementFile> {
     let replaces = configuration.contract(CONTRACT).map_or(0, |it| it.version);
-    let action = RootAction::Repair { module, replaces, expires_ms: now_ms()? + REPAIR_VALID_MS };
+    let action =
+        RootAction::Repair { module, replaces, expires_ms: now_ms()? + STATEMENT_VALID_MS };
     unsigned_file(configuration, RootStatement { checkpoint, action })
 }
 
-/// Drafts the statement that makes `next` the root key of `member`, signed with that key.
+/// Drafts the statement that makes `next_key` the root key of `member`, signed with that key.
 pub fn replace_root(
     configuration: Configuration,
     checkpoint: Checkpoint,
     member: MemberId,
-    next: &NextKey,
+    next_key: &NextKey,
 ) -> anyhow::Result<StatementFile> {
-    let new_key = next.obtain()?;
+    let new_key = next_key.obtain()?;
     let lost = configuration
         .member(&member)
         .ok_or_else(|| invalid_statement(format!("{member} is not a member")))?
         .root_key;
     let key = new_key.public();
-    let expires_ms = now_ms()? + REPAIR_VALID_MS;
+    let expires_ms = now_ms()? + STATEMENT_VALID_MS;
     let action = RootAction::ReplaceRoot { member, lost, key, expires_ms };
     let mut file = unsigned_file(configuration, RootStatement { checkpoint, action })?;
     file.sign(&new_key)?;
-    next.store(&new_key, false)?;
+    next_key.store(&new_key, false)?;
     Ok(file)
 }
 
@@ -121,14 +122,14 @@ pub fn recover(
     let configuration = Registry::new(&StatePort(storage.ledger.view())).configuration()?;
     let mut new_nodes: Vec<NewNode> = Vec::new();
     for file in successors {
-        let next = read_successor(file, &configuration, &survivors, &new_nodes);
-        new_nodes.push(next.with_context(|| format!("--successor {}", file.display()))?);
+        let new_node = read_successor(file, &configuration, &survivors, &new_nodes);
+        new_nodes.push(new_node.with_context(|| format!("--successor {}", file.display()))?);
     }
     // Node ids must rise in the order of registration.
     new_nodes.sort_by_key(|it| it.request.successor.id);
-    let is_new = |id: &&u64| new_nodes.iter().any(|it| it.request.successor.id == **id);
+    let is_successor = |id: &&u64| new_nodes.iter().any(|it| it.request.successor.id == **id);
     let mut survivor_ids = survivors.voters.iter().chain(&survivors.learners);
-    if let Some(survivor) = survivor_ids.find(|id| archive.is_some() && !is_new(id)) {
+    if let Some(survivor) = survivor_ids.find(|id| archive.is_some() && !is_successor(id)) {
         return Err(invalid_statement(format!(
             "node {node} drafts the recovery, so it must survive: name it with --voter or --learner. A recovery from an \
              archive names only successors, and node {survivor} is none"
@@ -143,7 +144,7 @@ fn read_successor(
     file: &Path,
     configuration: &Configuration,
     survivors: &Membership,
-    others: &[NewNode],
+    earlier_successors: &[NewNode],
 ) -> anyhow::Result<NewNode> {
     let request: ReplaceNode = cbor::decode(&files::read_small(file)?).map_err(|_| {
         invalid_statement("the file is not the replace-node.cbor of `precinto node restore` or `precinto node prepare`")
@@ -151,32 +152,34 @@ fn read_successor(
     let id = request.successor.replaces;
     let refuse =
         |reason: &str| invalid_statement(format!("the request replaces node {id}, which {reason}"));
-    let old = configuration.node(id).filter(|node| node.is_active());
-    let old = old.ok_or_else(|| refuse("is not an active node of this channel"))?;
+    let replaced_node = configuration.node(id).filter(|node| node.is_active());
+    let replaced_node =
+        replaced_node.ok_or_else(|| refuse("is not an active node of this channel"))?;
     if survivors.contains(id) {
         return Err(refuse("is named as a survivor"));
     }
-    if others.iter().any(|it| it.request.successor.replaces == id) {
+    if earlier_successors.iter().any(|it| it.request.successor.replaces == id) {
         return Err(refuse("already has a successor"));
     }
-    let role = if old.role == NodeRole::Learner { NodeRole::Learner } else { NodeRole::Voter };
-    Ok(NewNode { member: old.member.clone(), role, request })
+    let role =
+        if replaced_node.role == NodeRole::Learner { NodeRole::Learner } else { NodeRole::Voter };
+    Ok(NewNode { member: replaced_node.member.clone(), role, request })
 }
 
 /// Adds a member's signature to a statement file, and returns the member and the decision. A
-/// recovery or a seal is first verified against the ledger in the directory `against`. Without that
-/// directory, `unverified` must be true.
+/// recovery or a seal is first verified against the ledger in `ledger_dir`. To sign a recovery or a
+/// seal without that directory, `allow_unverified` must be true.
 pub fn sign(
     file: &Path,
     key: &crate::member_key::MemberKey,
-    against: Option<&Path>,
-    unverified: bool,
+    ledger_dir: Option<&Path>,
+    allow_unverified: bool,
 ) -> anyhow::Result<(MemberId, Decision)> {
     if let Document::Seal(mut draft) = Document::read(file)? {
-        match against {
+        match ledger_dir {
             Some(dir) => seal::check_against(&draft, dir)?,
             None => ensure!(
-                unverified,
+                allow_unverified,
                 "a seal decides whose signatures count: verify it with --against (the directory of an audit of your node), or \
                  trust the drafting node with --unverified"
             ),
@@ -187,7 +190,7 @@ pub fn sign(
     }
     let mut statement = read_statement(file)?;
     let is_recovery = matches!(statement.signed.statement.action, RootAction::Recover(_));
-    match against {
+    match ledger_dir {
         Some(dir) => {
             ensure!(
                 is_recovery,
@@ -203,7 +206,7 @@ pub fn sign(
             storage.execute(|survivor| Ok(survivor.reproduce(&statement)?))?;
         }
         None => ensure!(
-            unverified || !is_recovery,
+            allow_unverified || !is_recovery,
             "a recovery decides which history continues: verify it with --against (the directory of an audit of the \
              survivor, or of another stopped survivor), or trust the drafting member with --unverified"
         ),

@@ -1,4 +1,5 @@
-//! Seals that members complete with their root keys.
+//! Seals that members complete with their root keys. A seal is the proof with which one set of
+//! signers hands over to the next.
 
 use std::{collections::BTreeSet, path::Path};
 
@@ -21,43 +22,55 @@ impl Decision {
     /// Describes a seal. Fails if the file is internally inconsistent.
     pub fn of_seal(file: &SealFile) -> anyhow::Result<Decision> {
         let checkpoint = file.checkpoint()?;
-        let before = &file.signers;
-        let after = &file.seal.next;
-        let key_id = |it: &Signer| KeyId::of(&it.key).0.to_hex();
-        let summarize = |it: &Signer| NodeSummary {
-            node: it.node,
-            member: it.member.clone(),
+        let old_signers = &file.signers;
+        let new_signers = &file.seal.next;
+        let key_id = |signer: &Signer| KeyId::of(&signer.key).0.to_hex();
+        let summarize = |signer: &Signer| NodeSummary {
+            node: signer.node,
+            member: signer.member.clone(),
             role: "signer".into(),
             addresses: Vec::new(),
-            key_ids: [("attestation", key_id(it))].into(),
+            key_ids: [("attestation", key_id(signer))].into(),
         };
-        let contains_signer = |set: &SignerSet, it: &Signer| {
-            set.signers.iter().any(|known| (&known.member, known.key) == (&it.member, it.key))
+        let contains_signer = |set: &SignerSet, signer: &Signer| {
+            set.signers
+                .iter()
+                .any(|known| (&known.member, known.key) == (&signer.member, signer.key))
         };
-        let new_roots = after
-            .signers
-            .iter()
-            .filter(|it| it.node >= FIRST_ROOT_SIGNER && !contains_signer(before, it));
+        let new_root_keys = new_signers.signers.iter().filter(|signer| {
+            signer.node >= FIRST_ROOT_SIGNER && !contains_signer(old_signers, signer)
+        });
         let signed = file.signed();
-        let needed = before.majority();
-        let members: BTreeSet<_> = before.signers.iter().map(|it| it.member.clone()).collect();
+        let needed = old_signers.majority();
+        let members: BTreeSet<_> =
+            old_signers.signers.iter().map(|signer| signer.member.clone()).collect();
         let complete = signed.len() >= needed;
         Ok(Decision {
             action: "seal",
-            digest: after.digest().to_hex(),
+            digest: new_signers.digest().to_hex(),
             channel: checkpoint.genesis.to_hex(),
             epoch: checkpoint.epoch,
             size: checkpoint.size,
             root: checkpoint.root.to_hex(),
-            kept: after.nodes().filter(|it| contains_signer(before, it)).map(summarize).collect(),
-            retired: before
+            kept: new_signers
                 .nodes()
-                .filter(|it| !contains_signer(after, it))
+                .filter(|signer| contains_signer(old_signers, signer))
                 .map(summarize)
                 .collect(),
-            added: after.nodes().filter(|it| !contains_signer(before, it)).map(summarize).collect(),
-            root_keys: new_roots.map(|it| (it.member.clone(), key_id(it))).collect(),
-            unsigned: members.into_iter().filter(|it| !signed.contains(it)).collect(),
+            retired: old_signers
+                .nodes()
+                .filter(|signer| !contains_signer(new_signers, signer))
+                .map(summarize)
+                .collect(),
+            added: new_signers
+                .nodes()
+                .filter(|signer| !contains_signer(old_signers, signer))
+                .map(summarize)
+                .collect(),
+            root_keys: new_root_keys
+                .map(|signer| (signer.member.clone(), key_id(signer)))
+                .collect(),
+            unsigned: members.into_iter().filter(|member| !signed.contains(member)).collect(),
             problem: (!complete)
                 .then(|| format!("too few members signed: {} of {needed} required", signed.len())),
             signed,

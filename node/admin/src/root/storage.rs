@@ -72,7 +72,7 @@ impl Storage {
         let result = thread::scope(|scope| {
             let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
             let thread = thread.spawn_scoped(scope, run).context("cannot start a thread")?;
-            thread.join().expect("execution reports failures as errors")
+            thread.join().expect("the execution thread does not panic")
         });
         // Unwrap the `Objection`, because callers cannot downcast to it while it is inside a
         // `RecoveryError`.

@@ -125,15 +125,16 @@ pub fn create(
     let scratch = Temporary::directory_beside(to)
         .with_context(|| format!("cannot create {}", to.display()))?;
     let mut contents = Contents::default();
-    let additional = contents.channels(&main.config)?;
+    let additional_channels = contents.channels(&main.config)?;
     let mut channel_dirs = vec![(channel_name(dir), dir.to_owned(), String::new())];
-    for name in additional {
+    for name in additional_channels {
         let channel_dir = main.config.channels.join(&name);
         let prefix = format!("{CHANNELS_DIRECTORY}/{name}/");
         channel_dirs.push((name, channel_dir, prefix));
     }
     let mut channels = Vec::new();
-    let mut snapshots = Vec::new();
+    // Keeps each channel's snapshots and backup lock alive until the archive is written.
+    let mut snapshot_guards = Vec::new();
     for (name, channel_dir, prefix) in channel_dirs {
         let error_context = format!("failed to back up channel {name}");
         let mut add_channel = || {
@@ -142,11 +143,11 @@ pub fn create(
             // Take the ledger snapshot for the completeness check before the vault snapshot, so
             // that the vault has every record that this ledger lists.
             let earlier_ledger = lock.ledger(&files.config.data);
-            let snapshot = lock.vault(&files.config.vault)?;
+            let vault_snapshot = lock.vault(&files.config.vault)?;
             contents.configuration(&channel_dir, &files, &prefix)?;
-            let mut saved = contents.vault(&name, &files, &snapshot, &prefix)?;
-            match earlier_ledger.and_then(|it| completeness::missing(&files, &it, &snapshot)) {
-                Ok((count, digest)) => (saved.missing_records, saved.missing_digest) = (Some(count), digest),
+            let mut saved_channel = contents.vault(&name, &files, &vault_snapshot, &prefix)?;
+            match earlier_ledger.and_then(|ledger| completeness::missing(&files, &ledger, &vault_snapshot)) {
+                Ok((count, digest)) => (saved_channel.missing_records, saved_channel.missing_digest) = (Some(count), digest),
                 Err(error) => contents.warnings.push(format!(
                     "the backup may lack own records of channel {name}, so it replaces no earlier one: cannot compare the \
                      vault with the ledger: {error:#}"
@@ -156,13 +157,13 @@ pub fn create(
             // has the commitment of every notarized record in the vault.
             let ledger = with_ledger.then(|| lock.ledger(&files.config.data)).transpose()?;
             if let Some(directory) = ledger.as_ref().and_then(|it| it.directory.as_ref()) {
-                saved.ledger = Some(contents.ledger(&name, &files, directory, &prefix)?);
+                saved_channel.ledger = Some(contents.ledger(&name, &files, directory, &prefix)?);
             }
-            anyhow::Ok((saved, (ledger, snapshot, lock)))
+            anyhow::Ok((saved_channel, (ledger, vault_snapshot, lock)))
         };
-        let (saved, snapshot) = add_channel().context(error_context)?;
-        channels.push(saved);
-        snapshots.push(snapshot);
+        let (saved_channel, guards) = add_channel().context(error_context)?;
+        channels.push(saved_channel);
+        snapshot_guards.push(guards);
     }
     contents.modules(&main.config)?;
     contents.trail(&main.config)?;
@@ -181,10 +182,10 @@ pub fn create(
     disk_space::check(&main.config, scratch.path(), contents.bytes()?)?;
     let temp_path = scratch.path().join("backup");
     let file = new_private(&temp_path)?;
-    let written = archive::write(&file, &description, &contents.items, recipients)
+    let write_result = archive::write(&file, &description, &contents.items, recipients)
         .and_then(|()| publish(&file, &temp_path, to));
-    drop(snapshots);
-    written.with_context(|| format!("failed to write {}", to.display()))?;
+    drop(snapshot_guards);
+    write_result.with_context(|| format!("failed to write {}", to.display()))?;
     Ok((description, contents.warnings))
 }
 
@@ -228,8 +229,8 @@ impl Kind {
         let mut start = Vec::new();
         File::open(file)?.take(36).read_to_end(&mut start)?;
         Ok(match start.as_slice() {
-            it if it.starts_with(b"age-encryption.org/") => Kind::Encrypted,
-            it if it.starts_with(b"backup.json\0") => Kind::Archive,
+            bytes if bytes.starts_with(b"age-encryption.org/") => Kind::Encrypted,
+            bytes if bytes.starts_with(b"backup.json\0") => Kind::Archive,
             // A CBOR array of a digest and a long byte string.
             [0x82, 0x58, 0x20, .., 0x59 | 0x5a] => Kind::Format1,
             _ => Kind::Other,

@@ -40,9 +40,9 @@ const BUFFER_BYTES: usize = 256 * 1024;
 /// # Errors
 /// If a recipient is invalid, or a file has none. An error never quotes the text, because it may be
 /// a secret key.
-pub fn recipients(texts: &[String], lists: &[PathBuf]) -> anyhow::Result<Vec<Recipient>> {
+pub fn recipients(texts: &[String], recipient_files: &[PathBuf]) -> anyhow::Result<Vec<Recipient>> {
     let parse = |text: &str, location: String| {
-        recipient(text).ok_or_else(|| {
+        parse_recipient(text).ok_or_else(|| {
             anyhow!("{location} is not an age recipient: expected the public key (age1...) that `age-keygen` prints")
         })
     };
@@ -50,10 +50,10 @@ pub fn recipients(texts: &[String], lists: &[PathBuf]) -> anyhow::Result<Vec<Rec
     for (number, text) in (1..).zip(texts) {
         recipients.push(parse(text, format!("--recipient number {number}"))?);
     }
-    for list in lists {
-        let name = list.display();
+    for file in recipient_files {
+        let name = file.display();
         let previous_count = recipients.len();
-        let text = files::read_small_text(list).with_context(|| format!("cannot read {name}"))?;
+        let text = files::read_small_text(file).with_context(|| format!("cannot read {name}"))?;
         for (number, line) in (1..).zip(text.lines().map(str::trim)) {
             if !line.is_empty() && !line.starts_with('#') {
                 recipients.push(parse(line, format!("line {number} of {name}"))?);
@@ -65,7 +65,7 @@ pub fn recipients(texts: &[String], lists: &[PathBuf]) -> anyhow::Result<Vec<Rec
 }
 
 #[expect(deprecated, reason = "the age-keygen of Debian 12 creates only X25519 keys")]
-fn recipient(text: &str) -> Option<Recipient> {
+fn parse_recipient(text: &str) -> Option<Recipient> {
     match text.parse::<age::pq::Recipient>() {
         Ok(key) => Some(Box::new(key)),
         Err(_) => Some(Box::new(text.parse::<age::x25519::Recipient>().ok()?)),
@@ -86,7 +86,7 @@ impl<R: Read> HashingReader<R> {
 
     /// Returns the manifest line for the entry that was read. Fails unless exactly `size` bytes
     /// were read.
-    fn line(self, name: &str, size: u64) -> anyhow::Result<String> {
+    fn into_manifest_line(self, name: &str, size: u64) -> anyhow::Result<String> {
         ensure!(self.bytes == size, "{name:?} is truncated");
         Ok(format!("{}  {name}\n", hex::encode(self.digest.finalize())))
     }
@@ -112,7 +112,8 @@ pub(super) fn write(
         write_entries(&mut output, description, items)?;
     } else {
         let recipients = recipients.iter().map(|it| &**it as &dyn age::Recipient);
-        let encryptor = Encryptor::with_recipients(recipients).map_err(|it| anyhow!("{it}"))?;
+        let encryptor =
+            Encryptor::with_recipients(recipients).map_err(|error| anyhow!("{error}"))?;
         let mut encrypted = encryptor.wrap_output(&mut output)?;
         write_entries(&mut encrypted, description, items)?;
         encrypted.finish()?;
@@ -134,7 +135,7 @@ fn write_entries(
         header.set_size(size);
         let mut content = HashingReader::new(content.take(size));
         tar.append_data(&mut header, name, &mut content).with_context(|| name.to_owned())?;
-        content.line(name, size)
+        content.into_manifest_line(name, size)
     };
     let json = serde_json::to_vec_pretty(description)?;
     let mut manifest = append(DESCRIPTION, json.len() as u64, &mut json.as_slice())?;
@@ -164,12 +165,12 @@ pub(super) fn read(
     let identities = IdentityFile::from_buffer(keys.as_slice())
         .with_context(|| format!("{name} is not an age identity file"))?
         .into_identities()
-        .map_err(|it| anyhow!("{name}: {it}"))?;
+        .map_err(|error| anyhow!("{name}: {error}"))?;
     let decryptor = Decryptor::new_buffered(input)
-        .map_err(|it| anyhow!("the encryption header is damaged: {it}"))?;
+        .map_err(|error| anyhow!("the encryption header is damaged: {error}"))?;
     let mut decrypted = decryptor
         .decrypt(identities.iter().map(|it| &**it as &dyn age::Identity))
-        .map_err(|it| anyhow!("{name} does not decrypt the backup: {it}"))?;
+        .map_err(|error| anyhow!("{name} does not decrypt the backup: {error}"))?;
     read_entries(&mut decrypted, destination, accept)
 }
 
@@ -181,19 +182,20 @@ fn read_entries(
     const DAMAGED: &str = "the backup is damaged or truncated";
     let mut tar = Archive::new(input);
     let mut entries = tar.entries()?;
-    let first = entries.next().context(DAMAGED)?.context(DAMAGED)?;
-    let size = first.size();
+    let first_entry = entries.next().context(DAMAGED)?.context(DAMAGED)?;
+    let size = first_entry.size();
     ensure!(
-        *first.path_bytes() == *DESCRIPTION.as_bytes() && size <= MAX_DESCRIPTION_BYTES,
+        *first_entry.path_bytes() == *DESCRIPTION.as_bytes() && size <= MAX_DESCRIPTION_BYTES,
         "the file does not begin with the description of a backup"
     );
-    let mut first = HashingReader::new(first);
+    let mut first_entry = HashingReader::new(first_entry);
     let mut json = Vec::new();
-    first.read_to_end(&mut json).context(DAMAGED)?;
+    first_entry.read_to_end(&mut json).context(DAMAGED)?;
     // The manifest is recomputed and only its digest is kept, so memory does not grow with the
     // number of files.
-    let mut expected = Sha256::new_with_prefix(first.line(DESCRIPTION, size)?);
-    let description = parse(&json)?;
+    let mut manifest_hasher =
+        Sha256::new_with_prefix(first_entry.into_manifest_line(DESCRIPTION, size)?);
+    let description = parse_description(&json)?;
     accept(&description)?;
     loop {
         let entry = entries.next().context(DAMAGED)?.context(DAMAGED)?;
@@ -203,7 +205,7 @@ fn read_entries(
         let mut content = HashingReader::new(entry);
         if name == MANIFEST {
             io::copy(&mut content, &mut io::sink()).context(DAMAGED)?;
-            let matches = content.digest.finalize() == expected.finalize();
+            let matches = content.digest.finalize() == manifest_hasher.finalize();
             ensure!(matches, "{DAMAGED}: its files do not match its digests");
             break;
         }
@@ -222,7 +224,7 @@ fn read_entries(
         io::copy(&mut buffered, &mut output)
             .with_context(|| format!("failed to extract {name:?}"))?;
         drop(buffered);
-        expected.update(content.line(&name, size)?);
+        manifest_hasher.update(content.into_manifest_line(&name, size)?);
     }
     ensure!(entries.next().is_none(), "{DAMAGED}: data follows its digests");
     // age detects truncation only if the stream is read to its end.
@@ -230,7 +232,7 @@ fn read_entries(
     Ok(description)
 }
 
-fn parse(json: &[u8]) -> anyhow::Result<Description> {
+fn parse_description(json: &[u8]) -> anyhow::Result<Description> {
     const DAMAGED: &str = "the backup's description is damaged";
     let value: serde_json::Value = serde_json::from_slice(json).context(DAMAGED)?;
     let format = value["format"].as_u64().context(DAMAGED)?;

@@ -27,27 +27,29 @@ pub(super) fn missing(
         .context("the node has not fetched the ledger yet")?
         .member;
     let Some(head) = view.head()? else { return Ok((0, [0; 32])) };
+    // If the member has another active node (a sibling), the newest records may still be on their
+    // way from that node. Do not count them as missing.
     let has_sibling =
         nodes.iter().any(|it| it.member == *member && it.id != node && it.is_active());
     let cutoff_ms =
         head.block.time_ms.saturating_sub(if has_sibling { COPIED_WITHIN_MS } else { 0 });
-    let mut expected = Vec::new();
-    each_expected(view, member, |it| {
-        expected.extend((it.recorded_ms <= cutoff_ms).then_some(it.commitment));
+    let mut expected_commitments = Vec::new();
+    each_expected(view, member, |record| {
+        expected_commitments.extend((record.recorded_ms <= cutoff_ms).then_some(record.commitment));
         Ok(())
     })?;
     // If no records are expected, do not open the vault. The vault key is then not needed.
-    let open_vault = match vault.directory.as_ref().filter(|_| !expected.is_empty()) {
+    let open_vault = match vault.directory.as_ref().filter(|_| !expected_commitments.is_empty()) {
         Some(directory) => channel.config.vault_key.open_read_only(directory)?,
         None => None,
     };
-    let mut count = 0;
+    let mut missing_count = 0;
     let mut digest = [0; 32];
-    for commitment in expected {
+    for commitment in expected_commitments {
         if !open_vault.as_ref().map_or(Ok(false), |it| it.has(&commitment))? {
-            count += 1;
+            missing_count += 1;
             digest = tagged("precinto/missing-records", &[&digest, commitment.as_bytes()]).0;
         }
     }
-    Ok((count, digest))
+    Ok((missing_count, digest))
 }
