@@ -26,7 +26,7 @@ use crate::{
 const MAX_LISTED_VALUES: usize = 25;
 
 /// Lists of allowed values are wrapped at this line length.
-const WIDTH: usize = 110;
+const MAX_LINE_LENGTH: usize = 110;
 
 const INTRODUCTION: &str = "\
 # A draft mapping. Nothing is imported with it until you confirm it.
@@ -41,7 +41,7 @@ const INTRODUCTION: &str = "\
 draft = true
 ";
 
-const DIGEST: &str = "\
+const DIGEST_EXPLANATION: &str = "\
 A digest derives the reference from all imported columns. Leave out operators, remarks and notes: partners see the reference.
 A row whose value in one of these columns changes becomes a new record. Keep the list as it is after the first import.";
 
@@ -75,7 +75,8 @@ impl DraftOptions {
     pub fn write_if_requested(&self, table: &ImportTable<'_>, json: bool) -> anyhow::Result<bool> {
         let Some(path) = &self.draft else { return Ok(false) };
         let draft = table.draft()?;
-        create(path, &text(&draft)).with_context(|| format!("cannot create {}", path.display()))?;
+        create_private_file(path, &render_draft(&draft))
+            .with_context(|| format!("cannot create {}", path.display()))?;
         let name = path.display().to_string();
         output::result(json, &json!({ "draft": name }), format_args!("{}", summary(&draft, &name)));
         Ok(true)
@@ -104,16 +105,16 @@ impl ImportTable<'_> {
         let mut path = self.path.as_os_str().to_owned();
         path.push(".mapping.toml");
         let path = PathBuf::from(path);
-        let text = text(&draft);
+        let text = render_draft(&draft);
         let name = path.display().to_string();
-        let written = if self.path.is_file() {
-            create(&path, &text)
+        let write_result = if self.path.is_file() {
+            create_private_file(&path, &text)
         } else {
             Err(io::ErrorKind::NotFound.into())
         };
         output::notice(format_args!(
             "{}",
-            match written {
+            match write_result {
                 Ok(()) => summary(&draft, &name),
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
                     format!(
@@ -138,23 +139,28 @@ fn print_open_questions(draft: &Draft, table: &Path) {
         if field.state == State::Proposed && field.column.is_none() {
             open_questions.push(format!("{} has a proposal that you must confirm", field.name));
         }
-        let values: Vec<&String> =
-            field.codes.iter().filter(|it| it.1.is_none()).map(|it| &it.0).collect();
+        let untranslated_values: Vec<&String> = field
+            .codes
+            .iter()
+            .filter(|(_, translation)| translation.is_none())
+            .map(|(value, _)| value)
+            .collect();
         if field.state == State::Proposed
-            && values.is_empty()
-            && field.codes.iter().any(|it| it.1.as_ref() != Some(&it.0))
+            && untranslated_values.is_empty()
+            && field.codes.iter().any(|(value, translation)| translation.as_ref() != Some(value))
         {
             open_questions.push(format!(
                 "{} has values whose proposed translations you must confirm",
                 field.name
             ));
         }
-        if !values.is_empty() {
-            let first = &values[..values.len().min(MAX_LISTED_VALUES)];
+        if !untranslated_values.is_empty() {
+            let listed_values =
+                &untranslated_values[..untranslated_values.len().min(MAX_LISTED_VALUES)];
             open_questions.push(format!(
-                "{} needs translations for {} values: {first:?}",
+                "{} needs translations for {} values: {listed_values:?}",
                 field.name,
-                values.len()
+                untranslated_values.len()
             ));
         }
     }
@@ -175,7 +181,7 @@ fn print_open_questions(draft: &Draft, table: &Path) {
 }
 
 /// Creates a file that only the user can read, because a draft shows values of the table.
-fn create(path: &Path, text: &str) -> io::Result<()> {
+fn create_private_file(path: &Path, text: &str) -> io::Result<()> {
     OpenOptions::new()
         .write(true)
         .create_new(true)
@@ -186,9 +192,14 @@ fn create(path: &Path, text: &str) -> io::Result<()> {
 
 fn summary(draft: &Draft, name: &str) -> String {
     let count = |state| draft.fields.iter().filter(|it| it.state == state).count();
-    let values = draft.fields.iter().flat_map(|it| &it.codes).filter(|it| it.1.is_none()).count();
+    let untranslated_count = draft
+        .fields
+        .iter()
+        .flat_map(|it| &it.codes)
+        .filter(|(_, translation)| translation.is_none())
+        .count();
     format!(
-        "Wrote the draft mapping {name}. Proposals to check: {}; fields to fill: {}; values to translate: {values}; decisions: {}.\n\
+        "Wrote the draft mapping {name}. Proposals to check: {}; fields to fill: {}; values to translate: {untranslated_count}; decisions: {}.\n\
          Complete and confirm the draft, and then pass it with --mapping.",
         count(State::Proposed),
         count(State::Required),
@@ -198,17 +209,17 @@ fn summary(draft: &Draft, name: &str) -> String {
 
 /// Formats a value as one line of TOML. Strings use JSON escaping, which TOML accepts, except that
 /// TOML also requires DEL to be escaped.
-fn toml(value: &Value) -> String {
+fn toml_value(value: &Value) -> String {
     match value {
         Value::Array(items) => {
-            format!("[{}]", items.iter().map(toml).collect::<Vec<_>>().join(", "))
+            format!("[{}]", items.iter().map(toml_value).collect::<Vec<_>>().join(", "))
         }
         Value::Object(items) => {
             format!(
                 "{{ {} }}",
                 items
                     .iter()
-                    .map(|(name, it)| format!("{} = {}", key(name), toml(it)))
+                    .map(|(name, it)| format!("{} = {}", toml_key(name), toml_value(it)))
                     .collect::<Vec<_>>()
                     .join(", ")
             )
@@ -217,29 +228,29 @@ fn toml(value: &Value) -> String {
     }
 }
 
-fn key(name: &str) -> String {
+fn toml_key(name: &str) -> String {
     let is_bare =
         !name.is_empty() && name.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_');
-    if is_bare { name.into() } else { toml(&name.into()) }
+    if is_bare { name.into() } else { toml_value(&name.into()) }
 }
 
-fn comment(out: &mut String, text: &str) {
+fn write_comment(out: &mut String, text: &str) {
     let _ = writeln!(out, "# {}", text.replace(char::is_control, " "));
 }
 
-fn text(draft: &Draft) -> String {
+fn render_draft(draft: &Draft) -> String {
     let mut out = INTRODUCTION.to_owned();
     let mut options = json!(draft.mapping);
     for question in &draft.questions {
         write_question(&mut out, question, &draft.questions, &mut options);
     }
-    let options = options
-        .as_object()
-        .into_iter()
-        .flatten()
-        .filter(|it| !["draft", "fields"].contains(&it.0.as_str()) && !is_for_one_run(it.0));
+    let options =
+        options.as_object().into_iter().flatten().filter(|(name, _)| {
+            !["draft", "fields"].contains(&name.as_str()) && !is_for_one_run(name)
+        });
     for (index, (name, value)) in options.enumerate() {
-        let _ = writeln!(out, "{}{name} = {}", if index == 0 { "\n" } else { "" }, toml(value));
+        let _ =
+            writeln!(out, "{}{name} = {}", if index == 0 { "\n" } else { "" }, toml_value(value));
     }
     let unread = draft.columns.iter().filter(|it| !it.is_read && !it.samples.is_empty());
     for (index, column) in unread.enumerate() {
@@ -248,10 +259,10 @@ fn text(draft: &Draft) -> String {
     }
     if !draft.optional.is_empty() {
         out.push('\n');
-        comment(&mut out, "Optional fields that you can add below:");
+        write_comment(&mut out, "Optional fields that you can add below:");
         for field in &draft.optional {
             let note = field.note.map(|it| format!(" ({it})")).unwrap_or_default();
-            comment(&mut out, &format!("  {}{note}", field.name));
+            write_comment(&mut out, &format!("  {}{note}", field.name));
             write_allowed_values(&mut out, field, "    ");
         }
     }
@@ -259,25 +270,31 @@ fn text(draft: &Draft) -> String {
     // Write the fields with code translations last. They become subtables, which TOML requires to
     // come after the plain keys.
     let (coded, plain): (Vec<_>, Vec<_>) = draft.fields.iter().partition(|it| !it.codes.is_empty());
-    plain.into_iter().chain(coded).for_each(|it| field(&mut out, draft, it));
+    plain.into_iter().chain(coded).for_each(|it| write_field(&mut out, draft, it));
     out
 }
 
 /// Writes a comment about a column that the mapping does not use. It shows the column's values, and
 /// the code translations needed to map it to a field.
 fn write_unread_column(out: &mut String, column: &DraftColumn) {
-    let has_codes = column.codes.iter().any(|it| it.1.is_some());
-    let is_complete = !has_codes && !column.codes.is_empty();
-    let values = match is_complete {
-        true => format!("all values {}", toml(&column.codes.iter().map(|it| &*it.0).collect())),
-        false => format!("first values {}", toml(&json!(column.samples))),
+    let has_codes = column.codes.iter().any(|(_, translation)| translation.is_some());
+    let lists_all_values = !has_codes && !column.codes.is_empty();
+    let values = match lists_all_values {
+        true => format!(
+            "all values {}",
+            toml_value(&column.codes.iter().map(|(value, _)| value.as_str()).collect())
+        ),
+        false => format!("first values {}", toml_value(&json!(column.samples))),
     };
-    comment(out, &format!("  {}: {values}", toml(&json!(column.name))));
+    write_comment(out, &format!("  {}: {values}", toml_value(&json!(column.name))));
     if has_codes {
         let code = |(from, to): &(String, Option<String>)| {
             (from.clone(), to.clone().unwrap_or("?".into()))
         };
-        comment(out, &format!("    codes = {}", toml(&column.codes.iter().map(code).collect())));
+        write_comment(
+            out,
+            &format!("    codes = {}", toml_value(&column.codes.iter().map(code).collect())),
+        );
     }
 }
 
@@ -296,34 +313,34 @@ fn write_question(
 ) {
     let Question { detail, hint, remedy, .. } = question;
     out.push('\n');
-    comment(out, detail);
-    comment(out, &format!("({hint})"));
+    write_comment(out, detail);
+    write_comment(out, &format!("({hint})"));
     let related_questions: Vec<&Question> =
         all_questions.iter().filter(|it| it.remedy.option == remedy.option).collect();
     if is_for_one_run(&remedy.option) {
-        comment(out, &format!("Pass your answer to the import: {}", flags(remedy)));
+        write_comment(out, &format!("Pass your answer to the import: {}", flags(remedy)));
     } else if !remedy.is_list() {
         if !remedy.values.is_empty() {
-            comment(out, &format!("One of: {}", toml(&json!(remedy.values))));
+            write_comment(out, &format!("One of: {}", toml_value(&json!(remedy.values))));
         }
         let _ = writeln!(out, "#? {} = \"?\"", remedy.option);
     } else if related_questions.last() == Some(&question) {
         let user_value = options.as_object_mut().and_then(|it| it.remove(&*remedy.option));
         let entries = user_value.and_then(|it| it.as_array().cloned()).unwrap_or_default();
         let _ = writeln!(out, "{} = [", remedy.option);
-        out.extend(entries.iter().map(|it| format!("  {},\n", toml(it))));
+        out.extend(entries.iter().map(|it| format!("  {},\n", toml_value(it))));
         out.extend(
             related_questions
                 .iter()
                 .flat_map(|it| &it.remedy.values)
-                .map(|it| format!("#? {},\n", toml(&json!(it)))),
+                .map(|it| format!("#? {},\n", toml_value(&json!(it)))),
         );
         out.push_str("]\n");
     }
 }
 
-fn field(out: &mut String, draft: &Draft, field: &DraftField) {
-    let name = key(field.key.as_ref().unwrap_or(&field.name));
+fn write_field(out: &mut String, draft: &Draft, field: &DraftField) {
+    let name = toml_key(field.key.as_ref().unwrap_or(&field.name));
     let source = field.key.as_ref().and_then(|it| draft.mapping.fields.get(it));
     if field.state == State::Given && source.is_none() {
         return;
@@ -331,45 +348,46 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
     out.push('\n');
     let column = draft.columns.iter().find(|it| Some(&it.name) == field.column.as_ref());
     match (field.state, &field.condition, column) {
-        (State::Proposed, _, Some(column)) => {
-            comment(out, &format!("PROPOSED. First values: {}", toml(&json!(column.samples))))
+        (State::Proposed, _, Some(column)) => write_comment(
+            out,
+            &format!("PROPOSED. First values: {}", toml_value(&json!(column.samples))),
+        ),
+        (State::Proposed, ..) if source.is_some_and(|Source(rule)| !rule.digest.is_empty()) => {
+            write_comment(out, "PROPOSED");
+            DIGEST_EXPLANATION.lines().for_each(|it| write_comment(out, it));
         }
-        (State::Proposed, ..) if source.is_some_and(|it| !it.0.digest.is_empty()) => {
-            comment(out, "PROPOSED");
-            DIGEST.lines().for_each(|it| comment(out, it));
-        }
-        (State::Proposed, ..) => comment(out, "PROPOSED"),
+        (State::Proposed, ..) => write_comment(out, "PROPOSED"),
         (State::Conditional, Some((other, values)), _) => {
-            comment(out, &format!("Required only if {other} is {}", values.join(" or ")))
+            write_comment(out, &format!("Required only if {other} is {}", values.join(" or ")))
         }
-        (State::Required, ..) => comment(out, "Required"),
+        (State::Required, ..) => write_comment(out, "Required"),
         _ => {}
     }
     if let Some(note) = field.note {
-        comment(out, &format!("({note})"));
+        write_comment(out, &format!("({note})"));
     }
-    if source.is_none() || field.codes.iter().any(|it| it.1.is_none()) {
+    if source.is_none() || field.codes.iter().any(|(_, translation)| translation.is_none()) {
         write_allowed_values(out, field, "");
     }
-    let is_open_reference = field.name == "reference" && source.is_none();
-    if is_open_reference {
-        comment(
+    let is_unmapped_reference = field.name == "reference" && source.is_none();
+    if is_unmapped_reference {
+        write_comment(
             out,
             "Choose one line. Partners see the reference, so never choose a person's number.",
         );
     }
     for offer in &field.offers {
         if !offer.digest.is_empty() {
-            DIGEST.lines().for_each(|it| comment(out, it));
+            DIGEST_EXPLANATION.lines().for_each(|it| write_comment(out, it));
         }
-        let _ = writeln!(out, "#? {name} = {}", toml(&json!(offer)));
+        let _ = writeln!(out, "#? {name} = {}", toml_value(&json!(offer)));
     }
     let Some(Source(rule)) = source else {
-        if is_open_reference && field.offers.iter().all(|it| it.digest.is_empty()) {
+        if is_unmapped_reference && field.offers.iter().all(|it| it.digest.is_empty()) {
             if field.offers.is_empty() {
                 let _ = writeln!(out, "#? {name} = {{ column = \"?\" }}");
             }
-            DIGEST.lines().for_each(|it| comment(out, it));
+            DIGEST_EXPLANATION.lines().for_each(|it| write_comment(out, it));
             let _ = writeln!(out, "#? {name} = {{ digest = [\"?\"] }}");
             return;
         }
@@ -379,7 +397,7 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
         let when = field
             .when
             .as_ref()
-            .map(|it| format!(", when = {}", toml(&json!(it))))
+            .map(|it| format!(", when = {}", toml_value(&json!(it))))
             .unwrap_or_default();
         let _ = writeln!(out, "#? {name} = {{ value = \"?\"{when} }}");
         return;
@@ -387,8 +405,11 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
     let mut steps = json!(rule);
     if field.codes.is_empty() {
         let is_heading = steps.as_object().is_some_and(|it| it.len() == 1 && rule.column.is_some());
-        let _ =
-            writeln!(out, "{name} = {}", toml(if is_heading { &steps["column"] } else { &steps }));
+        let _ = writeln!(
+            out,
+            "{name} = {}",
+            toml_value(if is_heading { &steps["column"] } else { &steps })
+        );
         return;
     }
     let _ = writeln!(out, "[fields.{name}]");
@@ -398,13 +419,13 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
             .as_object()
             .into_iter()
             .flatten()
-            .map(|(step, it)| format!("{step} = {}\n", toml(it))),
+            .map(|(step, it)| format!("{step} = {}\n", toml_value(it))),
     );
     for (from, to) in &rule.codes {
-        let _ = writeln!(out, "codes.{} = {}", toml(&json!(from)), toml(&json!(to)));
+        let _ = writeln!(out, "codes.{} = {}", toml_value(&json!(from)), toml_value(&json!(to)));
     }
-    for (from, _) in field.codes.iter().filter(|it| it.1.is_none()) {
-        let _ = writeln!(out, "#? codes.{} = \"?\"", toml(&json!(from)));
+    for (from, _) in field.codes.iter().filter(|(_, translation)| translation.is_none()) {
+        let _ = writeln!(out, "#? codes.{} = \"?\"", toml_value(&json!(from)));
     }
 }
 
@@ -415,12 +436,12 @@ fn write_allowed_values(out: &mut String, field: &DraftField, indent: &str) {
         let name = if is_short && !name.is_empty() { format!(" ({name})") } else { String::new() };
         let entry =
             format!(" {code}{name}{}", if index + 1 < field.allowed.len() { "," } else { "" });
-        if line.len() + entry.len() > WIDTH {
-            comment(out, &std::mem::replace(&mut line, format!("{indent} ")));
+        if line.len() + entry.len() > MAX_LINE_LENGTH {
+            write_comment(out, &std::mem::replace(&mut line, format!("{indent} ")));
         }
         line += &entry;
     }
     if !field.allowed.is_empty() {
-        comment(out, &line);
+        write_comment(out, &line);
     }
 }
