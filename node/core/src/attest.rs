@@ -9,10 +9,11 @@
 //! releases the signature only after the checkpoint itself is synced. Storage refuses a checkpoint
 //! that is smaller than one signed before, or that conflicts with it.
 //!
-//! If a peer's checkpoint contradicts this node's log, the node stores it, raises an alarm and
-//! forwards it, because the peer may have sent other nodes a different one. The peer's signatures
-//! no longer count. A conflicting checkpoint of the same peer, or the checkpoints of a majority,
-//! turn it into [evidence](crate::evidence) that anyone can verify.
+//! If a peer's checkpoint contradicts this node's log, the node stores the checkpoint and raises an
+//! alarm. The node also forwards the checkpoint, because the peer may have sent a different
+//! checkpoint to other nodes. The peer's signatures no longer count. A conflicting checkpoint of
+//! the same peer, or the checkpoints of a majority, turn the contradicting checkpoint into
+//! [evidence](crate::evidence) that anyone can verify.
 //!
 //! The node's own reaction depends on how many members contradict it at any one log size:
 //! * Fewer than half: the node continues.
@@ -133,12 +134,15 @@ impl Draft {
         let stored = stored(&self.signed);
         self.ledger.save_own_checkpoint(&stored)?;
         prune(&self.ledger, &stored)?;
-        Ok(SavedCheckpoint(self.signed, self.block))
+        Ok(SavedCheckpoint { signed: self.signed, block: self.block })
     }
 }
 
 /// A checkpoint of this node that is durable, and so survives a power failure.
-pub struct SavedCheckpoint(SignedCheckpoint, BlockSummary);
+pub struct SavedCheckpoint {
+    signed: SignedCheckpoint,
+    block: BlockSummary,
+}
 
 /// The state of a node's attestation: its newest checkpoint, and the comparison with its peers.
 pub struct Attestation {
@@ -200,24 +204,25 @@ impl Attestation {
         mem::take(&mut self.notices)
     }
 
-    /// Signs the first block of the newest slot or, if no block has followed for a while (`quiet`),
-    /// the newest block. Returns `None` if that block is already signed, or if this node must not
-    /// sign. `time_s` is the signature's Unix time in seconds.
+    /// Signs the first block of the newest slot. If no block has arrived for a while (`is_idle`),
+    /// signs the newest block instead. Returns `None` if that block is already signed, or if this
+    /// node must not sign. `time_s` is the Unix time of the signature, in seconds.
     ///
     /// The caller must save the draft and report the result with [`Attestation::saved`] before it
     /// drafts the next checkpoint.
     ///
     /// # Errors
     /// Any storage error.
-    pub fn draft(&self, quiet: bool, time_s: u64) -> Result<Option<Draft>, StorageError> {
+    pub fn draft(&self, is_idle: bool, time_s: u64) -> Result<Option<Draft>, StorageError> {
         if self.suspended || self.halted || !self.is_registered() {
             return Ok(None);
         }
         let ledger = self.attester.ledger.get();
         let Some(Head { mut block, .. }) = ledger.head() else { return Ok(None) };
-        if !quiet {
+        if !is_idle {
             let view = ledger.view();
-            // The slot is already signed, unless the ledger has been replaced since.
+            // Skip a slot in which this node has already signed a block. The signed block must
+            // still be in the ledger, which may have been replaced since.
             if let Some(signed) = &self.newest_block
                 && !opens_slot(signed, &block)
                 && view.summary(signed.height)?.as_ref() == Some(signed)
@@ -229,7 +234,7 @@ impl Attestation {
         if mutated("sign-below") && block.height % 2 == 1 {
             block = ledger.view().summary(block.height.saturating_sub(2))?.unwrap_or(block);
         }
-        let checkpoint = self.checkpoint(&block);
+        let checkpoint = self.checkpoint_at(&block);
         // Skip the empty log, and the checkpoint that is already signed.
         //
         // A checkpoint that is smaller than the last signed one normally indicates a fault. It is
@@ -237,7 +242,7 @@ impl Attestation {
         // is the exception and is skipped, because the node may have signed a later block of that
         // slot while the network was idle.
         let skip = self.newest.map_or(checkpoint.size == 0, |newest| {
-            newest.checkpoint == checkpoint || !quiet && checkpoint.size < newest.checkpoint.size
+            newest.checkpoint == checkpoint || !is_idle && checkpoint.size < newest.checkpoint.size
         });
         Ok((!skip).then(|| Draft { signed: self.sign(checkpoint, time_s), block, ledger }))
     }
@@ -279,7 +284,7 @@ impl Attestation {
             self.halt(format!("this node contradicts its own earlier checkpoint: {error}"));
             return Ok(None);
         }
-        let Some(SavedCheckpoint(signed, block)) = unless_writes_disabled(saved)? else {
+        let Some(SavedCheckpoint { signed, block }) = unless_writes_disabled(saved)? else {
             return Ok(None);
         };
         self.newest = Some(signed);
@@ -311,7 +316,7 @@ impl Attestation {
             self.report_dropped("bad-checkpoint", from);
             return Ok(());
         }
-        self.check(signed)
+        self.compare_with_log(signed)
     }
 
     /// Returns the header of this node's block at log size `size`. The caller sends it to the peers
@@ -331,7 +336,7 @@ impl Attestation {
     pub fn check_waiting(&mut self) -> Result<(), StorageError> {
         let size = self.attester.ledger.view().head()?.map_or(0, |head| head.block.log_size);
         let waiting = self.comparison.take_waiting(size);
-        waiting.into_iter().try_for_each(|signed| self.check(signed))
+        waiting.into_iter().try_for_each(|signed| self.compare_with_log(signed))
     }
 
     /// Returns the height of the newest state that can be proven; 0 if there is none.
@@ -339,7 +344,7 @@ impl Attestation {
         self.attester.provable.proven().map_or(0, |proven| proven.version.block.height)
     }
 
-    fn checkpoint(&self, summary: &BlockSummary) -> Checkpoint {
+    fn checkpoint_at(&self, summary: &BlockSummary) -> Checkpoint {
         Checkpoint {
             genesis: self.attester.origin.channel,
             epoch: u64::from(self.attester.origin.epoch),
@@ -364,7 +369,7 @@ impl Attestation {
         self.nodes.iter().any(|node| node.id == self.attester.node && node.is_active())
     }
 
-    fn check(&mut self, signed: SignedCheckpoint) -> Result<(), StorageError> {
+    fn compare_with_log(&mut self, signed: SignedCheckpoint) -> Result<(), StorageError> {
         let view = self.attester.ledger.view();
         match boundary(&view, signed.checkpoint.size)? {
             Boundary::At(summary) if summary.log_root == signed.checkpoint.root => {

@@ -134,8 +134,8 @@ impl Audit {
         claimed_root: Hash,
     ) -> Result<ReplayedBlock, AuditError> {
         let header = &block.block().header;
-        // A recovery block has no leader. Execution accepts nothing after it except the root
-        // signatures that authorize it.
+        // A recovery block has no leader. Root signatures authorize the block instead, and
+        // execution rejects every other call until those signatures are submitted.
         if !header.is_recovery() {
             let leader =
                 self.leader(&header.leader)?.ok_or(Refusal::UnknownLeader(header.leader))?;
@@ -196,7 +196,7 @@ impl Audit {
     pub fn signers(&self) -> Result<SignerSet, StorageError> {
         let set = self.ledger.view().state(RegistryKey::signer_set().as_bytes())?;
         let set = set.and_then(|bytes| cbor::decode(&bytes).ok());
-        Ok(set.expect("execution keeps a signer set"))
+        Ok(set.expect("the state always contains a signer set"))
     }
 
     /// Compares the ledger with a checkpoint that `node` signed with its attestation key `key`.
@@ -209,7 +209,7 @@ impl Audit {
         node: NodeId,
         key: &[u8; 32],
     ) -> Result<CheckpointComparison, StorageError> {
-        let Some(signed) = self.signed(note, node, key) else {
+        let Some(signed) = self.verified_checkpoint(note, node, key) else {
             return Ok(CheckpointComparison::NotSigned);
         };
         let view = self.ledger.view();
@@ -226,7 +226,9 @@ impl Audit {
         })
     }
 
-    fn signed(&self, note: &str, node: NodeId, key: &[u8; 32]) -> Option<Checkpoint> {
+    /// Returns the checkpoint in a signed note (C2SP), if the checkpoint belongs to this channel
+    /// and `node` signed it with `key`.
+    fn verified_checkpoint(&self, note: &str, node: NodeId, key: &[u8; 32]) -> Option<Checkpoint> {
         let note = Note::parse(note).ok()?;
         let signed = SignedCheckpoint::from_note(&note, node, key).ok()??;
         let Checkpoint { genesis, epoch, .. } = signed.checkpoint;

@@ -1,4 +1,6 @@
-//! Completing the history of a ledger that started from a snapshot.
+//! Completes the history of a ledger that started from a snapshot. The ledger's *base* is the
+//! height after which its stored blocks begin. A *segment* is a separate database with earlier
+//! blocks: either a ledger that a snapshot replaced, or the output of a replay.
 //!
 //! ```text
 //! peers, archive --blocks--> audit --> replay segment --+--> same log root at the base?
@@ -109,14 +111,13 @@ pub enum BackfillError {
     Segment(#[from] OpenError),
 }
 
-/// The state of one attempt to supply the blocks up to the ledger's *base*, the height after which
-/// its stored blocks begin.
+/// The state of one attempt to supply the blocks up to the ledger's base.
 struct Attempt {
     segment: Segment,
     ledger: Ledger,
     /// The height that the segment must reach: the base of the ledger in use. A new snapshot
     /// changes that base.
-    target: u64,
+    target_height: u64,
     /// Opened only when the first block is executed, because it holds a second state tree in
     /// memory.
     audit: Option<Audit>,
@@ -126,9 +127,9 @@ struct Attempt {
     /// Sources of the executed blocks, in order.
     suppliers: Vec<Source>,
     /// Sources that failed to supply the next block in this round.
-    failed: BTreeSet<Source>,
+    failed_sources: BTreeSet<Source>,
     /// Number of well-formed blocks that were refused at the next height.
-    contradictions: u32,
+    refused_blocks: u32,
 }
 
 /// The backfill of one channel.
@@ -142,7 +143,7 @@ pub struct Backfill {
     archive: Option<Option<LedgerView>>,
     /// Sources that have failed, the most recent last. Sources that are not in this list are tried
     /// first.
-    demoted: Vec<Source>,
+    demoted_sources: Vec<Source>,
     /// Number of abandoned attempts since the history last grew.
     failed_attempts: u32,
 }
@@ -156,14 +157,14 @@ impl Backfill {
             tools,
             attempt: None,
             archive: None,
-            demoted: Vec::new(),
+            demoted_sources: Vec::new(),
             failed_attempts: 0,
         }
     }
 
     /// Returns the height that the current replay has reached, or 0 if no replay is running.
     pub fn replayed(&self) -> u64 {
-        self.attempt.as_ref().map_or(0, |attempt| height(&attempt.ledger))
+        self.attempt.as_ref().map_or(0, |attempt| head_height(&attempt.ledger))
     }
 
     /// Opens a segment, executes one block, or copies one batch into `ledger`, the ledger in use.
@@ -215,14 +216,14 @@ impl Backfill {
         attempt.blocks = blocks.into();
         if attempt.blocks.is_empty() {
             let source = attempt.source;
-            attempt.failed.insert(source);
+            attempt.failed_sources.insert(source);
             self.demote(source);
         }
     }
 
     fn demote(&mut self, source: Source) {
-        self.demoted.retain(|other| *other != source);
-        self.demoted.push(source);
+        self.demoted_sources.retain(|other| *other != source);
+        self.demoted_sources.push(source);
     }
 
     fn advance(
@@ -232,7 +233,8 @@ impl Backfill {
         has_disk_space: &dyn Fn() -> bool,
     ) -> Result<Step, BackfillError> {
         let base = ledger.view().base()?;
-        self.attempt.take_if(|attempt| attempt.target != base || attempt.segment.base >= base);
+        self.attempt
+            .take_if(|attempt| attempt.target_height != base || attempt.segment.base >= base);
         if self.attempt.is_none() {
             self.remove_covered(ledger, base)?;
         }
@@ -243,26 +245,26 @@ impl Backfill {
             return Ok(Step::Waiting("the disk has too little free space"));
         }
         let Some(attempt) = &mut self.attempt else {
-            self.attempt = Some(self.plan(ledger, base, histories, has_disk_space)?);
+            self.attempt = Some(self.start_attempt(ledger, base, histories, has_disk_space)?);
             return Ok(Step::Progressed);
         };
-        if attempt.segment.end.is_some() || height(&attempt.ledger) >= base {
+        if attempt.segment.end.is_some() || head_height(&attempt.ledger) >= base {
             attempt.audit = None;
             if !ledger.extend_history(&attempt.ledger.view())? {
                 return Err(BackfillError::OtherHistory(attempt.suppliers.clone()));
             }
-            attempt.target = ledger.view().base()?;
+            attempt.target_height = ledger.view().base()?;
             self.failed_attempts = 0;
             return Ok(Step::Progressed);
         }
         if attempt.blocks.is_empty() {
-            return self.request(histories);
+            return self.request_blocks(histories);
         }
         let Some(reason) = attempt.execute(&self.genesis, &self.tools)? else {
             return Ok(Step::Progressed);
         };
         let from = attempt.source;
-        let height = height(&attempt.ledger) + 1;
+        let height = head_height(&attempt.ledger) + 1;
         self.receive(Vec::new());
         Err(BackfillError::Refused { from, height, reason })
     }
@@ -270,7 +272,8 @@ impl Backfill {
     /// Removes the segments and the archive whose blocks are all in the ledger.
     fn remove_covered(&mut self, ledger: &Ledger, base: u64) -> Result<(), BackfillError> {
         for segment in self.directory.segments()?.iter().filter(|segment| segment.base >= base) {
-            // This fails if a snapshot has replaced `ledger`, which is then a segment itself.
+            // Sync before removing the segment. The sync fails if a snapshot has replaced `ledger`.
+            // In that case `ledger` has itself become a segment, and must not be removed.
             ledger.sync()?;
             self.directory.remove_segment(segment)?;
         }
@@ -301,7 +304,7 @@ impl Backfill {
 
     /// Opens the newest replaced ledger if it reaches `base`. Otherwise opens a replay that starts
     /// at the end of that ledger, or at the genesis.
-    fn plan(
+    fn start_attempt(
         &self,
         ledger: &Ledger,
         base: u64,
@@ -338,37 +341,37 @@ impl Backfill {
         Ok(Attempt {
             segment,
             ledger: opened?,
-            target: base,
+            target_height: base,
             audit: None,
             source: Source::Archive,
             blocks: VecDeque::new(),
             suppliers: Vec::new(),
-            failed: BTreeSet::new(),
-            contradictions: 0,
+            failed_sources: BTreeSet::new(),
+            refused_blocks: 0,
         })
     }
 
     /// Chooses the source of the next blocks.
-    fn request(&mut self, histories: &PeerHistories) -> Result<Step, BackfillError> {
+    fn request_blocks(&mut self, histories: &PeerHistories) -> Result<Step, BackfillError> {
         let from = self.replayed() + 1;
         let archive = self.archive()?;
-        let attempt = self.attempt.as_mut().expect("blocks are requested for a replay");
+        let attempt = self.attempt.as_mut().expect("blocks are requested only during an attempt");
         let peers = histories
             .iter()
             .filter(|(_, start)| **start <= from)
             .map(|(peer, _)| Source::Peer(*peer));
         let sources = archive.iter().map(|_| Source::Archive).chain(peers);
-        let rank = |source: &Source| self.demoted.iter().position(|other| other == source);
+        let rank = |source: &Source| self.demoted_sources.iter().position(|other| other == source);
         let Some(source) =
-            sources.filter(|source| !attempt.failed.contains(source)).min_by_key(rank)
+            sources.filter(|source| !attempt.failed_sources.contains(source)).min_by_key(rank)
         else {
-            if attempt.contradictions >= DISTRUST_AFTER_FAILURES {
+            if attempt.refused_blocks >= DISTRUST_AFTER_FAILURES {
                 return Err(BackfillError::OtherHistory(attempt.suppliers.clone()));
             }
-            attempt.failed.clear();
-            if attempt.contradictions == 0 && self.failed_attempts >= DISTRUST_AFTER_FAILURES {
-                // Plan again: the replaced ledger that was distrusted may be the only source after
-                // all.
+            attempt.failed_sources.clear();
+            if attempt.refused_blocks == 0 && self.failed_attempts >= DISTRUST_AFTER_FAILURES {
+                // Start a new attempt: the replaced ledger that was distrusted may be the only
+                // source after all.
                 self.attempt = None;
                 self.failed_attempts = 0;
             }
@@ -388,7 +391,7 @@ impl Backfill {
             other => {
                 self.receive(Vec::new());
                 other.map_err(BackfillError::Archive)?;
-                self.request(histories)
+                self.request_blocks(histories)
             }
         }
     }
@@ -413,8 +416,8 @@ impl Attempt {
                 if !self.suppliers.contains(&self.source) {
                     self.suppliers.push(self.source);
                 }
-                self.failed = BTreeSet::new();
-                self.contradictions = 0;
+                self.failed_sources = BTreeSet::new();
+                self.refused_blocks = 0;
                 return Ok(None);
             }
             Ok(_) => "its execution gives another state root".into(),
@@ -429,11 +432,11 @@ impl Attempt {
                 ReplayError::Storage(error) => return Err(error.into()),
             },
         };
-        self.contradictions += 1;
+        self.refused_blocks += 1;
         Ok(Some(reason))
     }
 }
 
-fn height(ledger: &Ledger) -> u64 {
+fn head_height(ledger: &Ledger) -> u64 {
     ledger.head().map_or(0, |head| head.block.height)
 }

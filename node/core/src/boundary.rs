@@ -41,20 +41,21 @@ pub(crate) fn first_block(
     let Some(head) = view.head()?.map(|head| head.block).filter(&predicate) else {
         return Ok(None);
     };
-    let mut low = 0;
-    let mut first = head;
+    let mut min_height = 0;
+    let mut earliest_match = head;
     let mut step = 1_u64;
-    while low < first.height {
+    while min_height < earliest_match.height {
         // Peers sign recent blocks: search back from the head in doubling steps, then bisect.
-        let middle = (low + (first.height - low) / 2).max(first.height.saturating_sub(step));
+        let middle = (min_height + (earliest_match.height - min_height) / 2)
+            .max(earliest_match.height.saturating_sub(step));
         step = step.saturating_mul(2);
         match view.summary(middle)? {
-            Some(block) if predicate(&block) => first = block,
+            Some(block) if predicate(&block) => earliest_match = block,
             // A ledger that started from a snapshot lacks the oldest blocks.
-            Some(_) | None => low = middle + 1,
+            Some(_) | None => min_height = middle + 1,
         }
     }
-    Ok(Some(first))
+    Ok(Some(earliest_match))
 }
 
 /// Returns the log's root at `size` leaves, even if that size is inside a block. Returns `None` if

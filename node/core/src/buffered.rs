@@ -19,7 +19,7 @@ pub(crate) struct BufferedLedger {
 }
 
 impl BufferedLedger {
-    /// Starts at the state of `ledger`, with no further blocks.
+    /// Starts at the state of `ledger`, with no buffered blocks.
     pub(crate) fn new(ledger: Ledger) -> BufferedLedger {
         BufferedLedger { ledger, blocks: VecDeque::new() }
     }
@@ -48,7 +48,10 @@ pub(crate) struct BufferedState<'a> {
 
 impl BufferedState<'_> {
     /// Calls `find` on each block, newest first, and returns the first result that is `Some`.
-    fn newest<'a, T>(&'a self, find: impl Fn(&'a BlockBatch) -> Option<T>) -> Option<T> {
+    fn find_in_newest_block<'a, T>(
+        &'a self,
+        find: impl Fn(&'a BlockBatch) -> Option<T>,
+    ) -> Option<T> {
         self.blocks.iter().rev().find_map(|block| find(block))
     }
 }
@@ -71,7 +74,7 @@ fn find_append<'a>(block: &'a BlockBatch, key: &StateKey) -> Option<&'a RecordLo
 
 impl StateView for BufferedState<'_> {
     fn get(&self, key: &StateKey) -> Result<Option<Vec<u8>>, ViewError> {
-        let written = self.newest(|block| find_write(block, key));
+        let written = self.find_in_newest_block(|block| find_write(block, key));
         written.map_or_else(|| self.ledger.get(key), |value| Ok(value.clone()))
     }
 
@@ -109,14 +112,15 @@ impl StateView for BufferedState<'_> {
     }
 
     fn record_log(&self, key: &StateKey) -> Result<Option<Frontier>, ViewError> {
-        match self.newest(|block| find_append(block, key)) {
+        match self.find_in_newest_block(|block| find_append(block, key)) {
             Some(log) => ports::frontier(&log.commitment).map(Some),
             None => self.ledger.record_log(key),
         }
     }
 
     fn record_log_entry(&self, key: &StateKey, index: u64) -> Result<Option<Vec<u8>>, ViewError> {
-        let log = self.newest(|block| find_append(block, key).filter(|log| log.first <= index));
+        let log = self
+            .find_in_newest_block(|block| find_append(block, key).filter(|log| log.first <= index));
         let Some(log) = log else { return self.ledger.record_log_entry(key, index) };
         let position = usize::try_from(index - log.first).ok();
         Ok(position.and_then(|position| log.entries.get(position)).cloned())
@@ -134,7 +138,7 @@ mod tests {
     /// The changes of one block: writes and deletions of plain keys, and entries of record logs.
     type Changes = (BTreeMap<u8, Option<u8>>, BTreeMap<u8, u8>);
 
-    fn plain(number: u8) -> StateKey {
+    fn plain_key(number: u8) -> StateKey {
         StateKey::new(1 + u32::from(number % 2)).component(&[number]).unwrap()
     }
 
@@ -145,7 +149,7 @@ mod tests {
     fn block(height: u64, (writes, entries): &Changes, logs: &mut [Frontier]) -> BlockBatch {
         let mut state_writes: Vec<_> = writes
             .iter()
-            .map(|(key, value)| (plain(*key).into_bytes(), value.map(|value| vec![value])))
+            .map(|(key, value)| (plain_key(*key).into_bytes(), value.map(|value| vec![value])))
             .collect();
         state_writes.sort();
         let record_logs = entries.iter().map(|(number, entry)| {
@@ -185,7 +189,7 @@ mod tests {
         }
     }
 
-    fn empty() -> Ledger {
+    fn empty_ledger() -> Ledger {
         let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: Hash::ZERO };
         Ledger::create_in_memory(&MemoryDisk::new(), identity).unwrap()
     }
@@ -202,24 +206,24 @@ mod tests {
             blocks in prop::collection::vec((changes(), 0..4_u64), 1..8),
             (contract, after, limit) in (1..3_u32, prop::option::of(0..12_u8), 0..5_usize),
         ) {
-            let reference = empty();
-            let ledger = empty();
-            let mut ahead = BufferedLedger::new(ledger.clone());
+            let reference = empty_ledger();
+            let ledger = empty_ledger();
+            let mut buffered = BufferedLedger::new(ledger.clone());
             let mut logs = vec![Frontier::new(); 3];
-            let mut waiting = VecDeque::new();
-            for (height, (changes, behind)) in (0..).zip(&blocks) {
+            let mut unwritten = VecDeque::new();
+            for (height, (changes, max_unwritten)) in (0..).zip(&blocks) {
                 let block = Arc::new(block(height, changes, &mut logs));
                 reference.commit_state(&block).unwrap();
-                ahead.push(block.clone()).unwrap();
-                waiting.push_back(block);
-                while waiting.len() as u64 > *behind {
-                    ledger.commit_state(&waiting.pop_front().unwrap()).unwrap();
+                buffered.push(block.clone()).unwrap();
+                unwritten.push_back(block);
+                while unwritten.len() as u64 > *max_unwritten {
+                    ledger.commit_state(&unwritten.pop_front().unwrap()).unwrap();
                 }
             }
             let expected = StatePort(reference.view());
-            let state = ahead.state();
+            let state = buffered.state();
             for number in 0..12 {
-                prop_assert_eq!(state.get(&plain(number)), expected.get(&plain(number)));
+                prop_assert_eq!(state.get(&plain_key(number)), expected.get(&plain_key(number)));
             }
             for log in (0..3).map(record_log) {
                 prop_assert_eq!(state.record_log(&log), expected.record_log(&log));
@@ -229,7 +233,7 @@ mod tests {
                 }
             }
             let prefix = StateKey::new(contract);
-            let after = after.map(plain);
+            let after = after.map(plain_key);
             let after = after.filter(|after| prefix.is_prefix_of(after));
             let page = expected.scan(&prefix, after.as_ref(), limit);
             prop_assert_eq!(state.scan(&prefix, after.as_ref(), limit), page);

@@ -13,9 +13,10 @@ use precinto_protocol::{
     registry::{Node, SignerSet},
 };
 
-/// Maximum number of contradicting checkpoints retained per peer; the largest sizes stay. A
-/// malicious peer can sign any number of them, but evicts only its own.
-const MAX_SIZES: usize = 64;
+/// Maximum number of contradicting checkpoints retained per peer. Above the limit, the smallest
+/// checkpoint is dropped. The limit is per peer, so a malicious peer that signs many checkpoints
+/// cannot evict those of other peers.
+const MAX_CONTRADICTIONS: usize = 64;
 
 /// Maximum number of checkpoints retained per peer while they are ahead of this node's log. The
 /// limit covers over three minutes under load, and takes about a megabyte.
@@ -56,17 +57,17 @@ pub(crate) enum Verdict {
 }
 
 /// The agreements and contradictions of each peer. Memory is bounded by the number of nodes,
-/// [`MAX_SIZES`] and [`MAX_WAITING`].
+/// [`MAX_CONTRADICTIONS`] and [`MAX_WAITING`].
 pub(crate) struct PeerComparison {
-    own: MemberId,
-    members: BTreeMap<NodeId, MemberId>,
+    local_member: MemberId,
+    member_by_node: BTreeMap<NodeId, MemberId>,
     /// Checkpoints beyond the end of this node's log, by node and size. A lagging node needs them
     /// to prove the states that it reaches while it catches up.
     waiting: BTreeMap<NodeId, BTreeMap<u64, SignedCheckpoint>>,
     /// The largest size at which a node signed this node's root.
-    agreed: BTreeMap<NodeId, u64>,
+    agreed_sizes: BTreeMap<NodeId, u64>,
     /// Checkpoints whose root differs from this node's, by node and size.
-    contradicted: BTreeMap<NodeId, BTreeMap<u64, SignedCheckpoint>>,
+    contradictions: BTreeMap<NodeId, BTreeMap<u64, SignedCheckpoint>>,
     /// Maps a node to the smallest size at which its log is known to differ from this node's.
     /// Contains only nodes that have proved the difference.
     diverged_at: BTreeMap<NodeId, u64>,
@@ -80,11 +81,11 @@ impl PeerComparison {
     /// channel's nodes.
     pub(crate) fn new(local_member: MemberId, nodes: &[Node]) -> PeerComparison {
         PeerComparison {
-            own: local_member,
-            members: members(nodes),
+            local_member,
+            member_by_node: members_of_active_nodes(nodes),
             waiting: BTreeMap::new(),
-            agreed: BTreeMap::new(),
-            contradicted: BTreeMap::new(),
+            agreed_sizes: BTreeMap::new(),
+            contradictions: BTreeMap::new(),
             diverged_at: BTreeMap::new(),
             strengths: BTreeMap::new(),
         }
@@ -92,12 +93,12 @@ impl PeerComparison {
 
     /// Replaces the channel's nodes. The signatures of retired nodes no longer count.
     pub(crate) fn set_nodes(&mut self, nodes: &[Node]) {
-        self.members = members(nodes);
+        self.member_by_node = members_of_active_nodes(nodes);
     }
 
     /// Returns the number of members that have an active node.
     pub(crate) fn members(&self) -> usize {
-        self.members.values().collect::<BTreeSet<_>>().len()
+        self.member_by_node.values().collect::<BTreeSet<_>>().len()
     }
 
     /// Retains a checkpoint until this node's log reaches its size. Above the limit, drops the
@@ -123,9 +124,9 @@ impl PeerComparison {
     /// Records that `node` signed this node's root at `size`. Returns whether that is the node's
     /// largest agreed size so far.
     pub(crate) fn record_agreement(&mut self, node: NodeId, size: u64) -> bool {
-        let is_larger = self.agreed.get(&node).is_none_or(|agreed| *agreed < size);
+        let is_larger = self.agreed_sizes.get(&node).is_none_or(|agreed| *agreed < size);
         if is_larger {
-            self.agreed.insert(node, size);
+            self.agreed_sizes.insert(node, size);
             self.diverged_at.retain(|other, from| *other != node || *from > size);
         }
         is_larger
@@ -133,14 +134,14 @@ impl PeerComparison {
 
     /// Returns the recorded contradicting checkpoint of `node` at `size`, if any.
     pub(crate) fn contradiction(&self, node: NodeId, size: u64) -> Option<&SignedCheckpoint> {
-        self.contradicted.get(&node)?.get(&size)
+        self.contradictions.get(&node)?.get(&size)
     }
 
     /// Records a checkpoint whose root differs from this node's.
     pub(crate) fn record_contradiction(&mut self, signed: SignedCheckpoint) {
-        let sizes = self.contradicted.entry(signed.node).or_default();
+        let sizes = self.contradictions.entry(signed.node).or_default();
         sizes.insert(signed.checkpoint.size, signed);
-        if sizes.len() > MAX_SIZES {
+        if sizes.len() > MAX_CONTRADICTIONS {
             sizes.pop_first();
         }
     }
@@ -154,10 +155,10 @@ impl PeerComparison {
 
     /// Returns the active nodes with another history, each with a size at which the logs differ.
     pub(crate) fn opponents(&self) -> BTreeMap<NodeId, u64> {
-        let signed = self.contradicted.iter();
+        let signed = self.contradictions.iter();
         let signed = signed.filter_map(|(node, sizes)| Some((node, sizes.keys().next_back()?)));
         let all = self.diverged_at.iter().chain(signed).map(|(node, size)| (*node, *size));
-        all.filter(|(node, _)| self.members.contains_key(node)).collect()
+        all.filter(|(node, _)| self.member_by_node.contains_key(node)).collect()
     }
 
     /// Whether these nodes belong to more than half of the members.
@@ -166,7 +167,7 @@ impl PeerComparison {
     }
 
     fn count_members<'a>(&self, nodes: impl Iterator<Item = &'a NodeId>) -> usize {
-        nodes.filter_map(|node| self.members.get(node)).collect::<BTreeSet<_>>().len()
+        nodes.filter_map(|node| self.member_by_node.get(node)).collect::<BTreeSet<_>>().len()
     }
 
     /// Returns the contradicting checkpoints whose evidence may become stronger now that `node` has
@@ -183,7 +184,7 @@ impl PeerComparison {
             let (_, signed) = sizes.range(..=size).next().filter(|_| can_strengthen)?;
             Some(*signed)
         };
-        self.contradicted.iter().filter_map(first_unproven).collect()
+        self.contradictions.iter().filter_map(first_unproven).collect()
     }
 
     /// Returns the strength of the evidence against `node`, if there is any.
@@ -201,7 +202,7 @@ impl PeerComparison {
         let members = self.members();
         let mut verdict = Verdict::Upheld;
         let sizes =
-            self.contradicted.values().flat_map(BTreeMap::keys).chain(self.diverged_at.values());
+            self.contradictions.values().flat_map(BTreeMap::keys).chain(self.diverged_at.values());
         for size in sizes.copied().collect::<BTreeSet<_>>() {
             let against = self.count_contradicting(size);
             if 2 * against > members {
@@ -229,7 +230,7 @@ impl PeerComparison {
         local_signature: (NodeId, u64),
     ) -> u64 {
         let mut members: BTreeMap<&MemberId, u64> = BTreeMap::new();
-        let agreed = self.agreed.iter().filter(|(node, _)| self.strength(**node).is_none());
+        let agreed = self.agreed_sizes.iter().filter(|(node, _)| self.strength(**node).is_none());
         for (node, size) in agreed.map(|(node, size)| (*node, *size)).chain([local_signature]) {
             if let Some(signer) = signers.signer(node) {
                 let signed = members.entry(&signer.member).or_default();
@@ -244,7 +245,7 @@ impl PeerComparison {
     /// Counts the members with a node that contradicts this one at `size`. Their roots need not
     /// match each other.
     fn count_contradicting(&self, size: u64) -> usize {
-        let nodes = self.contradicted.iter().filter(|(_, sizes)| sizes.contains_key(&size));
+        let nodes = self.contradictions.iter().filter(|(_, sizes)| sizes.contains_key(&size));
         let diverged =
             self.diverged_at.iter().filter(|(_, from)| **from <= size).map(|(node, _)| node);
         self.count_members(nodes.map(|(node, _)| node).chain(diverged))
@@ -253,13 +254,13 @@ impl PeerComparison {
     /// Counts the members with a node that agrees with this one at `size`, including this node's
     /// member.
     fn count_agreeing(&self, size: u64) -> usize {
-        let nodes = self.agreed.iter().filter(|(_, agreed)| **agreed >= size);
-        let members = nodes.filter_map(|(node, _)| self.members.get(node));
-        members.chain([&self.own]).collect::<BTreeSet<_>>().len()
+        let nodes = self.agreed_sizes.iter().filter(|(_, agreed)| **agreed >= size);
+        let members = nodes.filter_map(|(node, _)| self.member_by_node.get(node));
+        members.chain([&self.local_member]).collect::<BTreeSet<_>>().len()
     }
 }
 
-fn members(nodes: &[Node]) -> BTreeMap<NodeId, MemberId> {
+fn members_of_active_nodes(nodes: &[Node]) -> BTreeMap<NodeId, MemberId> {
     let active = nodes.iter().filter(|node| node.is_active());
     active.map(|node| (node.id, node.member.clone())).collect()
 }
@@ -291,30 +292,30 @@ mod tests {
     }
 
     /// Returns the comparison of node 1, where nodes 1, 2, ... belong to these members.
-    fn compare(members: &[&str]) -> PeerComparison {
+    fn comparison_for(members: &[&str]) -> PeerComparison {
         let nodes: Vec<_> = (1..).zip(members).map(|(id, member)| node(id, member)).collect();
         PeerComparison::new(members[0].into(), &nodes)
     }
 
     #[test]
     fn checkpoints_of_a_retired_node_no_longer_count() {
-        let mut compare = compare(&["uy", "br", "pe"]);
-        compare.record_contradiction(checkpoint(2, 7));
-        compare.record_contradiction(checkpoint(3, 7));
-        assert_eq!(compare.verdict(), Verdict::Refuted { size: 7, against: 2 });
+        let mut comparison = comparison_for(&["uy", "br", "pe"]);
+        comparison.record_contradiction(checkpoint(2, 7));
+        comparison.record_contradiction(checkpoint(3, 7));
+        assert_eq!(comparison.verdict(), Verdict::Refuted { size: 7, against: 2 });
         let retired = Node { retired_ms: Some(1), ..node(3, "pe") };
-        compare.set_nodes(&[node(1, "uy"), node(2, "br"), retired, node(4, "pe")]);
-        assert_eq!(compare.verdict(), Verdict::Upheld);
+        comparison.set_nodes(&[node(1, "uy"), node(2, "br"), retired, node(4, "pe")]);
+        assert_eq!(comparison.verdict(), Verdict::Upheld);
     }
 
     #[test]
     fn the_nearest_checkpoints_of_each_node_wait_until_they_are_reached() {
-        let mut compare = compare(&["uy", "br"]);
+        let mut comparison = comparison_for(&["uy", "br"]);
         let limit = MAX_WAITING as u64;
-        (1..=limit + 9).rev().for_each(|size| compare.wait(checkpoint(1, size)));
-        compare.wait(checkpoint(2, 2));
+        (1..=limit + 9).rev().for_each(|size| comparison.wait(checkpoint(1, size)));
+        comparison.wait(checkpoint(2, 2));
         let mut take = |size| -> Vec<u64> {
-            compare.take_waiting(size).iter().map(|it| it.checkpoint.size).collect()
+            comparison.take_waiting(size).iter().map(|signed| signed.checkpoint.size).collect()
         };
         assert_eq!(take(3), [1, 2, 3, 2]);
         assert!(take(3).is_empty());
@@ -323,86 +324,98 @@ mod tests {
 
     #[test]
     fn the_verdict_is_refuted_when_a_majority_contradicts_at_one_size() {
-        let mut compare = compare(&["uy", "br", "br", "pe", "cl", "co"]);
-        compare.record_contradiction(checkpoint(2, 7));
-        compare.record_contradiction(checkpoint(3, 7));
-        compare.record_contradiction(checkpoint(4, 8));
-        compare.record_contradiction(checkpoint(5, 9));
-        assert_eq!(compare.verdict(), Verdict::Upheld, "one member each at three sizes");
-        compare.record_contradiction(checkpoint(4, 7));
-        assert_eq!(compare.verdict(), Verdict::Upheld, "two of five");
-        compare.record_contradiction(checkpoint(5, 7));
-        assert_eq!(compare.verdict(), Verdict::Refuted { size: 7, against: 3 });
+        let mut comparison = comparison_for(&["uy", "br", "br", "pe", "cl", "co"]);
+        comparison.record_contradiction(checkpoint(2, 7));
+        comparison.record_contradiction(checkpoint(3, 7));
+        comparison.record_contradiction(checkpoint(4, 8));
+        comparison.record_contradiction(checkpoint(5, 9));
+        assert_eq!(
+            comparison.verdict(),
+            Verdict::Upheld,
+            "only one member contradicts at each size"
+        );
+        comparison.record_contradiction(checkpoint(4, 7));
+        assert_eq!(comparison.verdict(), Verdict::Upheld, "only two of five members contradict");
+        comparison.record_contradiction(checkpoint(5, 7));
+        assert_eq!(comparison.verdict(), Verdict::Refuted { size: 7, against: 3 });
     }
 
     #[test]
     fn the_verdict_is_split_when_half_contradict_until_a_majority_agrees() {
-        let mut compare = compare(&["uy", "br", "pe", "cl"]);
-        compare.record_agreement(4, 9);
-        compare.record_contradiction(checkpoint(2, 7));
-        assert_eq!(compare.verdict(), Verdict::Upheld);
-        compare.record_contradiction(checkpoint(3, 7));
-        assert_eq!(compare.verdict(), Verdict::Split { size: 7 });
-        compare.record_agreement(2, 6);
-        assert_eq!(compare.verdict(), Verdict::Split { size: 7 }, "that is before it");
-        compare.record_agreement(2, 8);
-        assert_eq!(compare.verdict(), Verdict::Upheld, "uy, br, cl");
-        compare.record_contradiction(checkpoint(4, 7));
-        assert_eq!(compare.verdict(), Verdict::Refuted { size: 7, against: 3 });
+        let mut comparison = comparison_for(&["uy", "br", "pe", "cl"]);
+        comparison.record_agreement(4, 9);
+        comparison.record_contradiction(checkpoint(2, 7));
+        assert_eq!(comparison.verdict(), Verdict::Upheld);
+        comparison.record_contradiction(checkpoint(3, 7));
+        assert_eq!(comparison.verdict(), Verdict::Split { size: 7 });
+        comparison.record_agreement(2, 6);
+        assert_eq!(
+            comparison.verdict(),
+            Verdict::Split { size: 7 },
+            "an agreement at a smaller size does not end the split"
+        );
+        comparison.record_agreement(2, 8);
+        assert_eq!(comparison.verdict(), Verdict::Upheld, "uy, br and cl are a majority");
+        comparison.record_contradiction(checkpoint(4, 7));
+        assert_eq!(comparison.verdict(), Verdict::Refuted { size: 7, against: 3 });
     }
 
     #[test]
     fn only_a_larger_agreement_is_recorded() {
-        let mut compare = compare(&["uy", "br"]);
-        assert!(compare.record_agreement(2, 5));
-        assert!(!compare.record_agreement(2, 5));
-        assert!(!compare.record_agreement(2, 4));
-        assert!(compare.record_agreement(2, 6));
+        let mut comparison = comparison_for(&["uy", "br"]);
+        assert!(comparison.record_agreement(2, 5));
+        assert!(!comparison.record_agreement(2, 5));
+        assert!(!comparison.record_agreement(2, 4));
+        assert!(comparison.record_agreement(2, 6));
     }
 
     #[test]
     fn a_malicious_node_evicts_only_its_own_contradictions() {
-        let mut compare = compare(&["uy", "br", "pe"]);
-        compare.record_contradiction(checkpoint(3, 7));
-        for size in 0..=2 * MAX_SIZES as u64 {
-            compare.record_contradiction(checkpoint(2, size));
+        let mut comparison = comparison_for(&["uy", "br", "pe"]);
+        comparison.record_contradiction(checkpoint(3, 7));
+        for size in 0..=2 * MAX_CONTRADICTIONS as u64 {
+            comparison.record_contradiction(checkpoint(2, size));
         }
-        assert_eq!(compare.contradicted[&2].len(), MAX_SIZES);
-        let knows = |node, size| compare.contradiction(node, size).is_some();
-        assert!(knows(3, 7) && !knows(2, 7) && knows(2, 2 * MAX_SIZES as u64));
+        assert_eq!(comparison.contradictions[&2].len(), MAX_CONTRADICTIONS);
+        let is_retained = |node, size| comparison.contradiction(node, size).is_some();
+        assert!(
+            is_retained(3, 7)
+                && !is_retained(2, 7)
+                && is_retained(2, 2 * MAX_CONTRADICTIONS as u64)
+        );
     }
 
     #[test]
     fn an_agreeing_checkpoint_strengthens_earlier_evidence() {
-        let mut compare = compare(&["uy", "br", "pe"]);
+        let mut comparison = comparison_for(&["uy", "br", "pe"]);
         for (node, size) in [(2, 5), (2, 7), (3, 7)] {
-            compare.record_contradiction(checkpoint(node, size));
-            compare.set_strength(node, EvidenceStrength::Unproven);
+            comparison.record_contradiction(checkpoint(node, size));
+            comparison.set_strength(node, EvidenceStrength::Unproven);
         }
-        let found = |compare: &PeerComparison, node, size| -> Vec<(NodeId, u64)> {
-            let found = compare.unproven_contradictions(node, size).into_iter();
-            found.map(|it| (it.node, it.checkpoint.size)).collect()
+        let unproven = |comparison: &PeerComparison, node, size| -> Vec<(NodeId, u64)> {
+            let unproven = comparison.unproven_contradictions(node, size).into_iter();
+            unproven.map(|signed| (signed.node, signed.checkpoint.size)).collect()
         };
-        assert_eq!(found(&compare, 2, 6), [(2, 5)]);
-        assert_eq!(found(&compare, 2, 7), [(2, 5), (3, 7)]);
-        assert_eq!(found(&compare, 1, 8), [(2, 5), (3, 7)]);
-        assert_eq!(found(&compare, 1, 4), []);
-        compare.set_strength(2, EvidenceStrength::Outvoted);
-        assert_eq!(found(&compare, 1, 7), [(3, 7)]);
-        assert_eq!(found(&compare, 2, 6), [(2, 5)]);
-        compare.set_strength(2, EvidenceStrength::Equivocated);
-        assert_eq!(found(&compare, 2, 6), []);
+        assert_eq!(unproven(&comparison, 2, 6), [(2, 5)]);
+        assert_eq!(unproven(&comparison, 2, 7), [(2, 5), (3, 7)]);
+        assert_eq!(unproven(&comparison, 1, 8), [(2, 5), (3, 7)]);
+        assert_eq!(unproven(&comparison, 1, 4), []);
+        comparison.set_strength(2, EvidenceStrength::Outvoted);
+        assert_eq!(unproven(&comparison, 1, 7), [(3, 7)]);
+        assert_eq!(unproven(&comparison, 2, 6), [(2, 5)]);
+        comparison.set_strength(2, EvidenceStrength::Equivocated);
+        assert_eq!(unproven(&comparison, 2, 6), []);
     }
 
     #[test]
     fn a_contradicting_node_no_longer_counts_for_attestation() {
-        let mut compare = compare(&["uy", "br", "pe"]);
+        let mut comparison = comparison_for(&["uy", "br", "pe"]);
         let nodes = [node(1, "uy"), node(2, "br"), node(3, "pe")];
         let signers = SignerSet::of(1, Some(2), &nodes);
-        compare.record_agreement(2, 9);
-        compare.record_agreement(3, 7);
-        assert_eq!(compare.attested(&signers, (1, 9)), 9);
-        compare.set_strength(2, EvidenceStrength::Unproven);
-        assert_eq!(compare.attested(&signers, (1, 9)), 7);
+        comparison.record_agreement(2, 9);
+        comparison.record_agreement(3, 7);
+        assert_eq!(comparison.attested(&signers, (1, 9)), 9);
+        comparison.set_strength(2, EvidenceStrength::Unproven);
+        assert_eq!(comparison.attested(&signers, (1, 9)), 7);
     }
 }

@@ -41,21 +41,22 @@ pub(crate) fn against(
         return Ok(None);
     };
     let local = Checkpoint { root, ..signed.checkpoint };
-    let misconduct = match two_histories(view, signed, &local)? {
+    let misconduct = match prove_two_histories(view, signed, &local)? {
         Some(misconduct) => misconduct,
-        None => outvoted(view, signed, &local, if may_outvote { nodes } else { &[] })?,
+        None => build_outvoted_claim(view, signed, &local, if may_outvote { nodes } else { &[] })?,
     };
     Ok(Some(Evidence { node: accused.id, key: accused.attestation_key, misconduct }))
 }
 
 /// Builds the proof that the signer of `signed` also signed this ledger's history. `local` is this
 /// ledger's checkpoint at the size of `signed`.
-fn two_histories(
+fn prove_two_histories(
     view: &LedgerView,
     signed: &SignedCheckpoint,
     local: &Checkpoint,
 ) -> Result<Option<Misconduct>, StorageError> {
-    // The ledger stores only checkpoints that agree with it.
+    // The ledger stores only checkpoints that agree with its own log. Any stored checkpoint of the
+    // signer at this size or a larger size therefore conflicts with `signed`.
     let Some(stored) = view.checkpoints(signed.node, local.size, 1)?.pop() else { return Ok(None) };
     let Ok(second) = cbor::decode(&stored.bytes) else { return Ok(None) };
     let path = path(view, local, stored.size)?;
@@ -65,7 +66,7 @@ fn two_histories(
 /// Builds the claim that other members signed this ledger's history. Uses the checkpoint with the
 /// most signers. The claim has no cosignatures if no consistency path from `local` to that
 /// checkpoint is available.
-fn outvoted(
+fn build_outvoted_claim(
     view: &LedgerView,
     signed: &SignedCheckpoint,
     local: &Checkpoint,
@@ -80,13 +81,13 @@ fn outvoted(
         }
     }
     let most_signed = by_size.into_values().max_by_key(BTreeMap::len).unwrap_or_default();
-    let mut others: Vec<SignedCheckpoint> = most_signed.into_values().collect();
-    others.sort_unstable_by_key(|other| other.node);
-    let other = others.first().map_or(*local, |other| other.checkpoint);
+    let mut agreeing_checkpoints: Vec<SignedCheckpoint> = most_signed.into_values().collect();
+    agreeing_checkpoints.sort_unstable_by_key(|other| other.node);
+    let other = agreeing_checkpoints.first().map_or(*local, |other| other.checkpoint);
     let checkpoint = *signed;
     Ok(match path(view, local, other.size)? {
         Some(path) => {
-            let cosignatures = others.iter().map(Cosignature::from).collect();
+            let cosignatures = agreeing_checkpoints.iter().map(Cosignature::from).collect();
             Misconduct::Outvoted { checkpoint, other, path, cosignatures }
         }
         None => {
@@ -126,7 +127,7 @@ pub fn store_bad_item(
 ) -> Result<(), StorageError> {
     let view = ledger.view();
     for (item, reason) in effects.items_blamed_on_leader() {
-        if let Some(evidence) = bad_item(&view, (effects.height, item), reason, nodes)? {
+        if let Some(evidence) = bad_item_evidence(&view, (effects.height, item), reason, nodes)? {
             return store_once(ledger, &evidence);
         }
     }
@@ -162,9 +163,10 @@ pub(crate) fn compare_blocks(
             return Ok(());
         }
     }
-    let local_block = signed_header(&view, local_block.height)?;
-    local_block
-        .map_or(Ok(()), |local_block| store_two_blocks(ledger, [local_block, *peer_header], nodes))
+    let local_header = signed_header(&view, local_block.height)?;
+    local_header.map_or(Ok(()), |local_header| {
+        store_two_blocks(ledger, [local_header, *peer_header], nodes)
+    })
 }
 
 /// Stores evidence against a leader if it signed both headers, and they are different blocks for
@@ -177,7 +179,7 @@ pub fn store_two_blocks(
     [first, second]: [SignedHeader; 2],
     nodes: &[Node],
 ) -> Result<(), StorageError> {
-    let Some(leader) = leader(second.header.leader, nodes) else { return Ok(()) };
+    let Some(leader) = node_with_key(second.header.leader, nodes) else { return Ok(()) };
     let misconduct = Misconduct::TwoBlocks { first, second };
     let evidence = Evidence { node: leader.id, key: leader.identity_key, misconduct };
     // Most pairs are not evidence: the blocks are the same, or have different positions.
@@ -192,7 +194,7 @@ fn signed_header(view: &LedgerView, height: u64) -> Result<Option<SignedHeader>,
     Ok(block.map(|block| block.signed_header()))
 }
 
-fn leader(key: KeyId, nodes: &[Node]) -> Option<&Node> {
+fn node_with_key(key: KeyId, nodes: &[Node]) -> Option<&Node> {
     nodes.iter().find(|node| KeyId::of(&node.identity_key) == key)
 }
 
@@ -209,7 +211,7 @@ fn store_once(ledger: &Ledger, evidence: &Evidence) -> Result<(), StorageError> 
 
 /// Builds evidence that a leader included an invalid item in a block. Returns `None` if the proof
 /// would also need the registry, or if the leader is unknown.
-fn bad_item(
+fn bad_item_evidence(
     view: &LedgerView,
     (height, item): (u64, usize),
     reason: VoidReason,
@@ -218,7 +220,7 @@ fn bad_item(
     let index = item as u32;
     let Some(bytes) = view.block(height)? else { return Ok(None) };
     let Ok(block) = Block::decode(&bytes) else { return Ok(None) };
-    let Some(leader) = leader(block.header.leader, nodes) else { return Ok(None) };
+    let Some(leader) = node_with_key(block.header.leader, nodes) else { return Ok(None) };
     let author = match reason {
         VoidReason::Malformed | VoidReason::WrongChannel => None,
         VoidReason::BadSignature => {

@@ -26,8 +26,9 @@ use crate::{
     rate_limit::{RateLimiter, RateLimits},
 };
 
-/// Maximum bytes of transactions in one forwarded request. The request lane's limit is 1 MiB.
-const FORWARD_BYTES: usize = 512 * 1024;
+/// Maximum bytes of transactions in one forwarded request. The peer network limits a request to 1
+/// MiB.
+const MAX_FORWARD_BYTES: usize = 512 * 1024;
 
 /// The current time, which the caller supplies.
 #[derive(Debug, Clone, Copy)]
@@ -137,20 +138,21 @@ impl Intake {
         now: Now,
     ) -> Vec<Result<TransactionId, IntakeError>> {
         let ledger = self.ledger.get();
-        let last_ms = ledger.head().map_or(0, |head| head.block.time_ms);
-        let time_ms = now.wall_ms.max(last_ms + 1);
+        let ledger_time_ms = ledger.head().map_or(0, |head| head.block.time_ms);
+        let time_ms = now.wall_ms.max(ledger_time_ms + 1);
         let state = StatePort(ledger.view());
         let admission = Admission::new(&state, &self.keys, self.channel, time_ms);
         let registry = Registry::new(&state);
-        let opened = admission.and_then(|admission| Ok((admission, RateLimits::read(&registry)?)));
-        let (admission, limits) = match opened {
-            Ok(opened) => opened,
+        let admission_and_limits =
+            admission.and_then(|admission| Ok((admission, RateLimits::read(&registry)?)));
+        let (admission, limits) = match admission_and_limits {
+            Ok(admission_and_limits) => admission_and_limits,
             Err(error) => {
                 return transactions.iter().map(|_| Err(error.clone().into())).collect();
             }
         };
         let mut context =
-            RequestContext { intake: self, admission, limits, last_ms, now: now.steady };
+            RequestContext { intake: self, admission, limits, ledger_time_ms, now: now.steady };
         let accept_one = |bytes| match context.accept(bytes) {
             // This is a retry, so the client gets the status of the earlier submission.
             Err(IntakeError::Refused(AdmissionError::Duplicate(id))) => Ok(id),
@@ -172,7 +174,7 @@ impl Intake {
         } else if leader == self.node {
             Route::Queue(transactions)
         } else {
-            Route::Forward { leader, requests: requests(transactions) }
+            Route::Forward { leader, requests: split_into_requests(transactions) }
         }
     }
 
@@ -236,8 +238,8 @@ struct RequestContext<'a> {
     intake: &'a Intake,
     admission: Admission<'a>,
     limits: RateLimits,
-    /// Ledger time.
-    last_ms: u64,
+    /// The time of the ledger's newest block.
+    ledger_time_ms: u64,
     now: Duration,
 }
 
@@ -283,8 +285,9 @@ impl RequestContext<'_> {
     /// Refines the error for an expired transaction, and returns other errors unchanged.
     ///
     /// An expired transaction that this node knows is a late retry, so the client gets its status,
-    /// which may be `committed`. Only ledger time justifies the error `expired`, because a client
-    /// that receives it may repeat the operation in a new transaction.
+    /// which may be `committed`. The error `expired` is returned only once ledger time has passed
+    /// the expiry. That error must be final, because a client that receives it may repeat the
+    /// operation in a new transaction.
     fn refine_error(&self, refusal: AdmissionError, bytes: &[u8]) -> IntakeError {
         let Intake { pending, ledger, .. } = self.intake;
         let (AdmissionError::Expired, Ok(transaction)) = (&refusal, Transaction::decode(bytes))
@@ -300,7 +303,7 @@ impl RequestContext<'_> {
             return AdmissionError::Duplicate(id).into();
         }
         let expires_ms = transaction.statement.call().expires_ms;
-        if expires_ms >= self.last_ms {
+        if expires_ms >= self.ledger_time_ms {
             return IntakeError::ExpiredByClock;
         }
         match may_be_before_snapshot(view, expires_ms) {
@@ -326,14 +329,14 @@ fn may_be_before_snapshot(view: LedgerView, expires_ms: u64) -> Result<bool, Vie
     Ok(expires_ms <= first.time_ms.saturating_add(max_expiry_ms.unwrap_or(DEFAULT_MAX_EXPIRY_MS)))
 }
 
-/// Splits the transactions, in order, into requests that fit the request lane.
-fn requests(transactions: Batch) -> Vec<Batch> {
+/// Splits the transactions, in order, into requests of at most [`MAX_FORWARD_BYTES`].
+fn split_into_requests(transactions: Batch) -> Vec<Batch> {
     let mut requests: Vec<Batch> = Vec::new();
     let mut bytes = 0;
     for transaction in transactions {
         bytes += transaction.1.len();
         match requests.last_mut() {
-            Some(request) if bytes <= FORWARD_BYTES => request.push(transaction),
+            Some(request) if bytes <= MAX_FORWARD_BYTES => request.push(transaction),
             _ => {
                 bytes = transaction.1.len();
                 requests.push(vec![transaction]);
@@ -348,9 +351,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn requests_keep_order_and_fit_the_lane() {
+    fn requests_keep_order_and_fit_the_size_limit() {
         let transaction = |n| (TransactionId(Hash([n; 32])), vec![n; 200 * 1024]);
-        let requests = requests((0..10).map(transaction).collect());
+        let requests = split_into_requests((0..10).map(transaction).collect());
         assert_eq!(requests.len(), 5);
         let order: Vec<u8> = requests.iter().flatten().map(|(_, bytes)| bytes[0]).collect();
         assert_eq!(order, (0..10).collect::<Vec<u8>>());

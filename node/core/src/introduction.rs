@@ -65,11 +65,11 @@ pub fn verify(bytes: &[u8], origin: Origin, view: &LedgerView) -> Result<Vec<Nod
     if view.head()?.is_some_and(|head| head.block.height >= block.height) {
         return Err(Refusal::Outdated);
     }
-    let found = bundle.claims.iter().find_map(|claim| match claim {
+    let node_listing = bundle.claims.iter().find_map(|claim| match claim {
         Claim::Listing(listing) if listing.prefix == RegistryKey::nodes() => Some(&listing.found),
         _ => None,
     });
-    let Some(Found::All { records, .. }) = found else { return Err(Refusal::NoNodes) };
+    let Some(Found::All { records, .. }) = node_listing else { return Err(Refusal::NoNodes) };
     let nodes = records.iter().map(|record| match &record.value {
         RecordValue::Plain(value) => Ok(cbor::decode(value)?),
         RecordValue::Log(_) => Err(Refusal::NoNodes),

@@ -14,8 +14,8 @@ const MAX_BYTES: usize = 1024 * 1024;
 
 /// Write tasks that are made durable together.
 pub struct GroupCommit {
-    last: u64,
-    bytes: usize,
+    last_task_number: u64,
+    payload_bytes: usize,
     batches: Vec<LogBatch>,
 }
 
@@ -24,7 +24,7 @@ impl GroupCommit {
     /// ([`WriteTask::snapshot`]), the caller must already have installed that snapshot as the
     /// ledger.
     pub fn new(first: WriteTask) -> GroupCommit {
-        let mut group = GroupCommit { last: 0, bytes: 0, batches: Vec::new() };
+        let mut group = GroupCommit { last_task_number: 0, payload_bytes: 0, batches: Vec::new() };
         group.push(first);
         group
     }
@@ -44,27 +44,27 @@ impl GroupCommit {
 
     /// Whether this write has reached its limit of tasks or bytes.
     pub fn is_full(&self) -> bool {
-        self.batches.len() >= MAX_TASKS || self.bytes >= MAX_BYTES
+        self.batches.len() >= MAX_TASKS || self.payload_bytes >= MAX_BYTES
     }
 
-    /// Writes and syncs everything; returns the number to report with
+    /// Writes and syncs everything; returns the last task's number, which the caller reports with
     /// [`Input::Persisted`](precinto_consensus::Input::Persisted).
     ///
     /// # Errors
     /// Any error of the Raft log. The node must then write nothing more, and acknowledge nothing.
     pub fn write(self, log: &RaftLog) -> Result<u64, StorageError> {
         log.append(&self.batches)?;
-        Ok(self.last)
+        Ok(self.last_task_number)
     }
 
     fn push(&mut self, task: WriteTask) {
-        self.last = task.number;
-        self.bytes += task.entries.iter().map(|entry| entry.payload.len()).sum::<usize>();
-        self.batches.push(batch(task));
+        self.last_task_number = task.number;
+        self.payload_bytes += task.entries.iter().map(|entry| entry.payload.len()).sum::<usize>();
+        self.batches.push(to_log_batch(task));
     }
 }
 
-fn batch(task: WriteTask) -> LogBatch {
+fn to_log_batch(task: WriteTask) -> LogBatch {
     let entry = |e: precinto_consensus::LogEntry| LogEntry {
         index: e.index,
         term: e.term,

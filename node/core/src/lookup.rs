@@ -37,18 +37,21 @@ pub fn look_up_statuses(
 ) -> Result<StatusLookup, StorageError> {
     // Read the pending table before the ledger, so that a transaction that finishes between the two
     // reads is found in the ledger.
-    let unfinished = |id: &TransactionId| match pending.contains(id) {
+    let status_in_pending_table = |id: &TransactionId| match pending.contains(id) {
         true => LocalStatus::Pending,
         false if pending.is_expired(id) => LocalStatus::Expired,
         false => LocalStatus::Unknown,
     };
-    let unfinished: Vec<LocalStatus> = ids.iter().map(unfinished).collect();
+    let fallback_statuses: Vec<LocalStatus> = ids.iter().map(status_in_pending_table).collect();
     let view = ledger.view();
-    let resolve_status = |(id, unfinished): (&TransactionId, LocalStatus)| {
+    let resolve_status = |(id, fallback): (&TransactionId, LocalStatus)| {
         let outcome = view.outcome(&id.0)?;
-        Ok(outcome.map_or(unfinished, LocalStatus::Finished))
+        Ok(outcome.map_or(fallback, LocalStatus::Finished))
     };
-    let statuses =
-        ids.iter().zip(unfinished).map(resolve_status).collect::<Result<_, StorageError>>()?;
+    let statuses = ids
+        .iter()
+        .zip(fallback_statuses)
+        .map(resolve_status)
+        .collect::<Result<_, StorageError>>()?;
     Ok(StatusLookup { statuses, view })
 }

@@ -120,11 +120,11 @@ pub fn restore(view: &LedgerView, genesis: &Genesis, tools: &Tools) -> Result<Ex
         content: head.block.content,
     };
     let plain = view.state_entries().map(|entry| {
-        let (key, value) = entry.map_err(unreadable)?;
+        let (key, value) = entry.map_err(to_view_error)?;
         Ok((state_key(&key)?, value))
     });
     let record_logs = view.record_logs().map(|entry| {
-        let (key, head) = entry.map_err(unreadable)?;
+        let (key, head) = entry.map_err(to_view_error)?;
         Ok((state_key(&key)?, frontier(&head.commitment)?))
     });
     let membership = cbor::decode(&head.membership).map_err(OpenError::Membership)?;
@@ -182,6 +182,6 @@ pub fn verify_fetching(
     Ok((ledger, executor.expect("a ledger is staged only if its check passed")))
 }
 
-fn unreadable(error: StorageError) -> ViewError {
+fn to_view_error(error: StorageError) -> ViewError {
     ViewError::Io(error.to_string())
 }

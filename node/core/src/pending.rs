@@ -1,9 +1,9 @@
 //! Transactions that this node accepted, and has not yet seen executed or expired.
 //!
-//! Both the node that received a transaction and the node to which it was forwarded track it. A
-//! pending transaction is resent after every leader change, and periodically, so it survives the
-//! loss of a leader. Replay protection makes resending safe. Each transaction is tracked only once,
-//! so a busy leader is not flooded with duplicates.
+//! A transaction is tracked by the node that received it from the client, and also by the leader to
+//! which that node forwarded it. A pending transaction is resent after every leader change, and
+//! periodically, so it survives the loss of a leader. Replay protection makes resending safe. Each
+//! transaction is tracked only once, so a busy leader is not flooded with duplicates.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -67,7 +67,7 @@ struct State {
     by_expiry: BTreeSet<(u64, TransactionId)>,
     /// Number of pending transactions of each member. The map has at most one entry per registered
     /// member.
-    members: BTreeMap<MemberId, usize>,
+    count_by_member: BTreeMap<MemberId, usize>,
     unsent: Vec<TransactionId>,
     next_sequence: u64,
     /// Ledger times of the two newest blocks, the newest last.
@@ -106,7 +106,7 @@ impl Pending {
         if state.entries.len() >= MAX_PENDING {
             return Err(LimitReached::Node);
         }
-        let member_count = state.members.entry(member.clone()).or_default();
+        let member_count = state.count_by_member.entry(member.clone()).or_default();
         if *member_count >= member_limit {
             return Err(LimitReached::Member);
         }
@@ -206,7 +206,7 @@ impl Pending {
     pub fn take_unsent(&self, term: u64, now: Duration) -> Vec<(TransactionId, Vec<u8>)> {
         let mut state = self.0.lock();
         let unsent = std::mem::take(&mut state.unsent);
-        state.send(unsent, term, now)
+        state.mark_sent(unsent, term, now)
     }
 
     /// Returns the transactions that were not sent in `term` or were sent too long ago, and marks
@@ -222,7 +222,7 @@ impl Pending {
         };
         let due_ids =
             state.entries.iter().filter(|(_, entry)| is_due(entry)).map(|(id, _)| *id).collect();
-        state.send(due_ids, term, now)
+        state.mark_sent(due_ids, term, now)
     }
 
     /// Records that these transactions did not reach the leader, so that they are resent without
@@ -249,6 +249,7 @@ impl Pending {
     /// Records that the leader deferred these transactions. They are resent after
     /// [`RESEND_DEFERRED_AFTER`].
     pub fn defer(&self, ids: impl IntoIterator<Item = TransactionId>, now: Duration) {
+        // Move the send time back, so that only `RESEND_DEFERRED_AFTER` remains until the resend.
         let backdated = now.checked_sub(RESEND_AFTER - RESEND_DEFERRED_AFTER);
         let mut state = self.0.lock();
         for id in ids {
@@ -262,13 +263,14 @@ impl Pending {
 impl State {
     fn remove(&mut self, id: &TransactionId) -> Option<Entry> {
         let entry = self.entries.remove(id)?;
-        if let Some(member_count) = self.members.get_mut(&entry.member) {
+        if let Some(member_count) = self.count_by_member.get_mut(&entry.member) {
             *member_count -= 1;
         }
         Some(entry)
     }
 
-    fn send(
+    /// Marks the transactions as sent in `term` at `now`, and returns them in arrival order.
+    fn mark_sent(
         &mut self,
         ids: Vec<TransactionId>,
         term: u64,
@@ -320,7 +322,8 @@ mod tests {
         insert(&pending, id(0), u64::MAX).unwrap();
         pending.finish([].into_iter(), 1_000);
         pending.finish([id(0)].into_iter(), 1_040);
-        // An entry without a block repeats the time.
+        // A Raft entry without a block repeats the previous block's time, which must not reset the
+        // interval.
         pending.finish([].into_iter(), 1_040);
         assert_eq!((pending.block_interval(), pending.finished()), (Duration::from_millis(40), 1));
     }
@@ -367,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn ledger_time_beyond_the_expiry_is_final() {
+    fn a_transaction_expires_once_ledger_time_passes_its_expiry() {
         let pending = Pending::default();
         insert(&pending, id(1), 100).unwrap();
         assert_eq!(pending.finish([].into_iter(), 100), []);
@@ -384,15 +387,15 @@ mod tests {
         }
         let executed = |_, executed: &TransactionId| Ok::<_, ()>(*executed == id(2));
         assert_eq!(pending.remove_covered_by_snapshot(100, executed), Ok(vec![id(1), id(2)]));
-        for gone in [id(1), id(2)] {
-            assert!(!pending.contains(&gone) && !pending.is_expired(&gone));
+        for removed_id in [id(1), id(2)] {
+            assert!(!pending.contains(&removed_id) && !pending.is_expired(&removed_id));
         }
         assert!(pending.contains(&id(3)));
         assert_eq!(pending.take_due(1, NOW).len(), 1);
     }
 
     #[test]
-    fn a_transaction_is_sent_once_per_leadership() {
+    fn a_transaction_is_sent_once_per_term() {
         let pending = Pending::default();
         insert(&pending, id(1), 100).unwrap();
         assert_eq!(pending.take_unsent(5, NOW), [(id(1), vec![1])]);

@@ -7,7 +7,7 @@
 //! the state tree and a view of the ledger; both share unchanged data with the newest state.
 //!
 //! Every write copies a part of the tree, and an old version keeps the original. The waiting
-//! versions are therefore bounded by an estimate of those bytes.
+//! versions are therefore bounded by an estimate of the memory that these originals use.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -27,7 +27,8 @@ use precinto_storage::{BlockSummary, LedgerView, StorageError};
 
 use crate::{attest::opens_slot, retained::RetainedVersion};
 
-/// Maximum number of states that wait for signatures. At the limit, every second state is dropped.
+/// Maximum number of states that wait for signatures. At the limit, half of them are dropped: the
+/// second, the fourth, and so on.
 const MAX_WAITING: usize = 64;
 
 /// Limit on the estimated memory of the waiting states. Above it, the oldest states are dropped,
@@ -77,11 +78,11 @@ struct Versions {
     waiting: VecDeque<SignedVersion>,
     proven: Option<SignedVersion>,
     /// Signatures that arrived after a block was committed, but before its version was added here.
-    early: BTreeMap<NodeId, SignedCheckpoint>,
+    early_signatures: BTreeMap<NodeId, SignedCheckpoint>,
     /// Nodes that signed a different history. Their signatures are ignored.
     distrusted: BTreeSet<NodeId>,
     /// Versions to drop once the lock is released. Empty outside [`Provable::update`].
-    released: Vec<Arc<RetainedVersion>>,
+    to_drop: Vec<Arc<RetainedVersion>>,
 }
 
 impl Provable {
@@ -91,7 +92,7 @@ impl Provable {
         let old = self.update(|versions| {
             let distrusted = mem::take(&mut versions.distrusted);
             let old = mem::replace(versions, Versions { distrusted, ..Versions::default() });
-            versions.executed(version, 0);
+            versions.add_version(version, 0);
             old
         });
         drop(old);
@@ -103,9 +104,9 @@ impl Provable {
     /// Any storage error.
     pub fn distrust(&self, node: NodeId) -> Result<(), StorageError> {
         let mut versions = self.0.lock();
-        let Versions { waiting, proven, early, distrusted, .. } = &mut *versions;
+        let Versions { waiting, proven, early_signatures, distrusted, .. } = &mut *versions;
         distrusted.insert(node);
-        early.remove(&node);
+        early_signatures.remove(&node);
         for version in waiting.iter_mut().chain(&mut *proven) {
             version.cosignatures.retain(|signed| signed.node != node);
         }
@@ -120,7 +121,7 @@ impl Provable {
     /// Adds the version that results from an executed block. `writes` is the number of state keys
     /// that the block wrote.
     pub fn executed(&self, version: Version, writes: usize) {
-        self.update(|versions| versions.executed(version, writes));
+        self.update(|versions| versions.add_version(version, writes));
     }
 
     /// Records a signed checkpoint. The caller must have checked that it matches this node's log.
@@ -128,7 +129,7 @@ impl Provable {
     /// # Errors
     /// Any storage error.
     pub fn cosigned(&self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
-        self.update(|versions| versions.cosigned(signed))
+        self.update(|versions| versions.add_cosignature(signed))
     }
 
     /// Returns the newest version that more than half of the members signed.
@@ -147,36 +148,37 @@ impl Provable {
         self.0.lock().newest.clone()
     }
 
-    /// Runs `change` under the lock, and drops the released versions after unlocking. Dropping a
-    /// version frees tree nodes and a database snapshot, and other threads must not wait for that.
+    /// Runs `change` under the lock, and drops the versions in `to_drop` after unlocking. Dropping
+    /// a version frees tree nodes and a database snapshot, and other threads must not wait for
+    /// that.
     fn update<T>(&self, change: impl FnOnce(&mut Versions) -> T) -> T {
         let mut versions = self.0.lock();
         let result = change(&mut versions);
-        let released = mem::take(&mut versions.released);
+        let to_drop = mem::take(&mut versions.to_drop);
         drop(versions);
-        drop(released);
+        drop(to_drop);
         result
     }
 }
 
 impl Versions {
-    fn executed(&mut self, version: Version, writes: usize) {
+    fn add_version(&mut self, version: Version, writes: usize) {
         self.writes += writes as u64;
         let version = RetainedVersion::new(version, self.writes);
         let previous = self.newest.replace(version.clone());
         if previous.as_ref().is_none_or(|previous| opens_slot(&previous.block, &version.block)) {
             self.add_waiting(&version);
         }
-        self.released.extend(previous);
+        self.to_drop.extend(previous);
         let min_height = version.block.height.saturating_sub(MAX_AGE_BLOCKS);
         let is_expired = |candidate: &SignedVersion| candidate.version.block.height < min_height;
         let proven = self.proven.take_if(|proven| is_expired(proven));
         let expired_count = self.waiting.partition_point(is_expired);
         let expired = proven.into_iter().chain(self.waiting.drain(..expired_count));
-        self.released.extend(expired.map(|candidate| candidate.version));
+        self.to_drop.extend(expired.map(|candidate| candidate.version));
     }
 
-    fn cosigned(&mut self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
+    fn add_cosignature(&mut self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
         if self.distrusted.contains(&signed.node) {
             return Ok(());
         }
@@ -184,7 +186,7 @@ impl Versions {
         match self.newest.clone() {
             Some(newest) if newest.block.log_size == size => self.add_waiting(&newest),
             Some(newest) if newest.block.log_size < size => {
-                self.early.insert(signed.node, *signed);
+                self.early_signatures.insert(signed.node, *signed);
                 return Ok(());
             }
             _ => {}
@@ -206,7 +208,7 @@ impl Versions {
             && signed_version.is_proven()?
         {
             let older = self.proven.take().into_iter().chain(self.waiting.drain(..position));
-            self.released.extend(older.map(|candidate| candidate.version));
+            self.to_drop.extend(older.map(|candidate| candidate.version));
             self.proven = self.waiting.pop_front();
         }
         Ok(())
@@ -223,16 +225,17 @@ impl Versions {
             self.waiting.retain(|candidate| {
                 keep = !keep;
                 if !keep {
-                    self.released.push(candidate.version.clone());
+                    self.to_drop.push(candidate.version.clone());
                 }
                 keep
             });
         }
-        let mut cosignatures: Vec<_> = mem::take(&mut self.early).into_values().collect();
+        let mut cosignatures: Vec<_> =
+            mem::take(&mut self.early_signatures).into_values().collect();
         cosignatures.retain(|signed| signed.checkpoint.size == size);
         self.waiting.push_back(SignedVersion { version: version.clone(), cosignatures });
         while self.waiting.len() > 2 && self.waiting_bytes() > MAX_WAITING_BYTES {
-            self.released.extend(self.waiting.pop_front().map(|candidate| candidate.version));
+            self.to_drop.extend(self.waiting.pop_front().map(|candidate| candidate.version));
         }
     }
 

@@ -107,12 +107,13 @@ impl SignedVersion {
     /// # Errors
     /// See [`ProveError`].
     pub fn prove(&self, queries: &[ProofQuery]) -> Result<ProofBundle, ProveError> {
-        Ok(self.bundle(queries, &self.version.view)?.0)
+        Ok(self.build_bundle(queries, &self.version.view)?.0)
     }
 
     /// Returns an encoded bundle, provided that its results are not out of date. `requested` is the
     /// version that was newest when the request arrived. If this version is older, it must give the
-    /// same results as `requested`. Transactions are read from `live`, which may hold more history.
+    /// same results as `requested`. Transactions are read from `live_view`, which may hold more
+    /// history.
     ///
     /// # Errors
     /// [`ProveError::Outdated`] and [`ProveError::NotCovered`] until members sign a later version;
@@ -121,7 +122,7 @@ impl SignedVersion {
         &self,
         queries: &[ProofQuery],
         requested: &Version,
-        live: &LedgerView,
+        live_view: &LedgerView,
     ) -> Result<Vec<u8>, ProveError> {
         let Version { block, trie, .. } = &**self.version;
         let is_older = block.height < requested.block.height && !mutated("prove-outdated");
@@ -133,7 +134,7 @@ impl SignedVersion {
         {
             return Err(ProveError::Outdated(block.height));
         }
-        let (bundle, file) = self.bundle(queries, live)?;
+        let (bundle, encoded) = self.build_bundle(queries, live_view)?;
         let signers = self.version.signers()?;
         // Refuse the proof while a removed member is still a signer. The bundle's holder could omit
         // the listing that shows the removal, and a verifier would not notice.
@@ -145,11 +146,11 @@ impl SignedVersion {
         {
             return Err(ProveError::Outdated(block.height));
         }
-        Ok(file)
+        Ok(encoded)
     }
 
     /// Builds the bundle and its encoding.
-    fn bundle(
+    fn build_bundle(
         &self,
         queries: &[ProofQuery],
         history: &LedgerView,
@@ -158,7 +159,9 @@ impl SignedVersion {
         let mut remaining_bytes = MAX_BUNDLE_BYTES;
         for query in queries {
             claims.push(match query {
-                ProofQuery::Transaction(id) => Claim::Transaction(self.transaction(history, *id)?),
+                ProofQuery::Transaction(id) => {
+                    Claim::Transaction(self.transaction_claim(history, *id)?)
+                }
                 ProofQuery::Records(prefix) => {
                     Claim::Listing(self.listing(prefix, &mut remaining_bytes)?)
                 }
@@ -175,11 +178,11 @@ impl SignedVersion {
         let bundle = ProofBundle::new(bundle.seals, bundle.head, bundle.claims);
         // `remaining_bytes` counted only the records, not their proofs, so check the encoded size
         // too.
-        let file = bundle.encode();
-        if file.len() > MAX_BUNDLE_BYTES {
+        let encoded = bundle.encode();
+        if encoded.len() > MAX_BUNDLE_BYTES {
             return Err(ProveError::TooLarge);
         }
-        Ok((bundle, file))
+        Ok((bundle, encoded))
     }
 
     /// Returns the seal of this version's pending signer set, if there is one.
@@ -210,39 +213,43 @@ impl SignedVersion {
     /// Reads the last block's leaf and its inclusion path.
     fn unsigned_head(&self) -> Result<Head, ProveError> {
         let size = self.version.block.log_size;
-        let (block, path) = self.leaf(&self.version.view, size - 1)?;
+        let (block, path) = self.leaf_with_path(&self.version.view, size - 1)?;
         Ok(Head { size, cosignatures: Vec::new(), block: cbor::decode(&block)?, path })
     }
 
     /// Returns a leaf of the log and its inclusion path.
-    fn leaf(&self, view: &LedgerView, index: u64) -> Result<(Vec<u8>, Vec<Hash>), ProveError> {
+    fn leaf_with_path(
+        &self,
+        view: &LedgerView,
+        index: u64,
+    ) -> Result<(Vec<u8>, Vec<Hash>), ProveError> {
         let size = self.version.block.log_size;
-        let leaf = view.leaf(index)?.ok_or_else(|| not_held(view))?;
+        let leaf = view.leaf(index)?.ok_or_else(|| missing_history_error(view))?;
         let path = log_path(view, |node| inclusion_proof(index, size, node))?;
-        Ok((leaf, path.ok_or_else(|| not_held(view))?))
+        Ok((leaf, path.ok_or_else(|| missing_history_error(view))?))
     }
 
-    fn transaction(
+    fn transaction_claim(
         &self,
         view: &LedgerView,
         id: TransactionId,
     ) -> Result<TransactionClaim, ProveError> {
         let record: OutcomeRecord = match view.outcome(&id.0)? {
             Some(stored) => cbor::decode(&stored.bytes)?,
-            None if view.summary(0)?.is_none() => return Err(not_held(view)),
+            None if view.summary(0)?.is_none() => return Err(missing_history_error(view)),
             None => return Err(ProveError::NotCovered(id)),
         };
         if record.height > self.version.block.height {
             return Err(ProveError::NotCovered(id));
         }
-        let (outcome, path) = self.leaf(view, record.leaf)?;
+        let (outcome, path) = self.leaf_with_path(view, record.leaf)?;
         let outcome: OutcomeLeaf = cbor::decode(&outcome)?;
         let identity = view.state(RegistryKey::identity(&outcome.author).as_bytes())?;
         let identity: Identity = cbor::decode(&identity.ok_or(CborError::Malformed)?)?;
         Ok(TransactionClaim {
             index: record.leaf,
             path,
-            block: self.block(view, record.height)?,
+            block: self.block_inclusion(view, record.height)?,
             outcome,
             author: identity.public_key,
             statement: Self::statement(view, &record)?,
@@ -254,23 +261,28 @@ impl SignedVersion {
         if record.outcome == Outcome::Committed {
             // The statement is the leaf before the outcome's leaf. Reading the whole block would
             // cost about a hundred times as much.
-            return view.leaf(record.leaf - 1)?.ok_or_else(|| not_held(view));
+            return view.leaf(record.leaf - 1)?.ok_or_else(|| missing_history_error(view));
         }
-        let block = view.block(record.height)?.ok_or_else(|| not_held(view))?;
-        let item = Block::item_of(&block, record.index).ok_or_else(|| not_held(view))?;
+        let block = view.block(record.height)?.ok_or_else(|| missing_history_error(view))?;
+        let item =
+            Block::item_of(&block, record.index).ok_or_else(|| missing_history_error(view))?;
         let transaction = Transaction::decode(item).map_err(|_| CborError::Malformed)?;
         Ok(transaction.statement.encode())
     }
 
     /// Returns the leaf of the block at `height` with its inclusion path; `None` for the head's
     /// block.
-    fn block(&self, view: &LedgerView, height: u64) -> Result<Option<BlockInclusion>, ProveError> {
+    fn block_inclusion(
+        &self,
+        view: &LedgerView,
+        height: u64,
+    ) -> Result<Option<BlockInclusion>, ProveError> {
         if height == self.version.block.height {
             return Ok(None);
         }
-        let summary = view.summary(height)?.ok_or_else(|| not_held(view))?;
+        let summary = view.summary(height)?.ok_or_else(|| missing_history_error(view))?;
         let index = summary.log_size - 1;
-        let (leaf, path) = self.leaf(view, index)?;
+        let (leaf, path) = self.leaf_with_path(view, index)?;
         let leaf: BlockLeaf = cbor::decode(&leaf)?;
         Ok(Some(BlockInclusion { index, path, leaf }))
     }
@@ -285,7 +297,7 @@ impl SignedVersion {
             return Err(ProveError::TooLarge);
         }
         Listing::of(&self.version.trie, prefix.clone(), |leaf| {
-            let value = read(&self.version.view, leaf)?;
+            let value = read_record(&self.version.view, leaf)?;
             let size = match &value {
                 RecordValue::Plain(value) => value.len(),
                 RecordValue::Log(entries) => entries.iter().map(|entry| entry.payload.len()).sum(),
@@ -328,13 +340,13 @@ fn is_signer(signers: &SignerSet, member: &str) -> bool {
     signers.signers.iter().any(|signer| signer.member == member)
 }
 
-fn not_held(view: &LedgerView) -> ProveError {
-    let oldest = view.summaries(0, 1).ok().and_then(|found| found.first().cloned());
+fn missing_history_error(view: &LedgerView) -> ProveError {
+    let oldest = view.summaries(0, 1).ok().and_then(|summaries| summaries.first().cloned());
     ProveError::NotHeld(oldest.map_or(0, |block| block.height))
 }
 
 /// Reads the value or the record log of a state leaf.
-fn read(view: &LedgerView, leaf: &StateLeaf) -> Result<RecordValue, ProveError> {
+fn read_record(view: &LedgerView, leaf: &StateLeaf) -> Result<RecordValue, ProveError> {
     match leaf.entry.kind {
         EntryKind::Plain => {
             let value = view.state(leaf.key.as_bytes())?.ok_or(CborError::Malformed)?;
@@ -378,7 +390,7 @@ mod tests {
     use super::*;
     use crate::retained::RetainedVersion;
 
-    fn leaf() -> BlockLeaf {
+    fn block_leaf() -> BlockLeaf {
         BlockLeaf {
             version: LEAF_VERSION,
             kind: LeafKind::Block,
@@ -407,7 +419,7 @@ mod tests {
     fn version_with_state(state: &[(StateKey, Vec<u8>)]) -> SignedVersion {
         let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: Hash::ZERO };
         let ledger = Ledger::create_in_memory(&MemoryDisk::new(), identity).unwrap();
-        let leaf = cbor::encode(&leaf());
+        let leaf = cbor::encode(&block_leaf());
         let mut frontier = Frontier::new();
         let mut trie = Trie::new();
         frontier.append(leaf_hash(&leaf));
@@ -482,26 +494,42 @@ mod tests {
         let removed = || (RegistryKey::former_member("uy").unwrap(), cbor::encode(&former));
         // Returns the number of claims, or `None` if the proof is outdated. The signed state has
         // height and time 0.
-        let claims = |signed: &[_], requested: &[_], height, time_ms| {
+        let claim_count = |signed: &[_], requested: &[_], height, time_ms| {
             let mut requested = Version::clone(&version_with_state(requested).version);
             requested.block.height = height;
             requested.block.time_ms = time_ms;
             let queries = [ProofQuery::Records(arrangement(0).0)];
             match version_with_state(signed).prove_current(&queries, &requested, &requested.view) {
                 Err(ProveError::Outdated(0)) => None,
-                file => Some(ProofBundle::decode(&file.unwrap()).unwrap().claims.len()),
+                encoded => Some(ProofBundle::decode(&encoded.unwrap()).unwrap().claims.len()),
             }
         };
-        let usual = [arrangement(9), signer_entry()];
-        let leaving = [arrangement(9), signer_entry(), removed()];
-        assert_eq!(claims(&usual, &usual, 1, 8), Some(1));
-        assert_eq!(claims(&usual, &usual, 1, 9), None, "a scheduled change took effect");
-        assert_eq!(claims(&usual, &[arrangement(7)], 1, 1), None, "the record changed");
-        assert_eq!(claims(&usual, &[arrangement(7)], 0, 0), Some(1), "the proof is not older");
-        assert_eq!(claims(&usual, &leaving, 1, 1), None, "a party was removed since");
-        assert_eq!(claims(&leaving, &leaving, 0, 0), None, "the removal is not sealed");
-        for no_signer in [&[arrangement(9)][..], &[arrangement(9), removed()]] {
-            assert_eq!(claims(no_signer, no_signer, 0, 0), Some(2));
+        let base_state = [arrangement(9), signer_entry()];
+        let with_removal = [arrangement(9), signer_entry(), removed()];
+        assert_eq!(claim_count(&base_state, &base_state, 1, 8), Some(1));
+        assert_eq!(
+            claim_count(&base_state, &base_state, 1, 9),
+            None,
+            "a scheduled change took effect"
+        );
+        assert_eq!(claim_count(&base_state, &[arrangement(7)], 1, 1), None, "the record changed");
+        assert_eq!(
+            claim_count(&base_state, &[arrangement(7)], 0, 0),
+            Some(1),
+            "the proof is not older"
+        );
+        assert_eq!(
+            claim_count(&base_state, &with_removal, 1, 1),
+            None,
+            "a party was removed since"
+        );
+        assert_eq!(
+            claim_count(&with_removal, &with_removal, 0, 0),
+            None,
+            "the removal is not sealed"
+        );
+        for without_signers in [&[arrangement(9)][..], &[arrangement(9), removed()]] {
+            assert_eq!(claim_count(without_signers, without_signers, 0, 0), Some(2));
         }
     }
 
@@ -539,20 +567,20 @@ mod tests {
             let entry = ContractEntry { id, name, version: 1, code_hash: Hash::ZERO, policies };
             let signed =
                 version_with_record(&RegistryKey::contract("aeo").unwrap(), cbor::encode(&entry));
-            let found = ["aeo", "other", "aeo"].map(|it| signed.version.contract_id(it).unwrap());
-            assert_eq!(found, [Some(id), None, Some(id)]);
+            let ids = ["aeo", "other", "aeo"].map(|name| signed.version.contract_id(name).unwrap());
+            assert_eq!(ids, [Some(id), None, Some(id)]);
         }
     }
 
     #[test]
     fn a_bundle_never_exceeds_the_size_limit_of_verifiers() {
         let key = StateKey::new(7).component(b"record").unwrap();
-        let all = MAX_BUNDLE_BYTES - key.as_bytes().len();
-        let proven = |size| {
+        let max_value_bytes = MAX_BUNDLE_BYTES - key.as_bytes().len();
+        let prove_value_of_size = |size| {
             version_with_record(&key, vec![7; size]).prove(&[ProofQuery::Records(key.clone())])
         };
-        assert!(matches!(proven(all), Err(ProveError::TooLarge)));
-        let bundle = proven(all - 4096).unwrap().encode();
+        assert!(matches!(prove_value_of_size(max_value_bytes), Err(ProveError::TooLarge)));
+        let bundle = prove_value_of_size(max_value_bytes - 4096).unwrap().encode();
         assert!(ProofBundle::decode(&bundle).is_ok());
     }
 }

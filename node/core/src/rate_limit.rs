@@ -13,14 +13,14 @@ use precinto_protocol::{identity::MemberId, registry::parameter};
 
 /// Default limit of transactions per second. It exceeds the total throughput of two cores (about
 /// 6,000), so the limit has an effect only if a network sets the parameter.
-const DEFAULT_TRANSACTIONS: u64 = 20_000;
+const DEFAULT_TRANSACTIONS_PER_SECOND: u64 = 20_000;
 
 /// Default limit of bytes per second: the default transaction rate at about 1.5 kB each.
-const DEFAULT_BYTES: u64 = 32 * 1024 * 1024;
+const DEFAULT_BYTES_PER_SECOND: u64 = 32 * 1024 * 1024;
 
 /// Default limit of pending transactions: half of a node's pending table, so that no single member
 /// can fill it.
-const DEFAULT_PENDING: u64 = crate::pending::MAX_PENDING as u64 / 2;
+const DEFAULT_MAX_PENDING: u64 = crate::pending::MAX_PENDING as u64 / 2;
 
 /// A burst may use up the member's allowance for this much time. It is two seconds because
 /// forwarded transactions reach the leader in bursts, up to one second after the forwarding node
@@ -30,8 +30,8 @@ const BURST: Duration = Duration::from_secs(2);
 /// The limits for each member, from the channel's parameters.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RateLimits {
-    transactions: u64,
-    bytes: u64,
+    transactions_per_second: u64,
+    bytes_per_second: u64,
     /// Maximum number of one member's transactions that may be pending at this node.
     pub(crate) pending: usize,
 }
@@ -40,10 +40,13 @@ impl RateLimits {
     /// Reads the limits in force.
     pub(crate) fn read(registry: &Registry<'_>) -> Result<RateLimits, ViewError> {
         let read = |name, default| Ok(registry.parameter(name)?.unwrap_or(default));
-        let pending = read(parameter::MEMBER_PENDING_MAX, DEFAULT_PENDING)?;
+        let pending = read(parameter::MEMBER_PENDING_MAX, DEFAULT_MAX_PENDING)?;
         Ok(RateLimits {
-            transactions: read(parameter::MEMBER_TX_PER_SECOND, DEFAULT_TRANSACTIONS)?,
-            bytes: read(parameter::MEMBER_BYTES_PER_SECOND, DEFAULT_BYTES)?,
+            transactions_per_second: read(
+                parameter::MEMBER_TX_PER_SECOND,
+                DEFAULT_TRANSACTIONS_PER_SECOND,
+            )?,
+            bytes_per_second: read(parameter::MEMBER_BYTES_PER_SECOND, DEFAULT_BYTES_PER_SECOND)?,
             pending: usize::try_from(pending).unwrap_or(usize::MAX),
         })
     }
@@ -72,8 +75,8 @@ impl Balance {
         let refill = |balance: i128, limit| {
             (balance + tokens_for(limit, time)).min(tokens_for(limit, BURST))
         };
-        self.transactions = refill(self.transactions, limits.transactions);
-        self.bytes = refill(self.bytes, limits.bytes);
+        self.transactions = refill(self.transactions, limits.transactions_per_second);
+        self.bytes = refill(self.bytes, limits.bytes_per_second);
     }
 
     /// Whether one more transaction is allowed. It may cost more bytes than are left, so that a
@@ -124,7 +127,7 @@ impl RateLimiter {
         if !balances.contains_key(member) {
             balances.insert(member.to_owned(), Balance::full(limits, now));
         }
-        let balance = balances.get_mut(member).expect("it was put there");
+        let balance = balances.get_mut(member).expect("a missing balance was inserted above");
         balance.fill(limits, now.saturating_sub(balance.refilled_at));
         balance.refilled_at = now;
         action(balance)
@@ -135,7 +138,8 @@ impl RateLimiter {
 mod tests {
     use super::*;
 
-    const LIMITS: RateLimits = RateLimits { transactions: 10, bytes: 10_000, pending: 5 };
+    const LIMITS: RateLimits =
+        RateLimits { transactions_per_second: 10, bytes_per_second: 10_000, pending: 5 };
 
     fn count_allowed(limiter: &RateLimiter, member: &str, bytes: usize, now: Duration) -> usize {
         (0..1_000).take_while(|_| limiter.charge(member, &LIMITS, bytes, now)).count()

@@ -42,8 +42,8 @@ use crate::{
 /// Amount by which the recovery block's Raft term and index exceed those of the drafting node. It
 /// is large enough that they should also exceed the term and index of every other survivor.
 const POSITION_GAP: u64 = 100_000;
-/// Bytes of Raft entries that are read at once.
-const READ_BYTES: u64 = 8 * 1024 * 1024;
+/// Maximum bytes of Raft entries in one read.
+const READ_BATCH_BYTES: u64 = 8 * 1024 * 1024;
 
 /// A root statement that members pass to each other for signing.
 /// CBOR `[signed statement, configuration, [transaction id, ...]]`.
@@ -189,10 +189,10 @@ impl Survivor<'_> {
         survivors: Membership,
         successors: Vec<NewNode>,
     ) -> Result<StatementFile, RecoveryError> {
-        let replay = self.replay()?;
+        let replay = self.begin_replay()?;
         let head = self.ledger.head().ok_or(OpenError::Empty)?;
         let configuration = Registry::new(&StatePort(self.ledger.view())).configuration()?;
-        let cut_off = self.unexecuted(head.applied.index)?;
+        let cut_off = self.raft_transactions_after(head.applied.index)?;
         let genesis = self.genesis.hash();
         let epoch = replay.origin().epoch.into();
         // Use the ledger's position too, because an auditor's ledger comes with an empty Raft log.
@@ -207,8 +207,8 @@ impl Survivor<'_> {
             Checkpoint { genesis, epoch, size: head.block.log_size, root: head.block.log_root };
         let statement = RootStatement { checkpoint, action: RootAction::Recover(recovery) };
         statement.effect(&configuration, head.block.time_ms + 1, &verify_signature)?;
-        let (_, executed) = self.execute(&replay, &statement, head.block.time_ms)?;
-        let seal = Some(seal(&executed, &head.frontier)?);
+        let (_, executed) = self.execute_recovery_block(&replay, &statement, head.block.time_ms)?;
+        let seal = Some(build_seal(&executed, &head.frontier)?);
         Ok(StatementFile {
             signed: SignedStatement { statement, signatures: Vec::new(), seal },
             configuration,
@@ -223,7 +223,7 @@ impl Survivor<'_> {
     /// # Errors
     /// See [`RecoveryError`].
     pub fn reproduce(&self, file: &StatementFile) -> Result<(), RecoveryError> {
-        let replay = self.replay()?;
+        let replay = self.begin_replay()?;
         let cut = file.signed.statement.checkpoint;
         let last = self.ledger.head().ok_or(OpenError::Empty)?.block;
         check_history(&last, &cut)?;
@@ -233,17 +233,17 @@ impl Survivor<'_> {
             )
             .into());
         }
-        self.signed_block(&replay, &file.signed, last.time_ms).map(drop)
+        self.verified_recovery_block(&replay, &file.signed, last.time_ms).map(drop)
     }
 
     /// Executes the recovery block, checks that the result matches the seal, and returns the block.
-    fn signed_block(
+    fn verified_recovery_block(
         &self,
         replay: &Replay,
         signed: &SignedStatement,
         cut_ms: u64,
     ) -> Result<Block, RecoveryError> {
-        let (block, executed) = self.execute(replay, &signed.statement, cut_ms)?;
+        let (block, executed) = self.execute_recovery_block(replay, &signed.statement, cut_ms)?;
         let sealed = signed.seal.as_ref().and_then(|seal| seal.head.checkpoint().ok());
         if sealed.map(|checkpoint| checkpoint.root) != Some(executed.effects.log_root) {
             return Err(bad_statement(
@@ -273,7 +273,7 @@ impl Survivor<'_> {
         };
         let mark = SnapshotMark { index: recovery.index, term: recovery.term };
         if !self.was_interrupted(statement, mark)? {
-            let (blocks, cut_off) = self.check(signed, recovery)?;
+            let (blocks, cut_off) = self.dry_run(signed, recovery)?;
             record_cut_off(&cut_off)?;
             self.commit(blocks)?;
         }
@@ -293,13 +293,13 @@ impl Survivor<'_> {
 
     /// Executes the blocks up to the cut, then the recovery block, without storing anything.
     /// Returns those blocks, and the transactions that are cut off.
-    fn check(
+    fn dry_run(
         &self,
         signed: &SignedStatement,
         recovery: &Recovery,
     ) -> Result<(Vec<Block>, Vec<TransactionId>), RecoveryError> {
         let cut = signed.statement.checkpoint;
-        let mut replay = self.replay()?;
+        let mut replay = self.begin_replay()?;
         let head = self.ledger.head().ok_or(OpenError::Empty)?;
         let node = self.ledger.identity().node;
         let epoch = u64::from(replay.origin().epoch);
@@ -349,12 +349,12 @@ impl Survivor<'_> {
             return Err(bad_statement("this node's Raft log has passed the statement's position: draft the statement again").into());
         }
         signed.verify(&Registry::new(&replay.state()).configuration()?, &verify_signature)?;
-        blocks.push(self.signed_block(&replay, signed, last.time_ms)?);
-        Ok((blocks, self.unexecuted(applied)?))
+        blocks.push(self.verified_recovery_block(&replay, signed, last.time_ms)?);
+        Ok((blocks, self.raft_transactions_after(applied)?))
     }
 
     fn commit(&self, blocks: Vec<Block>) -> Result<(), RecoveryError> {
-        let mut replay = self.replay()?;
+        let mut replay = self.begin_replay()?;
         for block in blocks {
             let bytes = block.encode();
             let executed = replay.execute(&PreparedBlock::new(block, &self.tools.keys), None)?;
@@ -364,11 +364,11 @@ impl Survivor<'_> {
         Ok(())
     }
 
-    fn replay(&self) -> Result<Replay, OpenError> {
+    fn begin_replay(&self) -> Result<Replay, OpenError> {
         Replay::begin(self.ledger.clone(), self.genesis, self.tools)
     }
 
-    fn execute(
+    fn execute_recovery_block(
         &self,
         replay: &Replay,
         statement: &RootStatement,
@@ -387,7 +387,7 @@ impl Survivor<'_> {
         let last = self.raft_log.last_index();
         let mut blocks = Vec::new();
         while index < last {
-            for entry in self.raft_log.entries(index + 1, last + 1, READ_BYTES)? {
+            for entry in self.raft_log.entries(index + 1, last + 1, READ_BATCH_BYTES)? {
                 index = entry.index;
                 blocks.extend(Block::decode(&entry.payload));
             }
@@ -396,7 +396,7 @@ impl Survivor<'_> {
     }
 
     /// Returns the transactions in the Raft log after an index.
-    fn unexecuted(&self, index: u64) -> Result<Vec<TransactionId>, StorageError> {
+    fn raft_transactions_after(&self, index: u64) -> Result<Vec<TransactionId>, StorageError> {
         let contents: Vec<BlockContent> =
             self.blocks_after(index)?.iter().map(Block::content).collect();
         let items = contents.iter().flat_map(|content| &content.items);
@@ -406,11 +406,15 @@ impl Survivor<'_> {
             .collect())
     }
 
-    /// Returns the transactions that were executed at the heights `cut + 1..=last`.
-    fn executed_after(&self, cut: u64, last: u64) -> Result<Vec<TransactionId>, RecoveryError> {
+    /// Returns the transactions that were executed at the heights `cut_height + 1..=last_height`.
+    fn executed_after(
+        &self,
+        cut_height: u64,
+        last_height: u64,
+    ) -> Result<Vec<TransactionId>, RecoveryError> {
         let view = self.ledger.view();
         let mut executed = Vec::new();
-        for height in cut + 1..=last {
+        for height in cut_height + 1..=last_height {
             let Some(Ok(block)) = view.block(height)?.map(|bytes| Block::decode(&bytes)) else {
                 continue;
             };
@@ -442,7 +446,7 @@ fn check_history(last: &BlockSummary, cut: &Checkpoint) -> Result<(), Objection>
 
 /// Builds the unsigned seal for the signer set that is pending after the recovery block. `log` is
 /// the log before that block.
-fn seal(executed: &ReplayedBlock, log: &Frontier) -> Result<Seal, RecoveryError> {
+fn build_seal(executed: &ReplayedBlock, log: &Frontier) -> Result<Seal, RecoveryError> {
     let effects = &executed.effects;
     let key = RegistryKey::next_signer_set();
     let next = effects.writes.plain.get(&key).cloned().flatten();

@@ -27,7 +27,7 @@ use crate::{
 
 /// Maximum number of memberships to try when a block produces an unexpected state root. It covers
 /// every combination when a few nodes change at the same time.
-const MAX_GROUPS: usize = 64;
+const MAX_MEMBERSHIPS: usize = 64;
 
 /// The reason why a block cannot be re-executed.
 #[derive(Debug, thiserror::Error)]
@@ -102,18 +102,18 @@ impl Replay {
         self.state.state()
     }
 
-    /// Executes the next block. `expected` is the state root that should result, if it is known.
-    /// Changes nothing until the result is passed to `commit` or `advance`.
+    /// Executes the next block. `expected_root` is the state root that should result, if it is
+    /// known. Changes nothing until the result is passed to `commit` or `advance`.
     ///
     /// # Errors
     /// See [`ReplayError`].
     pub fn execute(
         &self,
         block: &PreparedBlock,
-        expected: Option<Hash>,
+        expected_root: Option<Hash>,
     ) -> Result<ReplayedBlock, ReplayError> {
         let header = &block.block().header;
-        let (executor, effects) = self.execute_with_matching_membership(block, expected)?;
+        let (executor, effects) = self.execute_with_matching_membership(block, expected_root)?;
         let entry = EntryId { index: header.raft_index, term: header.term };
         Ok(ReplayedBlock { executor, effects, entry })
     }
@@ -163,21 +163,21 @@ impl Replay {
         (entry, effects, membership)
     }
 
-    /// Executes the block with the Raft group that gives the expected root, or with the current
-    /// group if none does.
+    /// Executes the block with the Raft membership that gives the expected root, or with the
+    /// current membership if none does.
     fn execute_with_matching_membership(
         &self,
         block: &PreparedBlock,
-        expected: Option<Hash>,
+        expected_root: Option<Hash>,
     ) -> Result<(Executor, BlockEffects), ReplayError> {
         let view = self.state();
         let run = |mut executor: Executor| -> Result<_, ReplayError> {
             let effects = executor.execute(block, &view)?;
             Ok((executor, effects))
         };
-        let first_result = run(self.executor.clone())?;
-        if expected.is_none_or(|root| root == first_result.1.state_root) {
-            return Ok(first_result);
+        let (first_executor, first_effects) = run(self.executor.clone())?;
+        if expected_root.is_none_or(|root| root == first_effects.state_root) {
+            return Ok((first_executor, first_effects));
         }
         let target_membership = Membership::wanted(&Registry::new(&view).nodes()?);
         // Try the leader's usual order first: with seven or more changes, the search below cannot
@@ -186,9 +186,9 @@ impl Replay {
         while let Some(change) = { in_usual_order.membership().steps_to(&target_membership).next() }
             && in_usual_order.change_members(change, &view)?
         {
-            let result = run(in_usual_order.clone())?;
-            if expected == Some(result.1.state_root) {
-                return Ok(result);
+            let (executor, effects) = run(in_usual_order.clone())?;
+            if expected_root == Some(effects.state_root) {
+                return Ok((executor, effects));
             }
         }
         let mut tried = vec![self.executor.membership().clone()];
@@ -198,18 +198,18 @@ impl Replay {
                 let mut after = before.clone();
                 let skip = !after.change_members(change, &view)?
                     || tried.contains(after.membership())
-                    || tried.len() == MAX_GROUPS;
+                    || tried.len() == MAX_MEMBERSHIPS;
                 if skip {
                     continue;
                 }
                 tried.push(after.membership().clone());
-                let result = run(after.clone())?;
-                if expected == Some(result.1.state_root) {
-                    return Ok(result);
+                let (executor, effects) = run(after.clone())?;
+                if expected_root == Some(effects.state_root) {
+                    return Ok((executor, effects));
                 }
                 queue.push_back(after);
             }
         }
-        Ok(first_result)
+        Ok((first_executor, first_effects))
     }
 }

@@ -35,7 +35,9 @@ pub struct Output(BufWriter<UnixStream>);
 impl Output {
     /// Sends a message for [`Child::message`](crate::Child::message).
     pub fn message(&mut self, message: &impl Serialize) {
-        self.bytes(&serde_json::to_vec(message).expect("a message has only text as keys"));
+        self.bytes(
+            &serde_json::to_vec(message).expect("the maps in a message must have string keys"),
+        );
     }
 
     /// Sends a message for [`Child::bytes`](crate::Child::bytes).
@@ -66,16 +68,16 @@ pub fn serve(entries: &[Entry]) -> ! {
 }
 
 fn run<J: Job>(mut socket: UnixStream) -> io::Result<()> {
-    restrict(J::LIMITS)?;
-    let mut frame = || read_frame(&mut socket, J::LIMITS.memory_mib << 20);
-    let job = serde_json::from_slice::<J>(&frame()?)?;
-    let file = frame()?;
+    apply_limits(J::LIMITS)?;
+    let mut next_frame = || read_frame(&mut socket, J::LIMITS.memory_mib << 20);
+    let job = serde_json::from_slice::<J>(&next_frame()?)?;
+    let file = next_frame()?;
     let mut output = Output(BufWriter::with_capacity(64 << 10, socket));
     job.run(&file, &mut output);
     output.0.flush()
 }
 
-fn restrict(limits: Limits) -> io::Result<()> {
+fn apply_limits(limits: Limits) -> io::Result<()> {
     for (resource, limit) in [
         (Resource::Data, limits.memory_mib << 20),
         (Resource::Cpu, limits.seconds),

@@ -92,7 +92,7 @@ pub struct Child {
     process: process::Child,
     socket: BufReader<UnixStream>,
     limits: Limits,
-    received: usize,
+    received_bytes: usize,
 }
 
 impl Child {
@@ -132,7 +132,7 @@ impl Child {
             process,
             socket: BufReader::new(parent_socket),
             limits: J::LIMITS,
-            received: 0,
+            received_bytes: 0,
         };
         let job = serde_json::to_vec(job).map_err(io::Error::from)?;
         let send = |socket: &UnixStream| {
@@ -142,7 +142,7 @@ impl Child {
             write_frame(&mut writer, &file)?;
             writer.flush()
         };
-        send(child.socket.get_ref()).map_err(|error| child.failure(error))?;
+        send(child.socket.get_ref()).map_err(|error| child.diagnose_failure(error))?;
         Ok(child)
     }
 
@@ -160,15 +160,19 @@ impl Child {
     /// As for [`Child::message`].
     pub fn bytes(&mut self) -> Result<Vec<u8>, Failure> {
         let frame = read_frame(&mut self.socket, self.limits.message_mib << 20);
-        frame.map_err(|error| self.failure(error)).inspect(|bytes| self.received += bytes.len())
+        frame
+            .map_err(|error| self.diagnose_failure(error))
+            .inspect(|bytes| self.received_bytes += bytes.len())
     }
 
     /// Returns the size of all messages so far, in bytes.
     pub fn received(&self) -> usize {
-        self.received
+        self.received_bytes
     }
 
-    fn failure(&mut self, error: io::Error) -> Failure {
+    /// Determines the cause of a socket error. Ends the child if its exit status is needed for
+    /// that.
+    fn diagnose_failure(&mut self, error: io::Error) -> Failure {
         if error.kind() == io::ErrorKind::FileTooLarge {
             return Failure::Output(self.limits.message_mib);
         }

@@ -53,13 +53,13 @@ pub fn mark_headers(directory: &Path) -> Result<(), VerifyError> {
 /// be read is left for RocksDB to report.
 fn misleading_types(directory: &Path) -> impl Iterator<Item = (PathBuf, u64)> {
     let files = fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
-    files.filter(|path| has_records(path)).flat_map(|path| {
+    files.filter(|path| is_wal_or_manifest(path)).flat_map(|path| {
         let offsets = File::open(&path).map(misleading_offsets).unwrap_or_default();
         offsets.into_iter().map(move |offset| (path.clone(), offset))
     })
 }
 
-fn has_records(path: &Path) -> bool {
+fn is_wal_or_manifest(path: &Path) -> bool {
     let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     name.starts_with("MANIFEST-") || path.extension().is_some_and(|extension| extension == "log")
 }

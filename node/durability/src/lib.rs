@@ -15,7 +15,7 @@
 //!   failure, but it is never ahead of what was on disk, so a crash cannot cause a refusal.
 //! * [`verify`] changes no file. It must run before the database is opened for writing, which
 //!   discards the WAL.
-//! * RocksDB reads no database before [`check_headers`] or [`mark_headers`] has passed it.
+//! * [`check_headers`] or [`mark_headers`] must succeed on a database before RocksDB opens it.
 //!
 //! # What this crate must never depend on
 //! Any other crate of ours.
@@ -66,7 +66,7 @@ pub enum VerifyError {
 /// See [`VerifyError`].
 pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
     check_headers(directory)?;
-    let synced_sequence = read(directory);
+    let synced_sequence = read_watermark(directory);
     let mut options = Options::default();
     options.set_max_open_files(64);
     options.set_wal_recovery_mode(match synced_sequence {
@@ -96,7 +96,7 @@ pub fn portable_blocks() -> BlockBasedOptions {
     blocks
 }
 
-fn read(directory: &Path) -> Option<u64> {
+fn read_watermark(directory: &Path) -> Option<u64> {
     let bytes = fs::read(directory.join(WATERMARK_FILE)).ok()?;
     let ([sequence, complement], []) = bytes.as_chunks() else { return None };
     let sequence = u64::from_be_bytes(*sequence);
@@ -164,8 +164,10 @@ mod tests {
             batch.put(key, "synced");
             watermark.write_synced(&db, batch).unwrap();
         }
-        let mut files = fs::read_dir(directory.path()).unwrap().map(|it| it.unwrap().path());
-        let wal = files.find(|it| it.extension().is_some_and(|it| it == "log")).unwrap();
+        let mut files = fs::read_dir(directory.path()).unwrap().map(|entry| entry.unwrap().path());
+        let wal = files
+            .find(|path| path.extension().is_some_and(|extension| extension == "log"))
+            .unwrap();
         let synced_length = fs::read(&wal).unwrap().len();
         db.put("d", "not synced").unwrap();
         (directory, wal, synced_length)
@@ -190,13 +192,13 @@ mod tests {
     }
 
     /// Returns the offset of the type byte of a block's second record.
-    fn second_type(bytes: &[u8], block: usize) -> usize {
+    fn second_record_type_offset(bytes: &[u8], block: usize) -> usize {
         let start = block * 32 * 1024;
         start + 7 + usize::from(u16::from_le_bytes([bytes[start + 4], bytes[start + 5]])) + 6
     }
 
     #[test]
-    fn the_type_of_a_recycled_log_is_damage_in_any_block_and_in_the_manifest() {
+    fn a_recycled_record_type_is_refused_in_any_wal_block_and_in_the_manifest() {
         let directory = tempfile::tempdir().unwrap();
         let db = DB::open_default(directory.path()).unwrap();
         let watermark = Watermark::open(&db);
@@ -211,11 +213,11 @@ mod tests {
         let manifest = fs::read_to_string(directory.path().join("CURRENT")).unwrap();
         for (name, block) in [(".log", 0), (".log", 1), (manifest.trim(), 0)] {
             assert!(verify(directory.path()).is_ok());
-            let mut files = fs::read_dir(directory.path()).unwrap().map(|it| it.unwrap());
-            let path = files.find(|it| it.file_name().to_str().unwrap().contains(name));
+            let mut files = fs::read_dir(directory.path()).unwrap().map(|entry| entry.unwrap());
+            let path = files.find(|entry| entry.file_name().to_str().unwrap().contains(name));
             let path = path.unwrap().path();
             let intact = fs::read(&path).unwrap();
-            let type_offset = second_type(&intact, block);
+            let type_offset = second_record_type_offset(&intact, block);
             let mut bytes = intact.clone();
             bytes[type_offset] = 5;
             fs::write(&path, &bytes).unwrap();

@@ -158,7 +158,7 @@ impl<'a> BlockRun<'a> {
         let before = Registry::new(&self.state).configuration()?;
         let after = statement.effect(&before, self.position.time_ms, &verify_signature);
         let after = after.map_err(|objection| Fatal::Recovery(objection.message))?;
-        let entry = self.log_entry(0, statement.digest(), String::new());
+        let entry = self.record_log_template(0, statement.digest(), String::new());
         if !root::recover(&mut self.state, statement, (&before, &after), &entry)? {
             return Err(Fatal::Recovery(
                 "the identity key of a successor is already enrolled".into(),
@@ -169,7 +169,7 @@ impl<'a> BlockRun<'a> {
     }
 
     /// Builds a record log entry with this block's height and time, and an empty payload.
-    fn log_entry(&self, index: u32, transaction: Hash, member: String) -> RecordLogEntry {
+    fn record_log_template(&self, index: u32, transaction: Hash, member: String) -> RecordLogEntry {
         let BlockPosition { height, time_ms, .. } = self.position;
         RecordLogEntry { height, index, time_ms, transaction, member, payload: Vec::new() }
     }
@@ -205,8 +205,11 @@ impl<'a> BlockRun<'a> {
     ) -> Result<TransactionResult, Fatal> {
         let transaction = &admitted.item.transaction;
         if let Some(statement) = &admitted.root {
-            let entry =
-                self.log_entry(index, admitted.item.id.0, admitted.signers[0].member.clone());
+            let entry = self.record_log_template(
+                index,
+                admitted.item.id.0,
+                admitted.signers[0].member.clone(),
+            );
             let events = statement.apply(&mut self.state, &entry)?;
             self.validator.clear_cache();
             return Ok(TransactionResult { events, ..TransactionResult::new(Outcome::Committed) });
@@ -291,8 +294,8 @@ impl<'a> BlockRun<'a> {
             events: events_digest(&executed.events),
         };
         let leaf = self.output.log.append(cbor::encode(&leaf));
-        let replay = SystemKey::replay(statement.call().expires_ms, &item.id);
-        self.state.set(replay, cbor::encode(&self.position.height));
+        let replay_key = SystemKey::replay(statement.call().expires_ms, &item.id);
+        self.state.set(replay_key, cbor::encode(&self.position.height));
         let record = OutcomeRecord {
             outcome: executed.outcome,
             height: self.position.height,
@@ -316,7 +319,7 @@ impl<'a> BlockRun<'a> {
     pub(crate) fn close(mut self) -> Result<(Changes, BlockOutput, SignerSet), Fatal> {
         self.state.set(SystemKey::time(), cbor::encode(&self.position.time_ms));
         self.require_activated_code()?;
-        let signer_set = self.signer_set()?;
+        let signer_set = self.update_next_signer_set()?;
         Ok((self.state.into_changes(), self.output, signer_set))
     }
 
@@ -339,9 +342,9 @@ impl<'a> BlockRun<'a> {
         Ok(())
     }
 
-    /// Returns the signer set in force. If the registry requires a different set, stores that set
-    /// as the next signer set, which then awaits its seal.
-    fn signer_set(&mut self) -> Result<SignerSet, ViewError> {
+    /// Updates the next signer set, and returns the signer set in force. If the registry requires a
+    /// different set, that set is stored as the next signer set, which then awaits its seal.
+    fn update_next_signer_set(&mut self) -> Result<SignerSet, ViewError> {
         let current_key = RegistryKey::signer_set();
         let next_key = RegistryKey::next_signer_set();
         let registry = Registry::new(&self.state);
@@ -352,8 +355,8 @@ impl<'a> BlockRun<'a> {
             RegistryKey::protocol(),
             RegistryKey::awaited_members(),
         ];
-        let attest_key =
-            RegistryKey::parameter(parameter::ATTEST_MEMBERS).expect("a short name fits");
+        let attest_key = RegistryKey::parameter(parameter::ATTEST_MEMBERS)
+            .expect("the parameter name fits in a state key");
         let affects_signers = |changed: &_| {
             prefixes.iter().any(|prefix| prefix.is_prefix_of(changed))
                 || *changed == attest_key
@@ -386,7 +389,7 @@ fn expired_replay_keys(trie: &Trie, time_ms: u64) -> Vec<StateKey> {
     let replays = SystemKey::replays();
     let time_ms = time_ms + if mutated("forget-replay-early") { 1_000 } else { 0 };
     let first_live_key = replays.clone().component(&time_ms.to_be_bytes());
-    let first_live_key = first_live_key.expect("a time fits a key");
+    let first_live_key = first_live_key.expect("a timestamp fits in a state key");
     let entries = trie.iter_prefix(&replays).map(|(key, _)| key);
     entries.take_while(|key| *key < first_live_key).take(MAX_PRUNED).collect()
 }

@@ -33,7 +33,7 @@ pub struct LogNode {
     pub level: u8,
     /// Position within the level.
     pub index: u64,
-    /// The node's hash. At level 0, this is the leaf hash.
+    /// The subtree's root hash. At level 0, this is the leaf hash.
     pub hash: Hash,
 }
 
@@ -131,7 +131,7 @@ impl BlockEffects {
     }
 }
 
-/// Collects the leaves and nodes that one block appends to the log.
+/// Collects the leaves and tree nodes that one block appends to the log.
 pub(crate) struct LogWriter {
     pub(crate) frontier: Frontier,
     pub(crate) first_leaf: u64,
@@ -149,7 +149,7 @@ impl LogWriter {
     pub(crate) fn append(&mut self, leaf: Vec<u8>) -> u64 {
         assert!(
             leaf.len() <= MAX_LEAF_BYTES,
-            "the limits of statements and names keep leaves small"
+            "a leaf exceeds MAX_LEAF_BYTES, which the size limits of statements and names should prevent"
         );
         let index = self.frontier.size();
         self.frontier.append_with(leaf_hash(&leaf), |level, index, hash| {

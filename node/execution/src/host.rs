@@ -39,31 +39,31 @@ impl<'a> CallHost<'a> {
         (self.overlay.into_changes(), self.events)
     }
 
-    fn prefix(&self, suffix: &[u8]) -> Result<StateKey, HostError> {
+    fn with_contract_prefix(&self, suffix: &[u8]) -> Result<StateKey, HostError> {
         StateKey::from_suffix(self.context.contract, suffix)
             .map_err(|_| HostError::Refused(Refusal::KeyInvalid))
     }
 
     /// Returns the full key of an entry. `suffix` must have at least one component.
-    fn key(&self, suffix: &[u8]) -> Result<StateKey, HostError> {
+    fn full_key(&self, suffix: &[u8]) -> Result<StateKey, HostError> {
         if suffix.is_empty() {
             return Err(Refusal::KeyInvalid.into());
         }
-        self.prefix(suffix)
+        self.with_contract_prefix(suffix)
     }
 
     /// Returns the full key of an entry to write. Fails if the key holds an entry of another kind.
     fn writable_key(&self, suffix: &[u8], kind: EntryKind) -> Result<StateKey, HostError> {
-        let key = self.key(suffix)?;
+        let key = self.full_key(suffix)?;
         match self.overlay.kind(&key).map_err(fatal)? {
-            Some(found) if found != kind => Err(Refusal::KindMismatch.into()),
+            Some(stored_kind) if stored_kind != kind => Err(Refusal::KindMismatch.into()),
             _ => Ok(key),
         }
     }
 
     /// Fails if `key` holds a plain value where the contract expects a record log. Called only
     /// after a read found nothing, so that a successful read costs one lookup.
-    fn check_no_plain(&self, key: &StateKey) -> Result<(), HostError> {
+    fn require_no_plain_value(&self, key: &StateKey) -> Result<(), HostError> {
         match self.overlay.get(key).map_err(fatal)? {
             Some(_) => Err(Refusal::KindMismatch.into()),
             None => Ok(()),
@@ -85,7 +85,7 @@ impl Host for CallHost<'_> {
     }
 
     fn state_get(&mut self, key: &[u8]) -> Result<Option<Vec<u8>>, HostError> {
-        let key = self.key(key)?;
+        let key = self.full_key(key)?;
         let value = self.overlay.get(&key).map_err(fatal)?;
         if value.is_none() && self.record_log(&key)?.is_some() {
             return Err(Refusal::KindMismatch.into());
@@ -111,8 +111,8 @@ impl Host for CallHost<'_> {
         after: &[u8],
         limit: u32,
     ) -> Result<Vec<StateItem>, HostError> {
-        let prefix = self.prefix(prefix)?;
-        let after = if after.is_empty() { None } else { Some(self.prefix(after)?) };
+        let prefix = self.with_contract_prefix(prefix)?;
+        let after = if after.is_empty() { None } else { Some(self.with_contract_prefix(after)?) };
         let limit = limit.min(MAX_SCAN_ITEMS) as usize;
         let page = self.overlay.scan(&prefix, after.as_ref(), limit).map_err(fatal)?;
         let mut bytes = 0;
@@ -145,18 +145,18 @@ impl Host for CallHost<'_> {
     }
 
     fn log_read(&mut self, key: &[u8], index: u64) -> Result<Option<Vec<u8>>, HostError> {
-        let key = self.key(key)?;
+        let key = self.full_key(key)?;
         let entry = self.overlay.record_log_entry(&key, index).map_err(fatal)?;
         if entry.is_none() {
-            self.check_no_plain(&key)?;
+            self.require_no_plain_value(&key)?;
         }
         Ok(entry)
     }
 
     fn log_len(&mut self, key: &[u8]) -> Result<u64, HostError> {
-        let key = self.key(key)?;
+        let key = self.full_key(key)?;
         let Some(log) = self.record_log(&key)? else {
-            self.check_no_plain(&key)?;
+            self.require_no_plain_value(&key)?;
             return Ok(0);
         };
         Ok(log.size())

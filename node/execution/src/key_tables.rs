@@ -24,13 +24,13 @@ const MAX_TABLES: usize = 19;
 /// Number of verifications after which the tables are reassigned. Building a table costs as much as
 /// ten plain verifications, and a period builds at most [`MAX_TABLES`] tables, so constantly
 /// changing keys add at most 5 % to the cost.
-const PERIOD: usize = 4096;
+const VERIFICATIONS_PER_PERIOD: usize = 4096;
 
 /// A key qualifies for a table after this many verifications within one period.
 const MIN_USES: usize = 32;
 
 /// Multiples of the base point: 655 kB.
-static BASE: LazyLock<Multiples<8>> = LazyLock::new(|| Multiples::of(ED25519_BASEPOINT_POINT));
+static BASE: LazyLock<Multiples<8>> = LazyLock::new(|| Multiples::new(ED25519_BASEPOINT_POINT));
 
 /// Multiples of a point P for signed digits of `BITS` bits, at most 8. Row `i` holds
 /// `[d * 2^(BITS * i)]P` for `d` from 1 to `2^(BITS - 1)`.
@@ -42,7 +42,7 @@ impl<const BITS: usize> Multiples<BITS> {
     const ROWS: usize = 254_usize.div_ceil(BITS);
     const COLUMNS: usize = 1 << (BITS - 1);
 
-    fn of(mut point: EdwardsPoint) -> Self {
+    fn new(mut point: EdwardsPoint) -> Self {
         let mut points = Vec::with_capacity(Self::ROWS * Self::COLUMNS);
         for _ in 0..Self::ROWS {
             points.extend(iter::successors(Some(point), |p| Some(p + point)).take(Self::COLUMNS));
@@ -84,7 +84,7 @@ impl KeyTable {
         let point = CompressedEdwardsY(key).decompress().expect("a parsed key is a curve point");
         // Negate the point, not the scalar: the two give different results if the key has a torsion
         // component.
-        KeyTable { key, negated: Multiples::of(-point) }
+        KeyTable { key, negated: Multiples::new(-point) }
     }
 
     /// Verifies with the strict Ed25519 rules. Parsing the key has already rejected a weak A.
@@ -112,7 +112,7 @@ pub(crate) struct KeyTables(Mutex<Usage>);
 impl KeyTables {
     /// Returns the same result as [`PublicKey::verify`], using the key's table if it has one.
     pub(crate) fn verify(&self, key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
-        let slot = self.0.lock().count(key.to_bytes());
+        let slot = self.0.lock().record_use(key.to_bytes());
         match slot {
             Some(slot) => slot.get_or_init(|| KeyTable::new(key)).verify(message, signature),
             None => key.verify(message, signature),
@@ -131,8 +131,8 @@ struct Usage {
 
 impl Usage {
     /// Counts one verification, and returns the key's slot if the key has one.
-    fn count(&mut self, key: [u8; 32]) -> Option<Slot> {
-        if self.total == PERIOD {
+    fn record_use(&mut self, key: [u8; 32]) -> Option<Slot> {
+        if self.total == VERIFICATIONS_PER_PERIOD {
             self.reassign();
         }
         self.total += 1;
@@ -180,7 +180,12 @@ mod tests {
     }
 
     /// Returns whether the signature is valid, after asserting that both verifiers agree.
-    fn verdict(table: &KeyTable, key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
+    fn verify_both_ways(
+        table: &KeyTable,
+        key: &PublicKey,
+        message: &[u8],
+        signature: &Signature,
+    ) -> bool {
         let expected = key.verify(message, signature);
         assert_eq!(table.verify(message, signature), expected, "{key:?} {message:?} {signature:?}");
         expected
@@ -189,8 +194,8 @@ mod tests {
     #[test]
     fn tables_multiply_with_every_digit_and_carry() {
         let point = EdwardsPoint::mul_base(&scalar(&[b"point"])) + EIGHT_TORSION[1];
-        let seven = Multiples::<7>::of(point);
-        let eight = Multiples::<8>::of(point);
+        let table_7_bits = Multiples::<7>::new(point);
+        let table_8_bits = Multiples::<8>::new(point);
         let repeated = (0..=255).map(|byte| {
             let mut bytes = [byte; 32];
             bytes[31] &= 0x0f;
@@ -198,11 +203,12 @@ mod tests {
         });
         for factor in repeated.chain([Scalar::ONE, -Scalar::ONE]) {
             let mut sums = [EdwardsPoint::default(); 2];
-            seven.add_to(&mut sums[0], &factor);
-            eight.add_to(&mut sums[1], &factor);
+            table_7_bits.add_to(&mut sums[0], &factor);
+            table_8_bits.add_to(&mut sums[1], &factor);
             assert_eq!(sums, [point * factor; 2], "{factor:?}");
         }
-        let bytes = (MAX_TABLES * seven.0.len() + eight.0.len()) * size_of::<EdwardsPoint>();
+        let bytes =
+            (MAX_TABLES * table_7_bits.0.len() + table_8_bits.0.len()) * size_of::<EdwardsPoint>();
         assert!(bytes <= 8_000_000, "{bytes}");
     }
 
@@ -214,10 +220,10 @@ mod tests {
         for bit in 0..512 {
             let message = vec![7; bit];
             let mut signature = signer.sign(&message);
-            assert!(verdict(&table, &key, &message, &signature));
+            assert!(verify_both_ways(&table, &key, &message, &signature));
             assert!(!table.verify(b"another", &signature));
             signature[bit / 8] ^= 1 << (bit % 8);
-            assert!(!verdict(&table, &key, &message, &signature));
+            assert!(!verify_both_ways(&table, &key, &message, &signature));
         }
     }
 
@@ -233,7 +239,7 @@ mod tests {
             carry = sum >> 8;
         }
         let key = signer.public();
-        assert!(!verdict(&KeyTable::new(&key), &key, b"message", &signature));
+        assert!(!verify_both_ways(&KeyTable::new(&key), &key, b"message", &signature));
     }
 
     #[test]
@@ -247,7 +253,7 @@ mod tests {
             for (message, torsion) in (0..64).zip(EIGHT_TORSION.iter().cycle()) {
                 let r = (EdwardsPoint::mul_base(&nonce) + torsion).compress().to_bytes();
                 let signature = sign(&key, secret, nonce, r, &[message]);
-                valid += usize::from(verdict(&table, &key, &[message], &signature));
+                valid += usize::from(verify_both_ways(&table, &key, &[message], &signature));
             }
             // The equation holds only where the torsion components cancel.
             assert!((1..32).contains(&valid), "{valid}");
@@ -271,7 +277,7 @@ mod tests {
             for message in 0..64 {
                 r[31] ^= 0x80;
                 let signature = sign(&key, secret, Scalar::ZERO, r, &[message]);
-                assert!(!verdict(&table, &key, &[message], &signature));
+                assert!(!verify_both_ways(&table, &key, &[message], &signature));
             }
         }
     }
@@ -295,16 +301,19 @@ mod tests {
         for _ in 0..3 {
             // Holding the slots keeps their addresses distinct.
             let mut used = BTreeMap::new();
-            for n in 0..PERIOD {
-                let slot = usage.count([(n / MIN_USES) as u8; 32]);
+            for n in 0..VERIFICATIONS_PER_PERIOD {
+                let slot = usage.record_use([(n / MIN_USES) as u8; 32]);
                 used.extend(slot.map(|slot| (Arc::as_ptr(&slot), slot)));
             }
             assert_eq!((used.len(), usage.slots.len()), (MAX_TABLES, MAX_TABLES));
         }
         let frequent = [255; 32];
-        assert!((0..PERIOD).all(|_| usage.count(frequent).is_none()));
-        let slot = usage.count(frequent).unwrap();
+        assert!((0..VERIFICATIONS_PER_PERIOD).all(|_| usage.record_use(frequent).is_none()));
+        let slot = usage.record_use(frequent).unwrap();
         assert_eq!((usage.slots.len(), usage.uses.len()), (1, 1));
-        assert!((0..2 * PERIOD).all(|_| Arc::ptr_eq(&usage.count(frequent).unwrap(), &slot)));
+        assert!(
+            (0..2 * VERIFICATIONS_PER_PERIOD)
+                .all(|_| Arc::ptr_eq(&usage.record_use(frequent).unwrap(), &slot))
+        );
     }
 }

@@ -160,8 +160,9 @@ impl Ledger {
         &self.membership
     }
 
-    /// Applies a Raft membership change if the registry requires it and a voter remains. All nodes
-    /// reach the same decision. Returns whether the change took effect.
+    /// Applies a Raft membership change if the registry requires the change and at least one voter
+    /// remains afterwards. All nodes reach the same decision. Returns whether the change took
+    /// effect.
     ///
     /// # Errors
     /// [`Fatal::View`].
@@ -201,7 +202,7 @@ impl Ledger {
         view: &dyn StateView,
         substitutes: &BTreeMap<String, Hash>,
     ) -> Result<BlockEffects, Fatal> {
-        let recovery = self.recovery(prepared)?;
+        let recovery = self.recovery_statement(prepared)?;
         let position = self.check_position(prepared)?;
         let before = CheckedView { trie: &self.trie, view };
         let tools = Tools { runtime: &self.runtime, keys: &self.keys, substitutes };
@@ -213,8 +214,8 @@ impl Ledger {
         }
         run.record_membership(&self.membership)?;
         run.prune(&self.trie);
-        let recovered = recovery.map(|statement| run.recover(&statement)).transpose()?;
-        if recovered.is_none() {
+        let recovered_membership = recovery.map(|statement| run.recover(&statement)).transpose()?;
+        if recovered_membership.is_none() {
             for (index, item) in (0..).zip(&prepared.items) {
                 run.execute_item(index, item)?;
             }
@@ -223,7 +224,8 @@ impl Ledger {
         let mut trie = self.trie.clone();
         trie.update(overlay::entries(&changes));
         let writes = StateWrites::new(changes, &self.trie);
-        let effects = self.effects(prepared, position, output, (trie.root(), signer_set), writes);
+        let effects =
+            self.finish_block(prepared, position, output, (trie.root(), signer_set), writes);
         self.tip = Tip {
             origin: position.origin,
             height: position.height,
@@ -231,7 +233,7 @@ impl Ledger {
             content: effects.content,
         };
         self.trie = trie;
-        if let Some(membership) = recovered {
+        if let Some(membership) = recovered_membership {
             self.membership = membership;
         }
         self.log = effects.log.clone();
@@ -240,7 +242,7 @@ impl Ledger {
 
     /// Returns the statement of a recovery block, or `None` for any other block. Fails unless the
     /// statement's checkpoint matches this ledger's last block exactly.
-    fn recovery(&self, prepared: &PreparedBlock) -> Result<Option<RootStatement>, Fatal> {
+    fn recovery_statement(&self, prepared: &PreparedBlock) -> Result<Option<RootStatement>, Fatal> {
         if !prepared.block.header.is_recovery() {
             return Ok(None);
         }
@@ -286,7 +288,7 @@ impl Ledger {
     }
 
     /// Appends the block leaf and collects the block's effects.
-    fn effects(
+    fn finish_block(
         &self,
         prepared: &PreparedBlock,
         position: BlockPosition,

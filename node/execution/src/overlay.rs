@@ -100,7 +100,7 @@ impl<'a> Overlay<'a> {
             self.changes.insert(key.clone(), Change::RecordLog(append));
         }
         let Some(Change::RecordLog(append)) = self.changes.get_mut(&key) else {
-            unreachable!("the record log was opened above");
+            unreachable!("a record log change for this key exists or was inserted above");
         };
         append.frontier.append(leaf_hash(&entry));
         append.entries.push(entry);
@@ -124,7 +124,7 @@ impl<'a> Overlay<'a> {
 
     /// Returns `page` with this overlay's changes applied, for the keys that begin with `prefix`,
     /// are greater than `after`, and are at most `until`.
-    fn merged(
+    fn apply_to_page(
         &self,
         page: Vec<(StateKey, Vec<u8>)>,
         prefix: &StateKey,
@@ -172,7 +172,7 @@ impl StateView for Overlay<'_> {
             // The base may have more keys after a full page, so merge only up to the page's last
             // key.
             let until = (page.len() == limit).then(|| page[limit - 1].0.clone());
-            items.extend(self.merged(page, prefix, (after.as_ref(), until.as_ref())));
+            items.extend(self.apply_to_page(page, prefix, (after.as_ref(), until.as_ref())));
             match until {
                 Some(until) => after = Some(until),
                 None => break,
@@ -228,10 +228,10 @@ mod tests {
             after: Option<&StateKey>,
             limit: usize,
         ) -> Result<Vec<(StateKey, Vec<u8>)>, ViewError> {
-            let found = self.iter().filter(|(key, _)| {
+            let matching = self.iter().filter(|(key, _)| {
                 prefix.is_prefix_of(key) && after.is_none_or(|after| *key > after)
             });
-            Ok(found.take(limit).map(|(key, value)| (key.clone(), value.clone())).collect())
+            Ok(matching.take(limit).map(|(key, value)| (key.clone(), value.clone())).collect())
         }
 
         fn record_log(&self, _: &StateKey) -> Result<Option<Frontier>, ViewError> {
@@ -247,7 +247,9 @@ mod tests {
     fn key() -> impl Strategy<Value = StateKey> {
         prop::collection::vec(0..4_u8, 1..3).prop_map(|components| {
             let parts = components.iter();
-            parts.fold(StateKey::new(7), |key, part| key.component(&[*part]).expect("short"))
+            parts.fold(StateKey::new(7), |key, part| {
+                key.component(&[*part]).expect("the components fit in a key")
+            })
         })
     }
 
@@ -257,18 +259,18 @@ mod tests {
         #[test]
         fn an_overlay_reads_as_if_its_changes_were_made(
             base in prop::collection::btree_map(key(), any::<[u8; 1]>().prop_map(Vec::from), 0..12),
-            below in prop::collection::vec((key(), any::<Option<u8>>()), 0..8),
-            above in prop::collection::vec((key(), any::<Option<u8>>()), 0..8),
-            (prefix, deep) in (key(), any::<bool>()),
+            block_changes in prop::collection::vec((key(), any::<Option<u8>>()), 0..8),
+            call_changes in prop::collection::vec((key(), any::<Option<u8>>()), 0..8),
+            (prefix, use_prefix) in (key(), any::<bool>()),
             after in prop::option::of(key()),
             limit in 0..6_usize,
         ) {
             let mut model = base.clone();
             let mut first = Overlay::new(&base);
-            change(&mut first, &mut model, &below);
+            apply_changes(&mut first, &mut model, &block_changes);
             let mut second = Overlay::new(&first);
-            change(&mut second, &mut model, &above);
-            let prefix = if deep { prefix } else { StateKey::new(7) };
+            apply_changes(&mut second, &mut model, &call_changes);
+            let prefix = if use_prefix { prefix } else { StateKey::new(7) };
             let expected = model.scan(&prefix, after.as_ref(), limit);
             prop_assert_eq!(second.scan(&prefix, after.as_ref(), limit), expected);
             prop_assert_eq!(second.get(&prefix), Ok(model.get(&prefix).cloned()));
@@ -288,7 +290,11 @@ mod tests {
         assert!(entries(&changes).eq(changes.iter().map(|(key, change)| (key, change.entry()))));
     }
 
-    fn change(overlay: &mut Overlay<'_>, model: &mut Map, changes: &[(StateKey, Option<u8>)]) {
+    fn apply_changes(
+        overlay: &mut Overlay<'_>,
+        model: &mut Map,
+        changes: &[(StateKey, Option<u8>)],
+    ) {
         for (key, value) in changes {
             match value {
                 Some(value) => {

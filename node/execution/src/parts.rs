@@ -11,7 +11,7 @@ use crate::{Fatal, view::ViewError};
 
 /// Maximum number of keys in a part. A part also ends once the total size of its values reaches
 /// [`PART_BYTES`].
-const PART_KEYS: usize = 4096;
+const MAX_PART_KEYS: usize = 4096;
 const PART_BYTES: usize = 2 * 1024 * 1024;
 
 /// The stored content of a key.
@@ -23,13 +23,13 @@ enum StoredValue {
 /// Consecutive keys with their values, none of them hashed yet.
 pub struct TreePart {
     /// Number of keys in the parts before this one.
-    preceding: u64,
+    preceding_keys: u64,
     entries: Vec<(StateKey, StoredValue)>,
 }
 
 /// The tree of one [`TreePart`].
 pub struct BuiltPart {
-    preceding: u64,
+    preceding_keys: u64,
     trie: Result<Trie, NotAscending>,
 }
 
@@ -40,7 +40,10 @@ impl TreePart {
             StoredValue::Plain(value) => (key, Entry::plain(value)),
             StoredValue::RecordLog(log) => (key, Entry::record_log(log)),
         });
-        BuiltPart { preceding: self.preceding, trie: Trie::part(self.preceding, entries) }
+        BuiltPart {
+            preceding_keys: self.preceding_keys,
+            trie: Trie::part(self.preceding_keys, entries),
+        }
     }
 }
 
@@ -64,13 +67,13 @@ pub(crate) fn tree(
     let plain = plain.map(|item| item.map(|(key, value)| (key, StoredValue::Plain(value))));
     let logs = logs.map(|item| item.map(|(key, log)| (key, StoredValue::RecordLog(log))));
     let mut read_error = None;
-    let entries =
-        merged(plain, logs).map_while(|item| item.map_err(|error| read_error = Some(error)).ok());
+    let entries = merge_ascending(plain, logs)
+        .map_while(|item| item.map_err(|error| read_error = Some(error)).ok());
     let mut built = build(&mut split_into_parts(entries.fuse()));
     if let Some(error) = read_error {
         return Err(error.into());
     }
-    built.sort_by_key(|part| part.preceding);
+    built.sort_by_key(|part| part.preceding_keys);
     let parts: Result<Vec<Trie>, _> = built.into_iter().map(|part| part.trie).collect();
     parts.and_then(|parts| Trie::join(&parts)).map_err(|NotAscending| Fatal::NotAscending)
 }
@@ -78,11 +81,11 @@ pub(crate) fn tree(
 fn split_into_parts(
     mut entries: impl Iterator<Item = (StateKey, StoredValue)>,
 ) -> impl Iterator<Item = TreePart> {
-    let mut preceding = 0;
+    let mut preceding_keys = 0;
     iter::from_fn(move || {
-        let mut part = TreePart { preceding, entries: Vec::new() };
+        let mut part = TreePart { preceding_keys, entries: Vec::new() };
         let mut bytes = 0;
-        while part.entries.len() < PART_KEYS
+        while part.entries.len() < MAX_PART_KEYS
             && bytes < PART_BYTES
             && let Some(entry) = entries.next()
         {
@@ -91,13 +94,13 @@ fn split_into_parts(
             }
             part.entries.push(entry);
         }
-        preceding += part.entries.len() as u64;
+        preceding_keys += part.entries.len() as u64;
         (!part.entries.is_empty()).then_some(part)
     })
 }
 
 /// Merges two ascending sequences. An error is yielded as soon as either sequence reaches it.
-fn merged(
+fn merge_ascending(
     plain: impl Iterator<Item = LoadedEntry<StoredValue>>,
     logs: impl Iterator<Item = LoadedEntry<StoredValue>>,
 ) -> impl Iterator<Item = LoadedEntry<StoredValue>> {
@@ -118,24 +121,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_root_depends_neither_on_the_cuts_nor_on_the_order_of_the_parts() {
+    fn the_root_depends_neither_on_the_boundaries_nor_on_the_order_of_the_parts() {
         let key = |n: usize| StateKey::new(1).component(&n.to_be_bytes()).unwrap();
         // The first value is large enough to fill a part on its own.
         let value = |n| vec![7; if n == 0 { PART_BYTES } else { 3 }];
-        let all = 0..PART_KEYS + 100;
+        let key_numbers = 0..MAX_PART_KEYS + 100;
         let is_log = |n: &usize| n % 5 == 4;
         let entry = |n| match is_log(&n) {
             true => (key(n), Entry::record_log(&Frontier::new())),
             false => (key(n), Entry::plain(&value(n))),
         };
-        let plain = all.clone().filter(|n| !is_log(n)).map(|n| Ok((key(n), value(n))));
-        let logs = all.clone().filter(is_log).map(|n| Ok((key(n), Frontier::new())));
+        let plain = key_numbers.clone().filter(|n| !is_log(n)).map(|n| Ok((key(n), value(n))));
+        let logs = key_numbers.clone().filter(is_log).map(|n| Ok((key(n), Frontier::new())));
         let reversed: BuildParts = |parts| {
             let built = one_by_one(parts);
-            assert!(built.iter().map(|it| it.preceding).eq([0, 1, PART_KEYS as u64 + 1]));
+            assert!(built.iter().map(|it| it.preceding_keys).eq([0, 1, MAX_PART_KEYS as u64 + 1]));
             built.into_iter().rev().collect()
         };
-        let whole = Trie::from_sorted(all.map(entry)).unwrap();
-        assert_eq!(tree(plain, logs, reversed).unwrap().root(), whole.root());
+        let expected_tree = Trie::from_sorted(key_numbers.map(entry)).unwrap();
+        assert_eq!(tree(plain, logs, reversed).unwrap().root(), expected_tree.root());
     }
 }

@@ -38,7 +38,7 @@ const MIN_KNOWN_SIGNATURES: usize = 65_536;
 pub struct KeyCache {
     keys: RwLock<BTreeMap<KeyId, PublicKey>>,
     tables: KeyTables,
-    known: Mutex<KnownSignatures>,
+    valid_signatures: Mutex<KnownSignatures>,
 }
 
 /// Digests of valid signatures, in two generations. A digest covers key, message and signature.
@@ -123,12 +123,12 @@ impl KeyCache {
     /// Runs `check` unless the signature with this digest is cached as valid. Caches a valid
     /// signature.
     fn check_once(&self, digest: Hash, check: impl FnOnce() -> Option<bool>) -> Option<bool> {
-        if self.known.lock().contains(&digest) {
+        if self.valid_signatures.lock().contains(&digest) {
             return Some(true);
         }
         let valid = check()?;
         if valid {
-            self.known.lock().insert(digest);
+            self.valid_signatures.lock().insert(digest);
         }
         Some(valid)
     }
@@ -157,8 +157,8 @@ impl PrecheckedItem {
 pub(crate) struct CheckedTransaction {
     pub(crate) id: TransactionId,
     pub(crate) transaction: Transaction,
-    author: Option<bool>,
-    endorsers: Vec<Option<bool>>,
+    author_signature_valid: Option<bool>,
+    endorsements_valid: Vec<Option<bool>>,
 }
 
 /// Decodes an item and verifies the signatures whose keys are in `keys`, except those already
@@ -189,21 +189,25 @@ impl CheckedTransaction {
     /// Checks the signatures whose keys are in `keys`.
     fn new(id: TransactionId, transaction: Transaction, keys: &KeyCache) -> CheckedTransaction {
         let statement = &transaction.statement;
-        let author = keys.verify_author(statement, &id, || keys.get(&statement.key_id()));
+        let author_signature_valid =
+            keys.verify_author(statement, &id, || keys.get(&statement.key_id()));
         let digest = || endorsement_digest(&id, statement.call().contract_version);
-        let endorsers = transaction
+        let endorsements_valid = transaction
             .endorsements
             .iter()
-            .map(|e| Some(keys.verify(&keys.get(&e.key_id)?, digest().as_bytes(), &e.signature)))
+            .map(|endorsement| {
+                let key = keys.get(&endorsement.key_id)?;
+                Some(keys.verify(&key, digest().as_bytes(), &endorsement.signature))
+            })
             .collect();
-        CheckedTransaction { id, transaction, author, endorsers }
+        CheckedTransaction { id, transaction, author_signature_valid, endorsements_valid }
     }
 
     /// Returns whether the author's signature is valid. `public_key` is the key that the state
     /// stores under the author's key id.
     pub(crate) fn is_signed(&self, public_key: &[u8; 32], keys: &KeyCache) -> bool {
         let statement = &self.transaction.statement;
-        self.author.unwrap_or_else(|| {
+        self.author_signature_valid.unwrap_or_else(|| {
             let key = || keys.resolve(&statement.key_id(), public_key);
             keys.verify_author(statement, &self.id, key) == Some(true)
         })
@@ -212,7 +216,7 @@ impl CheckedTransaction {
     /// Returns whether the signature of endorser `index` is valid. `public_key` is the key that the
     /// state stores under that endorser's key id.
     pub(crate) fn is_endorsed(&self, index: usize, public_key: &[u8; 32], keys: &KeyCache) -> bool {
-        self.endorsers[index].unwrap_or_else(|| {
+        self.endorsements_valid[index].unwrap_or_else(|| {
             let endorsement = &self.transaction.endorsements[index];
             let version = self.transaction.statement.call().contract_version;
             let digest = endorsement_digest(&self.id, version);
@@ -279,8 +283,8 @@ mod tests {
         Transaction::new(Statement::sign(call, key)).encode()
     }
 
-    fn author(item: &[u8], keys: &KeyCache) -> Option<bool> {
-        precheck(item, keys).content.unwrap().author
+    fn precheck_author(item: &[u8], keys: &KeyCache) -> Option<bool> {
+        precheck(item, keys).content.unwrap().author_signature_valid
     }
 
     #[test]
@@ -288,25 +292,29 @@ mod tests {
         let key = SigningKey::from_seed(&[1; 32]);
         let keys = KeyCache::new();
         let good = item(&key, 1);
-        assert_eq!(author(&good, &keys), None, "nothing is known without the key");
+        assert_eq!(precheck_author(&good, &keys), None, "the check needs a cached key");
         keys.resolve(&key.key_id(), &key.public().to_bytes());
-        assert_eq!(author(&good, &keys), Some(true));
+        assert_eq!(precheck_author(&good, &keys), Some(true));
         // Without the key, only a signature that was already verified has a result.
         keys.keys.write().clear();
-        assert_eq!(author(&good, &keys), Some(true));
-        assert_eq!(author(&item(&key, 2), &keys), None);
+        assert_eq!(precheck_author(&good, &keys), Some(true));
+        assert_eq!(precheck_author(&item(&key, 2), &keys), None);
         let mut forged = good.clone();
         // The statement's signature is directly before the empty array of endorsements.
         let last = forged.len() - 2;
         forged[last] ^= 1;
-        assert_eq!(author(&forged, &keys), None);
+        assert_eq!(precheck_author(&forged, &keys), None);
         keys.resolve(&key.key_id(), &key.public().to_bytes());
-        assert_eq!(author(&forged, &keys), Some(false));
-        assert_eq!(author(&forged, &keys), Some(false), "a bad one is never remembered");
+        assert_eq!(precheck_author(&forged, &keys), Some(false));
+        assert_eq!(
+            precheck_author(&forged, &keys),
+            Some(false),
+            "an invalid signature is never cached"
+        );
     }
 
     #[test]
-    fn a_known_signature_vouches_for_no_other_key_message_or_endorsement() {
+    fn a_cached_signature_matches_no_other_key_message_or_endorsement() {
         let [author, endorser] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]));
         let keys = KeyCache::new();
         for key in [&author, &endorser] {
@@ -316,7 +324,7 @@ mod tests {
         let digest = endorsement_digest(&id, 1);
         let good = keys.sign(&endorser, digest.as_bytes());
         let remembered = message_digest(&endorser.public(), digest.as_bytes(), &good);
-        assert!(keys.known.lock().contains(&remembered));
+        assert!(keys.valid_signatures.lock().contains(&remembered));
         assert!(endorser.public().verify(digest.as_bytes(), &good));
         assert!(keys.verify(&endorser.public(), digest.as_bytes(), &good));
         assert!(!keys.verify(&author.public(), digest.as_bytes(), &good));
@@ -331,7 +339,10 @@ mod tests {
             for item in [decoded, precheck(&bytes, &keys)] {
                 assert_eq!(item.transaction(), Some((&id, &transaction)));
                 let checked = item.content.unwrap();
-                assert_eq!((checked.author, checked.endorsers), (Some(true), vec![Some(valid)]));
+                assert_eq!(
+                    (checked.author_signature_valid, checked.endorsements_valid),
+                    (Some(true), vec![Some(valid)])
+                );
             }
         }
         assert_eq!(precheck(&[0x80], &keys).transaction(), None);
@@ -353,12 +364,12 @@ mod tests {
     /// If a key were cached under another id, a wrong registry entry could decide the result of a
     /// precheck.
     #[test]
-    fn a_key_is_kept_only_under_its_own_id() {
-        let [mine, other] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]).public());
+    fn a_key_is_cached_only_under_its_own_id() {
+        let [key, other] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]).public());
         let keys = KeyCache::new();
-        assert_eq!(keys.resolve(&mine.key_id(), &other.to_bytes()), None);
-        assert_eq!(keys.get(&mine.key_id()), None);
-        assert_eq!(keys.resolve(&mine.key_id(), &mine.to_bytes()), Some(mine));
-        assert_eq!(keys.get(&mine.key_id()), Some(mine));
+        assert_eq!(keys.resolve(&key.key_id(), &other.to_bytes()), None);
+        assert_eq!(keys.get(&key.key_id()), None);
+        assert_eq!(keys.resolve(&key.key_id(), &key.to_bytes()), Some(key));
+        assert_eq!(keys.get(&key.key_id()), Some(key));
     }
 }

@@ -41,7 +41,7 @@ impl<'a> Registry<'a> {
 
     /// Returns all members, sorted by id.
     pub fn members(&self) -> Result<Vec<Member>, ViewError> {
-        self.all(&RegistryKey::members())
+        self.entries_under(&RegistryKey::members())
     }
 
     /// A node by id.
@@ -51,7 +51,7 @@ impl<'a> Registry<'a> {
 
     /// Returns all nodes, sorted by id.
     pub fn nodes(&self) -> Result<Vec<Node>, ViewError> {
-        self.all(&RegistryKey::nodes())
+        self.entries_under(&RegistryKey::nodes())
     }
 
     /// An identity by key id. The keys of a removed member count as revoked at its removal.
@@ -77,7 +77,7 @@ impl<'a> Registry<'a> {
 
     /// Returns all removed members, sorted by id.
     pub fn former_members(&self) -> Result<Vec<FormerMember>, ViewError> {
-        self.all(&RegistryKey::former_members())
+        self.entries_under(&RegistryKey::former_members())
     }
 
     /// Returns the active protocol version.
@@ -85,7 +85,7 @@ impl<'a> Registry<'a> {
         Ok(self.entry(&RegistryKey::protocol())?.unwrap_or(PROTOCOL_VERSION))
     }
 
-    /// Returns the number of recoveries.
+    /// Returns the epoch: the number of recoveries that the channel has had.
     pub fn epoch(&self) -> Result<u32, ViewError> {
         Ok(self.entry(&SystemKey::epoch())?.unwrap_or(0))
     }
@@ -149,7 +149,7 @@ impl<'a> Registry<'a> {
 
     /// Returns all contracts, sorted by name.
     pub fn contracts(&self) -> Result<Vec<ContractEntry>, ViewError> {
-        self.all(&RegistryKey::contracts())
+        self.entries_under(&RegistryKey::contracts())
     }
 
     /// A parameter by name (see [`precinto_protocol::registry::parameter`]).
@@ -194,7 +194,7 @@ impl<'a> Registry<'a> {
         Ok(self.0.get(key)?.and_then(|value| cbor::decode(&value).ok()))
     }
 
-    fn all<T>(&self, prefix: &StateKey) -> Result<Vec<T>, ViewError>
+    fn entries_under<T>(&self, prefix: &StateKey) -> Result<Vec<T>, ViewError>
     where
         T: for<'b> Decode<'b, ()> + Encode<()>,
     {

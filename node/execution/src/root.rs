@@ -1,5 +1,5 @@
-//! Root statements. Execution verifies and applies them itself, because they must work when the
-//! governance contract does not.
+//! Root statements: decisions that members sign with their offline root keys. Execution verifies
+//! and applies them itself, because they must work when the governance contract does not.
 
 use precinto_protocol::{
     cbor,
@@ -108,27 +108,32 @@ pub fn verify_root_statement(
 }
 
 impl VerifiedStatement {
-    /// Applies the statement, and returns its events. `entry` is the template of the record log
-    /// entries.
+    /// Applies the statement, and returns its events. Each new record log entry is a copy of
+    /// `entry_template` with its own payload.
     pub(crate) fn apply(
         &self,
         state: &mut Overlay<'_>,
-        entry: &RecordLogEntry,
+        entry_template: &RecordLogEntry,
     ) -> Result<Vec<Event>, ViewError> {
         let event = |topic: &str, payload| Event {
             contract: CONTRACT.into(),
             topic: topic.into(),
             payload,
         };
-        write(state, self.writes.clone());
-        append(state, RegistryKey::root_statements(), entry, cbor::encode(&self.signed))?;
+        apply_writes(state, self.writes.clone());
+        append_to_record_log(
+            state,
+            RegistryKey::root_statements(),
+            entry_template,
+            cbor::encode(&self.signed),
+        )?;
         let action = self.signed.statement.action.name();
         let root = RootEvent { action: action.into(), members: self.signed.signers() };
         let mut events = vec![event("governance.root", cbor::encode(&root))];
         if let Some(seal) = &self.signed.seal {
             state.remove(SystemKey::recovery());
             state.set(RegistryKey::signer_set(), cbor::encode(&seal.next));
-            append(state, RegistryKey::seals(), entry, cbor::encode(seal))?;
+            append_to_record_log(state, RegistryKey::seals(), entry_template, cbor::encode(seal))?;
             events.push(event(
                 "governance.signers",
                 cbor::encode(&SignersEvent { version: seal.next.version }),
@@ -138,16 +143,16 @@ impl VerifiedStatement {
     }
 }
 
-/// Writes the changes of a recovery block: the nodes, their identities and the epoch. `entry` is
-/// the template of the record log entries. Returns `false` if a successor's identity key is already
-/// enrolled.
+/// Writes the changes of a recovery block: the nodes, their identities and the epoch. New record
+/// log entries are built from `entry_template`. Returns `false` if a successor's identity key is
+/// already enrolled.
 pub(crate) fn recover(
     state: &mut Overlay<'_>,
     statement: &RootStatement,
     (before, after): (&Configuration, &Configuration),
-    entry: &RecordLogEntry,
+    entry_template: &RecordLogEntry,
 ) -> Result<bool, ViewError> {
-    write(state, before.writes(after));
+    apply_writes(state, before.writes(after));
     state.set(SystemKey::epoch(), cbor::encode(&(statement.checkpoint.epoch + 1)));
     state.set(SystemKey::recovery(), cbor::encode(&statement.digest()));
     // Clear the list of members that are waiting to become signers. The recovery statement lists
@@ -163,28 +168,37 @@ pub(crate) fn recover(
                 public_key: node.identity_key,
                 member: node.member.clone(),
                 roles: vec![Role::Node],
-                valid_from_ms: entry.time_ms,
+                valid_from_ms: entry_template.time_ms,
                 valid_until_ms: NO_END_MS,
                 status: IdentityStatus::Active,
             },
-            (Some(_), Some(known))
-                if !node.is_active() && known.status == IdentityStatus::Active =>
+            (Some(_), Some(enrolled))
+                if !node.is_active() && enrolled.status == IdentityStatus::Active =>
             {
-                Identity { status: IdentityStatus::Revoked { at_ms: entry.time_ms }, ..known }
+                Identity {
+                    status: IdentityStatus::Revoked { at_ms: entry_template.time_ms },
+                    ..enrolled
+                }
             }
             (Some(_), _) => continue,
         };
-        let index =
-            RegistryKey::member_identity(&node.member, &id).expect("a member's id fits a key");
-        state.set(index, cbor::encode(&identity.roles));
+        let member_index_key = RegistryKey::member_identity(&node.member, &id)
+            .expect("a member's id fits in a state key");
+        state.set(member_index_key, cbor::encode(&identity.roles));
         state.set(RegistryKey::identity(&id), cbor::encode(&identity));
-        let entry = RecordLogEntry { member: node.member.clone(), ..entry.clone() };
-        append(state, RegistryKey::identity_history(&id), &entry, cbor::encode(&identity))?;
+        let entry_template =
+            RecordLogEntry { member: node.member.clone(), ..entry_template.clone() };
+        append_to_record_log(
+            state,
+            RegistryKey::identity_history(&id),
+            &entry_template,
+            cbor::encode(&identity),
+        )?;
     }
     Ok(true)
 }
 
-fn write(state: &mut Overlay<'_>, writes: Vec<(StateKey, Option<Vec<u8>>)>) {
+fn apply_writes(state: &mut Overlay<'_>, writes: Vec<(StateKey, Option<Vec<u8>>)>) {
     for (key, value) in writes {
         match value {
             Some(value) => state.set(key, value),
@@ -193,11 +207,11 @@ fn write(state: &mut Overlay<'_>, writes: Vec<(StateKey, Option<Vec<u8>>)>) {
     }
 }
 
-fn append(
+fn append_to_record_log(
     state: &mut Overlay<'_>,
     key: StateKey,
-    entry: &RecordLogEntry,
+    entry_template: &RecordLogEntry,
     payload: Vec<u8>,
 ) -> Result<(), ViewError> {
-    state.append(key, cbor::encode(&RecordLogEntry { payload, ..entry.clone() })).map(drop)
+    state.append(key, cbor::encode(&RecordLogEntry { payload, ..entry_template.clone() })).map(drop)
 }

@@ -69,7 +69,7 @@ impl From<ViewError> for SimulationError {
 pub struct Simulation<'a> {
     channel: Hash,
     /// The height and ledger time that the next block would have.
-    at: QueryAt,
+    next_block: QueryAt,
     state: &'a dyn StateView,
     keys: &'a KeyCache,
     runtime: &'a Runtime,
@@ -77,9 +77,9 @@ pub struct Simulation<'a> {
 }
 
 impl<'a> Simulation<'a> {
-    /// Creates a simulation for the channel with genesis hash `channel`. `at` describes the next
-    /// block: its height is the last block's plus one, and its time is the later of the node's
-    /// clock and one millisecond after the last block's time.
+    /// Creates a simulation for the channel with genesis hash `channel`. The height of `next_block`
+    /// is the last block's plus one, and its time is the later of the node's clock and one
+    /// millisecond after the last block's time.
     ///
     /// # Errors
     /// If the state cannot be read.
@@ -88,12 +88,12 @@ impl<'a> Simulation<'a> {
         keys: &'a KeyCache,
         runtime: &'a Runtime,
         channel: Hash,
-        at: QueryAt,
+        next_block: QueryAt,
     ) -> Result<Simulation<'a>, ViewError> {
-        let parameters = BlockParameters::read(state, channel, at.time_ms)?;
+        let parameters = BlockParameters::read(state, channel, next_block.time_ms)?;
         Ok(Simulation {
             channel,
-            at,
+            next_block,
             state,
             keys,
             runtime,
@@ -119,9 +119,9 @@ impl<'a> Simulation<'a> {
             contract: &contract,
             context: CallContext {
                 channel: self.channel,
-                height: self.at.height,
+                height: self.next_block.height,
                 index: 0,
-                time_ms: self.at.time_ms,
+                time_ms: self.next_block.time_ms,
                 transaction: Some(item.id),
                 signers: signers.clone(),
                 contract: contract.id,

@@ -9,7 +9,7 @@
 //! 4. The author's signature is valid (strict Ed25519): void, `bad-signature`.
 //! 5. `expires_ms` is not before the block's time: expired.
 //! 6. `expires_ms` is at most `max-expiry-ms` ahead: void, `expiry-too-far`.
-//! 7. The transaction id has no replay entry: duplicate.
+//! 7. The transaction id has no replay entry, which would mark it as executed: duplicate.
 //! 8. The author's identity is not revoked: rejected, `identity-revoked`.
 //! 9. The author's identity is within its validity period: rejected, `identity-expired`.
 //! 10. If `on_behalf` is set, the author is a node: rejected, `not-a-node`.
@@ -70,7 +70,7 @@ pub(crate) struct BlockParameters {
     pub(crate) call_fuel: u64,
     pub(crate) protocol: u32,
     /// Whether a recovery awaits its signatures.
-    recovering: bool,
+    is_recovery_pending: bool,
 }
 
 impl BlockParameters {
@@ -88,7 +88,7 @@ impl BlockParameters {
             max_expiry_ms: max_expiry_ms.unwrap_or(DEFAULT_MAX_EXPIRY_MS),
             call_fuel: call_fuel.unwrap_or(CALL_FUEL),
             protocol: registry.protocol()?,
-            recovering: registry.recovery()?.is_some(),
+            is_recovery_pending: registry.recovery()?.is_some(),
         })
     }
 }
@@ -196,15 +196,15 @@ impl<'k> Validator<'k> {
         if call.expires_ms.saturating_sub(self.parameters.time_ms) > self.parameters.max_expiry_ms {
             return Ok(Verdict::Void(VoidReason::ExpiryTooFar));
         }
-        let replay = SystemKey::replay(call.expires_ms, &item.id);
-        if state.get(&replay)?.is_some() && !mutated("execute-twice") {
+        let replay_key = SystemKey::replay(call.expires_ms, &item.id);
+        if state.get(&replay_key)?.is_some() && !mutated("execute-twice") {
             return Ok(Verdict::Duplicate(item.id));
         }
-        self.validate_author(item, &identity, state)
+        self.validate_author_and_call(item, &identity, state)
     }
 
     /// Runs checks 8 to 14, except the check that the signers satisfy the policy.
-    fn validate_author<'a>(
+    fn validate_author_and_call<'a>(
         &mut self,
         item: &'a CheckedTransaction,
         identity: &Identity,
@@ -227,10 +227,11 @@ impl<'k> Validator<'k> {
         }
         let mut root = None;
         if is_root_call(call) {
-            let admin_of = author.roles.contains(&Role::Admin).then_some(author.member.as_str());
+            let admin_member =
+                author.roles.contains(&Role::Admin).then_some(author.member.as_str());
             match verify_root_statement(
                 &call.args,
-                admin_of,
+                admin_member,
                 state,
                 &call.channel,
                 self.parameters.time_ms,
@@ -241,7 +242,7 @@ impl<'k> Validator<'k> {
                 }
                 Err(_) => {}
             }
-        } else if self.parameters.recovering {
+        } else if self.parameters.is_recovery_pending {
             return rejected(author, governance::code::RECOVERY_PENDING);
         }
         let Some(contract) = self.contract(state, &call.contract)? else {
@@ -250,8 +251,9 @@ impl<'k> Validator<'k> {
         if contract.version != call.contract_version {
             return rejected(author, code::CONTRACT_CHANGED);
         }
-        let text = if root.is_some() { Some("anyone") } else { contract.policy(&call.method) };
-        let Some(policy) = text.and_then(|text| self.policy(text)) else {
+        let policy_text =
+            if root.is_some() { Some("anyone") } else { contract.policy(&call.method) };
+        let Some(policy) = policy_text.and_then(|text| self.policy(text)) else {
             return rejected(author, code::UNKNOWN_METHOD);
         };
         Ok(match self.signers(item, author, state)? {

@@ -61,8 +61,8 @@ pub enum Dispute {
     /// be outdated, so it never counts towards a halt.
     #[n(1)]
     Signed(#[n(0)] SignedCheckpoint),
-    /// Evidence that a node signed two histories. The sender shares it because the sender itself
-    /// may be unable to record it on the ledger.
+    /// Evidence that a node signed two histories. The sender may be unable to record the evidence
+    /// on the ledger, so it lets the receiver try too.
     #[n(2)]
     Proven(#[n(0)] Box<Evidence>),
 }
@@ -83,9 +83,9 @@ struct PeerDispute {
     header: Option<SignedHeader>,
     /// Whether that header arrived after the grace period, so that it cannot be older than the
     /// contradiction.
-    is_current: bool,
+    header_is_current: bool,
     /// Number of calls of [`Attestation::review`] since the peer first contradicted this node.
-    reviews: u8,
+    review_count: u8,
     /// Whether the peer reported that it lacks this node's block.
     lacks_block: bool,
 }
@@ -142,7 +142,7 @@ impl Attestation {
             let position = |signed: &SignedHeader| (signed.header.term, signed.header.raft_index);
             if peer_dispute.header.is_none_or(|known| position(&known) <= position(peer_header)) {
                 peer_dispute.header = Some(*peer_header);
-                peer_dispute.is_current = peer_dispute.reviews >= GRACE_REVIEWS;
+                peer_dispute.header_is_current = peer_dispute.review_count >= GRACE_REVIEWS;
             }
         }
         Ok(())
@@ -157,7 +157,7 @@ impl Attestation {
         self.disputes.due = true;
         for signed in self.comparison.unproven_contradictions(self.attester.node, u64::MAX) {
             let peer_dispute = self.disputes.peers.entry(signed.node).or_default();
-            peer_dispute.reviews = peer_dispute.reviews.saturating_add(1);
+            peer_dispute.review_count = peer_dispute.review_count.saturating_add(1);
             self.build_evidence(&signed)?;
         }
         self.explain_halt()
@@ -212,7 +212,7 @@ impl Attestation {
                         || local_checkpoint.conflicts_along(&signed.checkpoint, &path)
                 };
                 if signed.node == from
-                    && self.is_valid(&signed)
+                    && self.is_valid_checkpoint(&signed)
                     && let Some(root) = root_at(&view, size)?
                     && differs(Checkpoint { size, root, ..signed.checkpoint })
                 {
@@ -222,7 +222,7 @@ impl Attestation {
                 }
                 return self.explain_halt();
             }
-            Dispute::Signed(signed) if self.is_valid(&signed) => {
+            Dispute::Signed(signed) if self.is_valid_checkpoint(&signed) => {
                 evidence::against(&view, &signed, &self.nodes, false)?
             }
             Dispute::Signed(_) => None,
@@ -246,13 +246,16 @@ impl Attestation {
         let peer_dispute = self.peer_dispute(signed.node);
         Ok(match self.locate_peer_block(view, signed.node)? {
             PeerBlock::Conflicting | PeerBlock::OutOfRange => false,
-            PeerBlock::Same(size) if size >= signed.checkpoint.size || peer_dispute.is_current => {
+            PeerBlock::Same(size)
+                if size >= signed.checkpoint.size || peer_dispute.header_is_current =>
+            {
                 true
             }
-            // Silence alone proves nothing: the node may have crashed, or may run an earlier
-            // release.
+            // The peer has sent no header that covers the contradiction. A missing header alone
+            // proves nothing: the peer may have crashed, or may run an earlier release.
             PeerBlock::Same(_) | PeerBlock::Unknown => {
-                peer_dispute.reviews >= GRACE_REVIEWS && agreed_in_this_term(view, signed.node)?
+                peer_dispute.review_count >= GRACE_REVIEWS
+                    && agreed_in_this_term(view, signed.node)?
             }
         })
     }
@@ -308,7 +311,7 @@ impl Attestation {
     }
 
     /// Whether an active node signed the checkpoint, for this ledger and epoch.
-    fn is_valid(&self, signed: &SignedCheckpoint) -> bool {
+    fn is_valid_checkpoint(&self, signed: &SignedCheckpoint) -> bool {
         self.is_ours(&signed.checkpoint)
             && self.keys.get(&signed.node).is_some_and(|key| signed.verify(key))
     }
@@ -330,15 +333,15 @@ impl Attestation {
             return Ok(());
         }
         let view = self.attester.ledger.view();
-        let mut without_block = Vec::new();
+        let mut nodes_lacking_block = Vec::new();
         for node in self.comparison.opponents().into_keys() {
             if self.peer_dispute(node).lacks_block
                 || self.locate_peer_block(&view, node)? == PeerBlock::Conflicting
             {
-                without_block.push(node);
+                nodes_lacking_block.push(node);
             }
         }
-        if self.comparison.is_majority(&without_block) {
+        if self.comparison.is_majority(&nodes_lacking_block) {
             self.disputes.lost_blocks_reported = true;
             self.notices.push(Notice::LostBlocks);
         }

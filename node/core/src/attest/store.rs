@@ -34,7 +34,8 @@ pub(super) fn load_stored(
                 if let Boundary::At(block) = boundary(&view, size)?
                     && block.log_root == checkpoint.checkpoint.root
                 {
-                    // This node was wrong, and its ledger has been repaired since.
+                    // Ignore the evidence, because the accused node's checkpoint now matches this
+                    // ledger. This node was wrong, and its ledger has been repaired since.
                     continue;
                 }
                 comparison.record_contradiction(*checkpoint);
@@ -86,8 +87,8 @@ pub fn stored(signed: &SignedCheckpoint) -> StoredCheckpoint {
 }
 
 /// Deletes the signer's oldest [`RETAINED_CHECKPOINTS`] checkpoints once at least twice as many are
-/// stored. Counting them is costly, so most calls do nothing. The last byte of the newest root is
-/// the source of randomness.
+/// stored. Counting them is costly, so most calls do nothing. The last byte of the newest root
+/// serves as a random number that decides whether a call does the work.
 pub(super) fn prune(ledger: &Ledger, newest: &StoredCheckpoint) -> Result<(), StorageError> {
     if !newest.root.0[31].is_multiple_of(PRUNE_EVERY) {
         return Ok(());
