@@ -81,7 +81,8 @@ impl Client {
     pub async fn sso_users(&self) -> Result<Vec<String>, ClientError> {
         let parsed: serde_json::Value = self.get(&["v1", "users"], &()).await?;
         let users = parsed["users"].as_array().into_iter().flatten();
-        let names = users.filter(|it| it["sso"] == true).filter_map(|it| it["name"].as_str());
+        let names =
+            users.filter(|user| user["sso"] == true).filter_map(|user| user["name"].as_str());
         Ok(names.map(str::to_owned).collect())
     }
 

@@ -43,8 +43,8 @@ impl Client {
         let (Ok(()), Some(retry_request)) = (getrandom::fill(&mut key), request.try_clone()) else {
             return fetch_json_with_retries(request).await;
         };
-        let [request, retry_request] =
-            [request, retry_request].map(|it| it.header("idempotency-key", hex::encode(key)));
+        let [request, retry_request] = [request, retry_request]
+            .map(|builder| builder.header("idempotency-key", hex::encode(key)));
         let started = Instant::now();
         let first_error = match fetch_json_with_retries(request).await {
             Err(error) => error,
@@ -55,8 +55,10 @@ impl Client {
             std::iter::repeat_with(|| retry_request.try_clone()).take(MAX_RETRIES).flatten()
         {
             tokio::time::sleep(pause.min(LONGEST_PAUSE)).await;
+            // Retry only while the node still remembers the idempotency key. After that, the node
+            // could execute the write twice.
             match self.key_retention().await {
-                Ok(period) if period > started.elapsed() => {}
+                Ok(retention) if retention > started.elapsed() => {}
                 Err(error) if error.retryable() => continue,
                 _ => break,
             }
@@ -64,7 +66,7 @@ impl Client {
                 Err(error) if error.retryable() => {}
                 // Stop and return the first error: an authentication or permission error does not
                 // reveal the outcome of the first attempt.
-                Err(ClientError::Problem(it)) if matches!(it.status, 401 | 403) => break,
+                Err(ClientError::Problem(problem)) if matches!(problem.status, 401 | 403) => break,
                 result => return result,
             }
         }
@@ -75,14 +77,15 @@ impl Client {
     /// earlier release, which ignores the keys.
     async fn key_retention(&self) -> Result<Duration, ClientError> {
         #[derive(Deserialize)]
-        struct Period {
+        struct KeyRetention {
             remembered_ms: u64,
         }
         let request = self.request(Method::GET, &["v1", "idempotency"]).timeout(PROBE_TIMEOUT);
-        // Decode directly: `fetch_json` would report this response to the caller's `with_json`.
-        let period: Period =
+        // Decode the response here instead of using `fetch_json`. That function would expose this
+        // internal response to a caller that uses `with_json`.
+        let retention: KeyRetention =
             crate::client::check_status(request.send().await?).await?.json().await?;
-        Ok(Duration::from_millis(period.remembered_ms))
+        Ok(Duration::from_millis(retention.remembered_ms))
     }
 }
 

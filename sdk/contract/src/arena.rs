@@ -25,16 +25,16 @@ struct FirstRegion(UnsafeCell<[u8; ARENA_BYTES]>);
 // SAFETY: a contract's module has one thread.
 unsafe impl Sync for FirstRegion {}
 
-static FIRST: FirstRegion = FirstRegion(UnsafeCell::new([0; ARENA_BYTES]));
+static FIRST_REGION: FirstRegion = FirstRegion(UnsafeCell::new([0; ARENA_BYTES]));
 
 /// Start and end address of the free part of the current region; both 0 before the first
 /// allocation.
-struct Free(UnsafeCell<(usize, usize)>);
+struct FreeRange(UnsafeCell<(usize, usize)>);
 
 // SAFETY: a contract's module has one thread.
-unsafe impl Sync for Free {}
+unsafe impl Sync for FreeRange {}
 
-static FREE: Free = Free(UnsafeCell::new((0, 0)));
+static FREE_RANGE: FreeRange = FreeRange(UnsafeCell::new((0, 0)));
 
 /// The `#[global_allocator]` of a contract's module.
 pub struct Arena;
@@ -44,13 +44,13 @@ pub struct Arena;
 unsafe impl GlobalAlloc for Arena {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         // SAFETY: one thread, and no reference outlives this function.
-        let (free, end) = unsafe { &mut *FREE.0.get() };
+        let (free, end) = unsafe { &mut *FREE_RANGE.0.get() };
         if *end == 0 {
-            *free = FIRST.0.get() as usize;
+            *free = FIRST_REGION.0.get() as usize;
             *end = *free + ARENA_BYTES;
         }
-        let block_start = block(*free, layout, *end)
-            .or_else(|| grow(free, end, layout).then(|| block(*free, layout, *end)).flatten());
+        let block_start = fit_block(*free, layout, *end)
+            .or_else(|| grow(free, end, layout).then(|| fit_block(*free, layout, *end)).flatten());
         let Some(start) = block_start else {
             return ptr::null_mut();
         };
@@ -60,7 +60,7 @@ unsafe impl GlobalAlloc for Arena {
 
     unsafe fn dealloc(&self, start: *mut u8, layout: Layout) {
         // SAFETY: one thread, and no reference outlives this function.
-        let (free, _) = unsafe { &mut *FREE.0.get() };
+        let (free, _) = unsafe { &mut *FREE_RANGE.0.get() };
         if start as usize + layout.size() == *free {
             *free = start as usize;
         }
@@ -69,7 +69,7 @@ unsafe impl GlobalAlloc for Arena {
     unsafe fn realloc(&self, start: *mut u8, layout: Layout, new_size: usize) -> *mut u8 {
         {
             // SAFETY: one thread, and no reference outlives this block.
-            let (free, end) = unsafe { &mut *FREE.0.get() };
+            let (free, end) = unsafe { &mut *FREE_RANGE.0.get() };
             let is_newest = start as usize + layout.size() == *free;
             if is_newest && new_size <= *end - start as usize {
                 *free = start as usize + new_size;
@@ -89,7 +89,7 @@ unsafe impl GlobalAlloc for Arena {
 }
 
 /// Returns the start address of a block with this layout between `free` and `end`, if it fits.
-fn block(free: usize, layout: Layout, end: usize) -> Option<usize> {
+fn fit_block(free: usize, layout: Layout, end: usize) -> Option<usize> {
     let start = free.checked_next_multiple_of(layout.align())?;
     (layout.size() <= end.checked_sub(start)?).then_some(start)
 }

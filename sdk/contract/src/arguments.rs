@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn members_and_pages_at_their_limits() {
+    fn member_ids_and_page_sizes_are_checked_at_their_limits() {
         for good in ["a", "uy-dna", &"m".repeat(16)] {
             assert_eq!(check_member("member", good), Ok(()), "{good}");
         }
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn names_and_numbers_at_their_limits() {
+    fn names_and_authorization_numbers_are_checked_at_their_limits() {
         for good in ["a", "hs-2022", &"n".repeat(32)] {
             assert_eq!(check_name("id", good, 32), Ok(()), "{good}");
         }
@@ -146,26 +146,29 @@ mod tests {
     }
 
     #[test]
-    fn sets_are_sorted_and_validities_have_an_order() {
+    fn unsorted_sets_and_invalid_validity_periods_are_rejected() {
         assert_eq!(check_set::<u8>("types", 0, &[]), Ok(()));
         for bad in [&[][..], &[1], &[2, 1], &[1, 1]] {
             assert!(check_set("types", 2, bad).is_err(), "{bad:?}");
         }
-        let field = |from, until: Option<u32>| {
+        let error_message = |from, until: Option<u32>| {
             let checked = check_validity("terms.", Date(from), until.map(Date));
-            checked.err().map(|refused| refused.message)
+            checked.err().map(|rejection| rejection.message)
         };
         let last = Date::LAST.0;
         assert_eq!(
-            (field(5, None), field(5, Some(5)), field(last, Some(last))),
+            (error_message(5, None), error_message(5, Some(5)), error_message(last, Some(last))),
             (None, None, None)
         );
-        for (from, until, named) in [
+        for (from, until, expected_prefix) in [
             (last + 1, None, "terms.valid_from: "),
             (5, Some(4), "terms.valid_until: "),
             (5, Some(last + 1), "terms.valid_until: "),
         ] {
-            assert!(field(from, until).unwrap().starts_with(named), "{from} {until:?}");
+            assert!(
+                error_message(from, until).unwrap().starts_with(expected_prefix),
+                "{from} {until:?}"
+            );
         }
     }
 }

@@ -145,7 +145,7 @@ fn take_result(len: i32) -> Option<Vec<u8>> {
 /// determinism.
 fn decode_host_value<T: for<'b> minicbor::Decode<'b, ()>>(bytes: Option<Vec<u8>>) -> T {
     let bytes = bytes.expect("the host always has this value");
-    minicbor::decode(&bytes).expect("the host's encoding is of the interface's version")
+    minicbor::decode(&bytes).expect("host values follow the host interface's encoding")
 }
 
 /// Implements the export `alloc`: returns a buffer of `len` bytes for the host to fill.
@@ -185,6 +185,8 @@ pub unsafe fn migrate<C: Migrate>(input: *mut u8, len: usize) -> u64 {
     unsafe { run(input, len, |input| C::migrate(&mut ImportedHost::default(), &input.args)) }
 }
 
+/// Decodes the input, calls `method` and encodes its result. Returns the output's address in the
+/// upper 32 bits, and its length in the lower 32 bits.
 unsafe fn run(
     input: *mut u8,
     len: usize,
@@ -193,7 +195,7 @@ unsafe fn run(
     // SAFETY: the host filled the buffer, which `alloc` made with exactly this length.
     let input = unsafe { core::slice::from_raw_parts(input, len) };
     let input: ContractInput =
-        minicbor::decode(input).expect("the host encodes the input by the interface's version");
+        minicbor::decode(input).expect("the input follows the host interface's encoding");
     let output = cbor::encode(&output(method(&input))).leak();
     (output.as_ptr() as u64) << 32 | output.len() as u64
 }

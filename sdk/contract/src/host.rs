@@ -1,5 +1,6 @@
 //! The host interface. A contract can access its own state and the context of the call, and nothing
-//! else.
+//! else. A key of the state is either a *plain key*, which holds one value, or the key of a *record
+//! log*, which holds an append-only list of entries.
 
 use alloc::{format, vec::Vec};
 

@@ -99,8 +99,8 @@ mod tests {
         #[test]
         fn components_round_trip(components in components()) {
             let key = key(&components);
-            let back: Vec<Vec<u8>> = key.components().collect();
-            prop_assert_eq!(back, components);
+            let decoded: Vec<Vec<u8>> = key.components().collect();
+            prop_assert_eq!(decoded, components);
         }
 
         #[test]

@@ -20,27 +20,29 @@ pub fn all(host: &dyn Host, prefix: &Key) -> Found {
 
 /// Size of the first page requested from the host. Each requested item costs fuel, and most
 /// prefixes have few items.
-const FIRST_PAGE: usize = 8;
+const FIRST_PAGE_ITEMS: usize = 8;
 
 /// Returns the first `max` entries under `prefix` after the key `after`, reading as many host pages
 /// as needed.
 fn first_entries(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usize) -> Found {
-    let mut found = Found::new();
-    while found.len() < max {
+    let mut entries = Found::new();
+    while entries.len() < max {
         let page_limit =
-            found.len().clamp(FIRST_PAGE, MAX_SCAN_ITEMS as usize).min(max - found.len());
+            entries.len().clamp(FIRST_PAGE_ITEMS, MAX_SCAN_ITEMS as usize).min(max - entries.len());
         let page = host.scan(prefix, after.as_ref(), page_limit as u32);
-        let bytes: usize = page.iter().map(|(key, value)| key.as_bytes().len() + value.len()).sum();
+        let page_bytes: usize =
+            page.iter().map(|(key, value)| key.as_bytes().len() + value.len()).sum();
         // The host also cuts a page at its size limit, so a short page marks the end only if it is
         // well below that limit.
-        let is_last = page.is_empty() || (page.len() < page_limit && bytes < MAX_SCAN_BYTES / 2);
+        let is_last =
+            page.is_empty() || (page.len() < page_limit && page_bytes < MAX_SCAN_BYTES / 2);
         after = page.last().map(|(last, _)| last.clone());
-        found.extend(page);
+        entries.extend(page);
         if is_last {
             break;
         }
     }
-    found
+    entries
 }
 
 /// Returns at most `max` entries under `prefix` after the cursor `after`, and the cursor of the
@@ -50,11 +52,11 @@ fn first_entries(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usi
 /// [`crate::Rejection::BAD_ARGUMENTS`] if `after` is not a valid cursor for this prefix.
 pub fn page(host: &dyn Host, prefix: &Key, after: &[u8], max: usize) -> Result<(Found, Vec<u8>)> {
     // Read one extra entry to find out whether there is a next page.
-    let mut found = first_entries(host, prefix, decode_cursor(prefix, after)?, max + 1);
-    let has_more = found.len() > max;
-    found.truncate(max);
-    let next = found.last().filter(|_| has_more).map(|(key, _)| key.as_bytes().to_vec());
-    Ok((found, next.unwrap_or_default()))
+    let mut entries = first_entries(host, prefix, decode_cursor(prefix, after)?, max + 1);
+    let has_more = entries.len() > max;
+    entries.truncate(max);
+    let next = entries.last().filter(|_| has_more).map(|(key, _)| key.as_bytes().to_vec());
+    Ok((entries, next.unwrap_or_default()))
 }
 
 /// Returns at most `max` entries of a record log, starting at index `from`; empty if `from` is at
@@ -69,7 +71,8 @@ fn decode_cursor(prefix: &Key, after: &[u8]) -> Result<Option<Key>> {
     if after.is_empty() {
         return Ok(None);
     }
-    // Any contract id will do: only the components matter.
+    // Parse the cursor as a state key to validate its components. The contract id 0 is a
+    // placeholder, which the conversion to `Key` drops.
     let key = StateKey::from_suffix(0, after).ok();
     let key = key.filter(|_| after.starts_with(prefix.as_bytes()));
     key.map(|key| Some(Key::from(&key)))

@@ -37,8 +37,11 @@ mod tests {
         let bytes: Vec<u8> = (0..=200).collect();
         for length in 0..bytes.len() {
             let expected = Hash(Sha256::digest(&bytes[..length]).into());
-            for at in 0..=length {
-                assert_eq!(digest(&[&bytes[..at]], &[&[], &bytes[at..length]]), expected);
+            for split_index in 0..=length {
+                assert_eq!(
+                    digest(&[&bytes[..split_index]], &[&[], &bytes[split_index..length]]),
+                    expected
+                );
             }
         }
     }

@@ -82,9 +82,9 @@ impl Checkpoint {
     /// serves the log.
     #[cfg(feature = "signatures")]
     pub fn log_signature(&self, key: &SigningKey) -> NoteSignature {
-        let log = self.log_key(&key.public().to_bytes());
+        let log_key = self.log_key(&key.public().to_bytes());
         let signature = key.sign(self.body().as_bytes()).to_vec();
-        NoteSignature { key_id: log.id(), name: log.name, signature }
+        NoteSignature { key_id: log_key.id(), name: log_key.name, signature }
     }
 
     /// Verifies the first signature line by `cosigner` in `note`, and returns the signing time as
@@ -101,19 +101,19 @@ impl Checkpoint {
     /// Whether two checkpoints contradict each other: they have the same log and size, but
     /// different roots.
     pub fn conflicts_with(&self, other: &Checkpoint) -> bool {
-        self.same_log(other) && self.size == other.size && self.root != other.root
+        self.is_same_log(other) && self.size == other.size && self.root != other.root
     }
 
     /// Whether `path` (a [`consistency_path`](crate::log::consistency_path)) proves that this log
     /// is not a prefix of the `larger` one: the path yields the larger root, but a different root
     /// for the smaller size.
     pub fn conflicts_along(&self, larger: &Checkpoint, path: &[Hash]) -> bool {
-        self.same_log(larger)
+        self.is_same_log(larger)
             && roots_from_consistency(self.size, larger.size, path)
-                .is_ok_and(|(smaller, root)| root == larger.root && smaller != self.root)
+                .is_ok_and(|(smaller_root, root)| root == larger.root && smaller_root != self.root)
     }
 
-    fn same_log(&self, other: &Checkpoint) -> bool {
+    fn is_same_log(&self, other: &Checkpoint) -> bool {
         self.genesis == other.genesis && self.epoch == other.epoch
     }
 

@@ -170,7 +170,7 @@ impl Evidence {
         check: CheckSignature<'_>,
     ) -> Result<Option<&'n Node>, ProofError> {
         self.check_misconduct(channel, &SignerSet::of(1, None, nodes), check)?;
-        self.accused(nodes)
+        self.find_accused_node(nodes)
     }
 
     /// Checks that the holder of [`Evidence::key`] committed the misconduct. For
@@ -190,7 +190,7 @@ impl Evidence {
         signers: &SignerSet,
         check: CheckSignature<'_>,
     ) -> Result<(), ProofError> {
-        let checker = EvidenceChecker { accused: self, channel, check };
+        let checker = EvidenceChecker { evidence: self, channel, check };
         match &self.misconduct {
             Misconduct::TwoHistories { first, second, path } => {
                 checker.check_two_histories(first, second, path)?;
@@ -201,18 +201,18 @@ impl Evidence {
             }
             Misconduct::Outvoted { checkpoint, other, path, cosignatures } => {
                 checker.check_checkpoint_signature(checkpoint)?;
-                let conflict = conflict(&checkpoint.checkpoint, other, path);
+                let is_conflict = checkpoints_conflict(&checkpoint.checkpoint, other, path);
                 require_violation(
-                    conflict,
+                    is_conflict,
                     "its checkpoint does not contradict the one that the others signed",
                 )?;
-                checker.majority(other, cosignatures, signers)?;
+                checker.check_majority(other, cosignatures, signers)?;
             }
         }
         Ok(())
     }
 
-    fn accused<'n>(&self, nodes: &'n [Node]) -> Result<Option<&'n Node>, ProofError> {
+    fn find_accused_node<'n>(&self, nodes: &'n [Node]) -> Result<Option<&'n Node>, ProofError> {
         let key = |node: &Node| match &self.misconduct {
             Misconduct::TwoHistories { .. } | Misconduct::Outvoted { .. } => node.attestation_key,
             Misconduct::TwoBlocks { .. } | Misconduct::BadItem { .. } => node.identity_key,
@@ -221,14 +221,14 @@ impl Evidence {
             Some(node) if node.id != self.node || key(node) != self.key => {
                 Err(ProofError::UnknownSigner(self.node))
             }
-            found => Ok(found),
+            accused_node => Ok(accused_node),
         }
     }
 }
 
 /// Verifies the signed messages in the evidence against one node, for one channel.
 struct EvidenceChecker<'a> {
-    accused: &'a Evidence,
+    evidence: &'a Evidence,
     channel: &'a Hash,
     check: CheckSignature<'a>,
 }
@@ -242,8 +242,8 @@ impl EvidenceChecker<'_> {
     ) -> Result<(), ProofError> {
         self.check_checkpoint_signature(first)?;
         self.check_checkpoint_signature(second)?;
-        let conflict = conflict(&first.checkpoint, &second.checkpoint, path);
-        require_violation(conflict, "its checkpoints do not contradict each other")
+        let is_conflict = checkpoints_conflict(&first.checkpoint, &second.checkpoint, path);
+        require_violation(is_conflict, "its checkpoints do not contradict each other")
     }
 
     fn check_two_blocks(
@@ -253,9 +253,14 @@ impl EvidenceChecker<'_> {
     ) -> Result<(), ProofError> {
         self.check_block_signature(first)?;
         self.check_block_signature(second)?;
-        let position = |it: &SignedHeader| (it.header.origin, it.header.term, it.header.raft_index);
-        let conflict = position(first) == position(second) && first.header != second.header;
-        require_violation(conflict, "its blocks are identical, or are at different log positions")
+        let position = |signed: &SignedHeader| {
+            (signed.header.origin, signed.header.term, signed.header.raft_index)
+        };
+        let is_conflict = position(first) == position(second) && first.header != second.header;
+        require_violation(
+            is_conflict,
+            "its blocks are identical, or are at different log positions",
+        )
     }
 
     fn check_bad_item(
@@ -286,7 +291,7 @@ impl EvidenceChecker<'_> {
     }
 
     /// Checks that more than half of the members of `signers` signed the checkpoint.
-    fn majority(
+    fn check_majority(
         &self,
         checkpoint: &Checkpoint,
         cosignatures: &[Cosignature],
@@ -298,26 +303,34 @@ impl EvidenceChecker<'_> {
     }
 
     fn check_checkpoint_signature(&self, signed: &SignedCheckpoint) -> Result<(), ProofError> {
-        let by_accused =
-            signed.node == self.accused.node && signed.verify_with(&self.accused.key, self.check);
-        self.signed(by_accused, signed.checkpoint.genesis)
+        let is_signed_by_accused =
+            signed.node == self.evidence.node && signed.verify_with(&self.evidence.key, self.check);
+        self.require_channel_and_signer(is_signed_by_accused, signed.checkpoint.genesis)
     }
 
     fn check_block_signature(&self, signed: &SignedHeader) -> Result<(), ProofError> {
-        let by_accused = signed.verify_with(&self.accused.key, self.check);
-        self.signed(by_accused, signed.header.origin.channel)
+        let is_signed_by_accused = signed.verify_with(&self.evidence.key, self.check);
+        self.require_channel_and_signer(is_signed_by_accused, signed.header.origin.channel)
     }
 
-    fn signed(&self, by_accused: bool, channel: Hash) -> Result<(), ProofError> {
+    fn require_channel_and_signer(
+        &self,
+        is_signed_by_accused: bool,
+        channel: Hash,
+    ) -> Result<(), ProofError> {
         if channel != *self.channel {
             return Err(ProofError::WrongChannel(channel));
         }
-        if by_accused { Ok(()) } else { Err(ProofError::BadSignature(self.accused.node)) }
+        if is_signed_by_accused {
+            Ok(())
+        } else {
+            Err(ProofError::BadSignature(self.evidence.node))
+        }
     }
 }
 
 /// Whether two checkpoints contradict each other. With a path, `second` must be the larger one.
-fn conflict(first: &Checkpoint, second: &Checkpoint, path: &[Hash]) -> bool {
+fn checkpoints_conflict(first: &Checkpoint, second: &Checkpoint, path: &[Hash]) -> bool {
     if path.is_empty() { first.conflicts_with(second) } else { first.conflicts_along(second, path) }
 }
 

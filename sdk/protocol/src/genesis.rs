@@ -50,19 +50,20 @@ pub struct Genesis {
     /// Creation time, Unix time in milliseconds. The first block's time is later.
     #[n(2)]
     pub created_ms: u64,
-    /// Sorted by id.
+    /// The initial members, sorted by id.
     #[n(3)]
     pub members: Vec<Member>,
-    /// Sorted by id.
+    /// The initial nodes, sorted by id.
     #[n(4)]
     pub nodes: Vec<Node>,
-    /// Sorted by key id; every node's identity key is among them with the role `node`.
+    /// The initial identities, sorted by key id. Every node's identity key is among them with the
+    /// role `node`.
     #[n(5)]
     pub identities: Vec<Identity>,
-    /// Sorted by name.
+    /// The initial contracts, sorted by name.
     #[n(6)]
     pub contracts: Vec<ContractEntry>,
-    /// Sorted by name.
+    /// The initial parameters, sorted by name.
     #[n(7)]
     pub parameters: Vec<Parameter>,
 }
@@ -87,7 +88,7 @@ impl Genesis {
         self.check_nodes(&mut problems);
         self.check_identities(&mut problems);
         self.check_contracts(&mut problems);
-        if !sorted_by(&self.parameters, |p| &p.name) {
+        if !is_strictly_sorted_by(&self.parameters, |p| &p.name) {
             problems.push("parameters must be sorted by name and unique".into());
         }
         problems
@@ -112,7 +113,7 @@ impl Genesis {
         if self.members.is_empty() {
             problems.push("a channel needs at least one member".into());
         }
-        if !sorted_by(&self.members, |m| &m.id) {
+        if !is_strictly_sorted_by(&self.members, |m| &m.id) {
             problems.push("members must be sorted by id and unique".into());
         }
         for member in &self.members {
@@ -133,14 +134,14 @@ impl Genesis {
     }
 
     fn check_nodes(&self, problems: &mut Vec<String>) {
-        if !sorted_by(&self.nodes, |n| &n.id) || self.nodes.iter().any(|n| n.id == 0) {
+        if !is_strictly_sorted_by(&self.nodes, |n| &n.id) || self.nodes.iter().any(|n| n.id == 0) {
             problems.push("nodes must be sorted by id, unique and not 0".into());
         }
         if !self.nodes.iter().any(|n| n.role == NodeRole::Voter) {
             problems.push("a channel needs at least one voter".into());
         }
         let members: BTreeSet<_> = self.members.iter().map(|m| &m.id).collect();
-        let mut keys: BTreeMap<[u8; 32], u64> = BTreeMap::new();
+        let mut node_by_key: BTreeMap<[u8; 32], u64> = BTreeMap::new();
         for node in &self.nodes {
             if !members.contains(&node.member) {
                 problems.push(format!("node {}: unknown member {:?}", node.id, node.member));
@@ -153,19 +154,19 @@ impl Genesis {
                     .push(format!("node {}: must not be retired or joining at genesis", node.id));
             }
             for key in [node.identity_key, node.network_key, node.attestation_key] {
-                if let Some(other) = keys.insert(key, node.id) {
+                if let Some(other) = node_by_key.insert(key, node.id) {
                     problems.push(format!(
                         "node {}: duplicate key, already used by node {other}",
                         node.id
                     ));
                 }
             }
-            let enrolled = self.identities.iter().any(|i| {
-                i.public_key == node.identity_key
-                    && i.member == node.member
-                    && i.roles == [Role::Node]
+            let is_enrolled = self.identities.iter().any(|identity| {
+                identity.public_key == node.identity_key
+                    && identity.member == node.member
+                    && identity.roles == [Role::Node]
             });
-            if !enrolled {
+            if !is_enrolled {
                 problems
                     .push(format!("node {}: its identity key is not enrolled as `node`", node.id));
             }
@@ -185,7 +186,7 @@ impl Genesis {
             if !self.members.iter().any(|m| m.id == identity.member) {
                 problems.push(format!("identity {id}: unknown member {:?}", identity.member));
             }
-            if identity.roles.is_empty() || !sorted_by(&identity.roles, |r| r) {
+            if identity.roles.is_empty() || !is_strictly_sorted_by(&identity.roles, |r| r) {
                 problems.push(format!("identity {id}: roles must be sorted, unique and not empty"));
             }
             if identity.valid_until_ms <= identity.valid_from_ms {
@@ -198,7 +199,7 @@ impl Genesis {
     }
 
     fn check_contracts(&self, problems: &mut Vec<String>) {
-        if !sorted_by(&self.contracts, |c| &c.name) {
+        if !is_strictly_sorted_by(&self.contracts, |c| &c.name) {
             problems.push("contracts must be sorted by name and unique".into());
         }
         let ids: BTreeSet<_> = self.contracts.iter().map(|c| c.id).collect();
@@ -216,7 +217,7 @@ impl Genesis {
                     contract.name
                 ));
             }
-            if !sorted_by(&contract.policies, |p| &p.method) {
+            if !is_strictly_sorted_by(&contract.policies, |p| &p.method) {
                 problems.push(format!(
                     "contract {}: policies must be sorted by method and unique",
                     contract.name
@@ -245,8 +246,8 @@ impl Genesis {
     /// # Panics
     /// If [`Genesis::problems`] is not empty.
     pub fn entries(&self) -> BTreeMap<StateKey, Vec<u8>> {
-        assert!(self.problems().is_empty(), "only a sound genesis has a state");
-        let panic_message = "a sound genesis has names that fit a key";
+        assert!(self.problems().is_empty(), "the genesis must be valid to build its state");
+        let panic_message = "the names in a valid genesis fit in a state key";
         let mut entries = BTreeMap::new();
         for member in &self.members {
             entries.insert(
@@ -290,6 +291,6 @@ pub fn is_member_id(id: &str) -> bool {
 }
 
 /// Whether `items` are strictly increasing by `key`.
-fn sorted_by<'a, T, K: Ord + 'a>(items: &'a [T], key: impl Fn(&'a T) -> K) -> bool {
+fn is_strictly_sorted_by<'a, T, K: Ord + 'a>(items: &'a [T], key: impl Fn(&'a T) -> K) -> bool {
     items.windows(2).all(|pair| key(&pair[0]) < key(&pair[1]))
 }

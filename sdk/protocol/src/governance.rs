@@ -266,7 +266,7 @@ pub struct IdentitiesQuery {
 /// A page of identities.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct IdentityPage {
-    /// In order of key id.
+    /// The identities, sorted by key id.
     #[n(0)]
     pub items: Vec<Identity>,
     /// Cursor of the next page; absent when this is the last.

@@ -38,7 +38,7 @@ pub struct MockHost {
     read_only: bool,
     entries: BTreeMap<Vec<u8>, Entry>,
     events: Vec<(String, Vec<u8>)>,
-    refused: Cell<Option<Refusal>>,
+    first_refusal: Cell<Option<Refusal>>,
 }
 
 impl MockHost {
@@ -49,7 +49,7 @@ impl MockHost {
             read_only: false,
             entries: BTreeMap::new(),
             events: Vec::new(),
-            refused: Cell::new(None),
+            first_refusal: Cell::new(None),
         }
     }
 
@@ -61,7 +61,7 @@ impl MockHost {
             read_only,
             entries: self.entries.clone(),
             events: Vec::new(),
-            refused: Cell::new(None),
+            first_refusal: Cell::new(None),
         }
     }
 
@@ -81,7 +81,7 @@ impl MockHost {
     /// # Errors
     /// The first refusal, or the contract's rejection.
     pub fn finish(&self, result: Result<Vec<u8>, Rejection>) -> Result<Vec<u8>, Failure> {
-        match self.refused.get() {
+        match self.first_refusal.get() {
             Some(refusal) => Err(refusal.into()),
             None => result.map_err(Failure::from),
         }
@@ -107,6 +107,7 @@ impl MockHost {
     /// Implements the import `state_set`.
     pub fn state_set(&mut self, key: &[u8], value: &[u8]) -> Result<(), Refusal> {
         self.check_write(value.len())?;
+        // This read fails if the key is invalid or holds a record log.
         self.state_get(key)?;
         self.entries.insert(key.into(), Entry::Plain(value.into()));
         Ok(())
@@ -115,6 +116,7 @@ impl MockHost {
     /// Implements the import `state_remove`.
     pub fn state_remove(&mut self, key: &[u8]) -> Result<(), Refusal> {
         self.check_write(0)?;
+        // This read fails if the key is invalid or holds a record log.
         self.state_get(key)?;
         self.entries.remove(key);
         Ok(())
@@ -136,7 +138,7 @@ impl MockHost {
             true => Bound::Included(prefix),
             false => Bound::Excluded(after),
         };
-        let mut bytes = 0;
+        let mut page_bytes = 0;
         let page = self
             .entries
             .range::<[u8], _>((from, Bound::Unbounded))
@@ -147,9 +149,9 @@ impl MockHost {
             })
             .take(limit.min(MAX_SCAN_ITEMS) as usize)
             .take_while(|item| {
-                let is_first = bytes == 0;
-                bytes += item.key.len() + item.value.len();
-                is_first || bytes <= MAX_SCAN_BYTES
+                let is_first = page_bytes == 0;
+                page_bytes += item.key.len() + item.value.len();
+                is_first || page_bytes <= MAX_SCAN_BYTES
             });
         Ok(page.collect())
     }
@@ -157,6 +159,7 @@ impl MockHost {
     /// Implements the import `log_append`.
     pub fn log_append(&mut self, key: &[u8], payload: &[u8]) -> Result<u64, Refusal> {
         self.check_write(payload.len())?;
+        // This read fails if the key is invalid or holds a plain value.
         self.log_len(key)?;
         let entry = cbor::encode(&self.record_log_entry(payload));
         let log = self.entries.entry(key.into()).or_insert_with(|| Entry::Log(Vec::new()));
@@ -171,13 +174,13 @@ impl MockHost {
 
     /// Implements the import `log_read`: returns the encoded entry.
     pub fn log_read(&self, key: &[u8], index: u64) -> Result<Option<Vec<u8>>, Refusal> {
-        let entries = self.log(key)?;
+        let entries = self.log_entries(key)?;
         Ok(usize::try_from(index).ok().and_then(|index| entries.get(index)).cloned())
     }
 
     /// Implements the import `log_len`.
     pub fn log_len(&self, key: &[u8]) -> Result<u64, Refusal> {
-        self.log(key).map(|entries| entries.len() as u64)
+        self.log_entries(key).map(|entries| entries.len() as u64)
     }
 
     /// Implements the import `emit`.
@@ -196,7 +199,7 @@ impl MockHost {
         Ok(())
     }
 
-    fn log(&self, key: &[u8]) -> Result<&[Vec<u8>], Refusal> {
+    fn log_entries(&self, key: &[u8]) -> Result<&[Vec<u8>], Refusal> {
         match self.entries.get(self.check_key(key)?) {
             None => Ok(&[]),
             Some(Entry::Log(entries)) => Ok(entries),
@@ -237,7 +240,7 @@ impl MockHost {
     /// Returns the value, or the default after a refusal. The call's first refusal is recorded.
     fn or_record_refusal<T: Default>(&self, result: Result<T, Refusal>) -> T {
         result.unwrap_or_else(|refusal| {
-            self.refused.set(self.refused.get().or(Some(refusal)));
+            self.first_refusal.set(self.first_refusal.get().or(Some(refusal)));
             T::default()
         })
     }

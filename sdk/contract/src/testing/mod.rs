@@ -127,7 +127,7 @@ impl<C: Contract> ContractRunner for Native<C> {
 /// Applies a node's output checks to a method's result, whose encoding may have at most `limit`
 /// bytes.
 fn check_output(result: crate::Result<Vec<u8>>, limit: usize) -> crate::Result<Vec<u8>> {
-    let has_bad_code = result.as_ref().is_err_and(|it| !is_code(it.code.as_bytes()));
+    let has_bad_code = result.as_ref().is_err_and(|rejection| !is_code(rejection.code.as_bytes()));
     if has_bad_code || cbor::encode(&output(result.clone())).len() > limit {
         let message = "the contract's output is malformed or too large";
         return Err(Rejection::new(code::BAD_OUTPUT, message));
@@ -144,7 +144,9 @@ mod tests {
 
     #[test]
     fn an_invalid_rejection_code_is_bad_output() {
-        let code = |code| check_output(Err(Rejection::new(code, "")), 100).map_err(|it| it.code);
+        let code = |code| {
+            check_output(Err(Rejection::new(code, "")), 100).map_err(|rejection| rejection.code)
+        };
         assert_eq!(code("not-found"), Err("not-found"));
         assert_eq!(code("NotFound"), Err(code::BAD_OUTPUT));
     }

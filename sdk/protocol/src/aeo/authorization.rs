@@ -8,7 +8,8 @@ use super::Date;
 use crate::{hash::Hash, identity::MemberId, names::named};
 
 named! {
-    /// The type of an authorization (UCC Art. 38). An operator may hold both types.
+    /// The type of an authorization (Art. 38 of the EU's Union Customs Code, UCC). An operator may
+    /// hold both types.
     #[derive(PartialOrd, Ord)]
     pub enum AeoType {
         /// Customs simplifications.
@@ -100,8 +101,8 @@ named! {
 }
 
 named! {
-    /// The reason for a status change, in classes that partners can act on (based on UCC DA Art. 28
-    /// to 34).
+    /// The reason for a status change, in classes that partners can act on (based on UCC Delegated
+    /// Act, Art. 28 to 34).
     pub enum ReasonClass {
         /// The holder requested the change.
         HolderRequest = 0, "holder-request";
@@ -291,7 +292,7 @@ impl Transition {
     /// Whether `payload` encodes a transition that corrects the first day of validity.
     pub(crate) fn is_correction(payload: &[u8]) -> bool {
         let has_eight_elements =
-            minicbor::Decoder::new(payload).array().is_ok_and(|it| it == Some(8));
+            minicbor::Decoder::new(payload).array().is_ok_and(|length| length == Some(8));
         has_eight_elements && crate::cbor::decode::<Transition>(payload).is_ok()
     }
 }

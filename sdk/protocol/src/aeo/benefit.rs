@@ -144,16 +144,16 @@ impl BenefitAnswer {
         withholdings: &Withholdings,
     ) -> BenefitAnswer {
         let due_authorization = self.authorization.as_ref().filter(|_| self.is_due());
-        let governing = due_authorization.and_then(|it| {
+        let governing_entry = due_authorization.and_then(|standing| {
             withholdings.governing(
-                it.authorization.operator,
+                standing.authorization.operator,
                 &[query.tag],
                 resolved_operators,
                 &query.member,
                 self.as_of,
             )
         });
-        let Some(decision) = governing.map(|it| &it.decision) else { return self };
+        let Some(decision) = governing_entry.map(|it| &it.decision) else { return self };
         let since_ms = Some(decision.effective_ms);
         match decision.is_withheld {
             true => BenefitAnswer { reason: BenefitReason::Suspended, since_ms, ..self },
@@ -166,11 +166,14 @@ impl BenefitAnswer {
     /// function to the contract's results.
     #[must_use]
     pub fn after_removals(self, query: &BenefitQuery, former: &[FormerMember]) -> BenefitAnswer {
-        let is_party =
-            |it: &&FormerMember| it.member.id == query.member || it.member.id == query.partner;
+        let is_party = |removed: &&FormerMember| {
+            removed.member.id == query.member || removed.member.id == query.partner
+        };
         let removed_ms = former.iter().filter(is_party).map(|it| it.removed_ms).min();
         let known_ms = self.as_of.effective_ms.min(self.as_of.recorded_ms);
         let Some(removed_ms) = removed_ms.filter(|it| *it <= known_ms) else { return self };
+        // A reason that sorts before `MraEnded` means that the arrangement has not come into force
+        // between the two members, so a removal changes nothing.
         if self.reason < BenefitReason::MraEnded {
             return self;
         }
@@ -184,6 +187,7 @@ impl BenefitAnswer {
     }
 }
 
+/// A reason, and the time since which it applies (if known), Unix time in milliseconds.
 type ReasonSince = (BenefitReason, Option<u64>);
 
 /// Evaluates a benefit query against the arrangement and the operator's authorizations at `as_of`.
@@ -215,13 +219,19 @@ pub fn benefit_with(
     };
     let in_force_ms = match in_force_since(query, as_of, mra) {
         Ok(since_ms) => since_ms,
-        Err(refused) => return answer(refused, None),
+        Err(reason_and_start) => return answer(reason_and_start, None),
     };
-    let issued = authorizations.iter().filter(|it| it.authorization.member == query.partner);
-    let tags = issued.clone().map(|it| it.authorization.operator);
-    issued
-        .map(|it| answer(evaluate_authorization(query, mra, it, in_force_ms), Some(it.clone())))
-        .map(|it| it.after_withholdings(query, tags.clone(), withholdings))
+    let partner_authorizations =
+        authorizations.iter().filter(|it| it.authorization.member == query.partner);
+    let tags = partner_authorizations.clone().map(|it| it.authorization.operator);
+    partner_authorizations
+        .map(|standing| {
+            answer(
+                evaluate_authorization(query, mra, standing, in_force_ms),
+                Some(standing.clone()),
+            )
+        })
+        .map(|result| result.after_withholdings(query, tags.clone(), withholdings))
         .max_by_key(BenefitAnswer::rank)
         .unwrap_or_else(|| answer((BenefitReason::UnknownOperator, None), None))
 }
@@ -255,13 +265,13 @@ fn in_force_since(
     if as_of.effective_ms < since_ms {
         return Err((MraNotYetInForce, None));
     }
-    let departures = mra.departures.iter().filter(|it| {
-        (it.member == query.member || it.member == query.partner)
-            && it.recorded_ms <= as_of.recorded_ms
+    let departures = mra.departures.iter().filter(|departure| {
+        (departure.member == query.member || departure.member == query.partner)
+            && departure.recorded_ms <= as_of.recorded_ms
     });
     let left_ms = departures.map(|it| it.effective_ms).min();
-    let ends = left_ms.into_iter().chain(terms.valid_until.map(|it| it.end_ms()));
-    if let Some(ended_ms) = ends.min().filter(|&end| end <= as_of.effective_ms) {
+    let end_times = left_ms.into_iter().chain(terms.valid_until.map(|it| it.end_ms()));
+    if let Some(ended_ms) = end_times.min().filter(|&end| end <= as_of.effective_ms) {
         return Err((MraEnded, Some(ended_ms)));
     }
     // A party that left before the other accepted has withdrawn its offer, so the arrangement never
@@ -294,20 +304,20 @@ fn evaluate_authorization(
     standing: &StandingAuthorization,
     in_force_ms: u64,
 ) -> ReasonSince {
-    let ended = |reason| (reason, Some(standing.since_ms));
+    let since_status_change = |reason| (reason, Some(standing.since_ms));
     let terms_ms = Some(standing.terms_ms);
     let terms = &standing.authorization.terms;
     let needs_consent = mra.is_some_and(|mra| mra.terms.needs_consent);
     match standing.standing {
-        Standing::Annulled => ended(BenefitReason::Annulled),
-        Standing::Revoked => ended(BenefitReason::Revoked),
-        Standing::Withdrawn => ended(BenefitReason::Withdrawn),
-        Standing::Expired => ended(BenefitReason::Expired),
+        Standing::Annulled => since_status_change(BenefitReason::Annulled),
+        Standing::Revoked => since_status_change(BenefitReason::Revoked),
+        Standing::Withdrawn => since_status_change(BenefitReason::Withdrawn),
+        Standing::Expired => since_status_change(BenefitReason::Expired),
         Standing::NotYetValid => (BenefitReason::NotYetValid, None),
         _ if !terms.types.contains(&query.aeo_type) => (BenefitReason::TypeNotHeld, terms_ms),
         _ if !terms.roles.contains(&query.role) => (BenefitReason::RoleNotHeld, terms_ms),
         _ if needs_consent && !terms.consent => (BenefitReason::NoConsent, terms_ms),
-        Standing::Suspended => ended(BenefitReason::Suspended),
+        Standing::Suspended => since_status_change(BenefitReason::Suspended),
         Standing::Valid => {
             let since_ms = in_force_ms.max(standing.since_ms).max(standing.terms_ms);
             (BenefitReason::Due, Some(since_ms))

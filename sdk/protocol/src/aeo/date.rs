@@ -31,10 +31,11 @@ impl Date {
         let year = number(0..4)?;
         let month = number(5..7)?;
         let day = number(8..10)?;
-        if year < 1970 || !(1..=12).contains(&month) || day < 1 || day > days_in(year, month) {
+        if year < 1970 || !(1..=12).contains(&month) || day < 1 || day > days_in_month(year, month)
+        {
             return None;
         }
-        let days_before_month: u32 = (1..month).map(|m| days_in(year, m)).sum();
+        let days_before_month: u32 = (1..month).map(|m| days_in_month(year, m)).sum();
         Some(Date(days_before_year(year) + days_before_month + day - 1))
     }
 
@@ -51,8 +52,8 @@ impl Date {
         }
         let mut day = self.0 - days_before_year(year);
         let mut month = 1;
-        while day >= days_in(year, month) {
-            day -= days_in(year, month);
+        while day >= days_in_month(year, month) {
+            day -= days_in_month(year, month);
             month += 1;
         }
         (year, month, day + 1)
@@ -70,7 +71,7 @@ fn is_leap_year(year: u32) -> bool {
     year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400))
 }
 
-fn days_in(year: u32, month: u32) -> u32 {
+fn days_in_month(year: u32, month: u32) -> u32 {
     match month {
         2 if is_leap_year(year) => 29,
         2 => 28,
@@ -82,8 +83,8 @@ fn days_in(year: u32, month: u32) -> u32 {
 /// Days from 1970-01-01 to 1 January of `year`.
 fn days_before_year(year: u32) -> u32 {
     let previous_year = year - 1;
-    let leaps = |y: u32| y / 4 - y / 100 + y / 400;
-    (year - 1970) * 365 + leaps(previous_year) - leaps(1969)
+    let leap_years_through = |y: u32| y / 4 - y / 100 + y / 400;
+    (year - 1970) * 365 + leap_years_through(previous_year) - leap_years_through(1969)
 }
 
 impl Date {
@@ -129,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_date_is_the_last_with_a_text_form() {
+    fn the_last_supported_date_is_the_end_of_year_9999() {
         assert_eq!(Date::parse("9999-12-31"), Some(Date::LAST));
         assert_eq!(Date(1).start_ms(), Date(0).end_ms());
     }

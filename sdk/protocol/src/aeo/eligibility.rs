@@ -76,9 +76,12 @@ impl Question {
         authorization: Option<StandingAuthorization>,
         removals: &Removals,
     ) -> Option<Eligibility> {
+        // Proposing counts as the first acceptance. Without it, the arrangement did not exist yet.
         mra.accepted_ms(&mra.proposed_by, self.as_of)?;
         let (types, roles) = match &authorization {
-            Some(it) => (&it.authorization.terms.types, &it.authorization.terms.roles),
+            Some(standing) => {
+                (&standing.authorization.terms.types, &standing.authorization.terms.roles)
+            }
             None => (&mra.terms.types, &mra.terms.roles),
         };
         let mut answers = Vec::new();
@@ -129,6 +132,6 @@ impl Question {
         answer
             .since_ms
             .max(Some(authorization.terms_ms))
-            .filter(|it| *it <= self.as_of.effective_ms)
+            .filter(|since_ms| *since_ms <= self.as_of.effective_ms)
     }
 }

@@ -31,9 +31,10 @@ pub fn head_office(scheme: Scheme, identifier: &str) -> Option<String> {
         Scheme::Tin => ("BR", identifier.strip_prefix("BR")?),
         _ => return None,
     };
-    cnpj.get(CNPJ_ROOT_CHARS..).filter(|it| !it.starts_with(HEAD_OFFICE))?;
-    Scheme::BrCnpj.normalize_stored(cnpj).ok().filter(|it| it == cnpj)?;
-    of_root(&cnpj[..CNPJ_ROOT_CHARS]).map(|it| format!("{country}{it}"))
+    // Continue only if the CNPJ is a branch's, and is valid and already normalized.
+    cnpj.get(CNPJ_ROOT_CHARS..).filter(|suffix| !suffix.starts_with(HEAD_OFFICE))?;
+    Scheme::BrCnpj.normalize_stored(cnpj).ok().filter(|normalized| normalized == cnpj)?;
+    of_root(&cnpj[..CNPJ_ROOT_CHARS]).map(|head_cnpj| format!("{country}{head_cnpj}"))
 }
 
 /// Whether a branch's authorizations take precedence over its head office's. They do if any of them

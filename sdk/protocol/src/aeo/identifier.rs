@@ -204,20 +204,20 @@ impl Scheme {
             Scheme::Aeo => (1..=MAX_IDENTIFIER_CHARS).contains(&length),
             Scheme::BrCnpj => length == 14 && is_digits(&identifier[12..]),
             Scheme::ClRut | Scheme::GtNit => {
-                let longest = if self == Scheme::GtNit { 12 } else { 9 };
-                (2..=longest).contains(&length) && {
+                let max_length = if self == Scheme::GtNit { 12 } else { 9 };
+                (2..=max_length).contains(&length) && {
                     let (body, check) = identifier.split_at(length - 1);
                     is_digits(body) && (is_digits(check) || check == "K")
                 }
             }
-            Scheme::MxRfc => is_rfc(identifier),
+            Scheme::MxRfc => has_rfc_format(identifier),
             _ if !is_digits(identifier) => false,
             Scheme::Duns => length == 9,
             Scheme::ArCuit => length == 11,
             Scheme::BoNit => (6..=12).contains(&length),
             Scheme::CoNit => (10..=16).contains(&length),
             Scheme::CrCedula => length == 10,
-            Scheme::EcRuc => length == 13 && is_ecuadorian(identifier),
+            Scheme::EcRuc => length == 13 && has_valid_province_and_branch(identifier),
             Scheme::PeRuc => {
                 length == 11 && ["10", "15", "16", "17", "20"].contains(&&identifier[..2])
             }
@@ -246,12 +246,15 @@ impl Scheme {
                 characters: "12345678910",
             },
             Scheme::MxRfc => {
-                return rfc_check(identifier);
+                return has_valid_rfc_check_character(identifier);
             }
-            Scheme::BrCnpj => return CNPJ.fits(&identifier[..13]) && CNPJ.fits(identifier),
+            Scheme::BrCnpj => {
+                return CNPJ.has_valid_check_character(&identifier[..13])
+                    && CNPJ.has_valid_check_character(identifier);
+            }
             _ => return true,
         };
-        rule.fits(identifier)
+        rule.has_valid_check_character(identifier)
     }
 }
 
@@ -261,7 +264,8 @@ const CNPJ: Mod11Rule = Mod11Rule { weights: &TWO_TO_NINE, characters: "12345678
 
 /// Computes the next check digit of a CNPJ from the characters before it.
 pub(super) fn cnpj_check_digit(start: &str) -> Option<char> {
-    CNPJ.character(start.bytes().map(|it| u32::from(it.saturating_sub(b'0')))).map(char::from)
+    CNPJ.check_character(start.bytes().map(|byte| u32::from(byte.saturating_sub(b'0'))))
+        .map(char::from)
 }
 
 /// The rule of a modulo-11 check character. The characters' values are weighted from the right and
@@ -275,15 +279,15 @@ struct Mod11Rule {
 
 impl Mod11Rule {
     /// Whether the last character is the check character of the preceding ones.
-    fn fits(&self, identifier: &str) -> bool {
+    fn has_valid_check_character(&self, identifier: &str) -> bool {
         let Some((last, body)) = identifier.as_bytes().split_last() else { return false };
         // A character's value is its ASCII code minus that of `0`. This also covers the letters of
         // an alphanumeric CNPJ.
         let values = body.iter().map(|byte| u32::from(byte.saturating_sub(b'0')));
-        self.character(values) == Some(*last)
+        self.check_character(values) == Some(*last)
     }
 
-    fn character(&self, values: impl DoubleEndedIterator<Item = u32>) -> Option<u8> {
+    fn check_character(&self, values: impl DoubleEndedIterator<Item = u32>) -> Option<u8> {
         let weighted = values.rev().zip(self.weights.iter().cycle());
         let sum: u32 = weighted.map(|(value, weight)| value * weight).sum();
         let complement = 11 - sum % 11;
@@ -294,24 +298,25 @@ impl Mod11Rule {
 
 /// Verifies the check character of a Mexican RFC, as the tax authority (SAT) specifies in the annex
 /// to its rules of operation. A company's RFC is padded with a leading space.
-fn rfc_check(identifier: &str) -> bool {
+fn has_valid_rfc_check_character(identifier: &str) -> bool {
     const ALPHABET: &str = "0123456789ABCDEFGHIJKLMN&OPQRSTUVWXYZ Ñ";
     let value = |c: char| ALPHABET.chars().position(|known| known == c).map(|index| index as u32);
     let values: Option<Vec<u32>> = identifier.chars().map(value).collect();
     let Some(mut values) = values else { return false };
     if values.len() == 12 {
+        // 37 is the index of the space in `ALPHABET`.
         values.insert(0, 37);
     }
     let last = values.pop();
     let rule =
         Mod11Rule { weights: &[2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13], characters: "123456789A0" };
-    let character = rule.character(values.into_iter());
-    character.and_then(|it| value(char::from(it))) == last && last.is_some()
+    let character = rule.check_character(values.into_iter());
+    character.and_then(|byte| value(char::from(byte))) == last && last.is_some()
 }
 
 /// Whether the text has the format of a Mexican RFC: three or four letters, a date, and three
 /// letters or digits.
-fn is_rfc(identifier: &str) -> bool {
+fn has_rfc_format(identifier: &str) -> bool {
     let characters: Vec<char> = identifier.chars().collect();
     let Some(name_len) =
         characters.len().checked_sub(9).filter(|name_len| (3..=4).contains(name_len))
@@ -330,9 +335,9 @@ fn is_rfc(identifier: &str) -> bool {
         && characters[name_len + 6..].iter().all(char::is_ascii_alphanumeric)
 }
 
-/// Whether a RUC has a valid province (01 to 24, or 30 if registered abroad) and a branch other
-/// than 000.
-fn is_ecuadorian(ruc: &str) -> bool {
+/// Whether an Ecuadorian tax id (RUC) has a valid province (01 to 24, or 30 if registered abroad)
+/// and a branch other than 000.
+fn has_valid_province_and_branch(ruc: &str) -> bool {
     let province: u32 = ruc[..2].parse().unwrap_or(0);
     ((1..=24).contains(&province) || province == 30) && &ruc[10..] != "000"
 }
@@ -363,34 +368,34 @@ pub(crate) fn tag(lookup_key: &[u8; 32], scheme: &str, identifier: &str) -> Hash
 mod tests {
     use super::*;
 
-    fn good(scheme: Scheme, written: &str, normalized: &str) {
+    fn assert_normalizes(scheme: Scheme, written: &str, normalized: &str) {
         assert_eq!(scheme.normalize(written).as_deref(), Ok(normalized), "{scheme} {written}");
     }
 
     #[test]
     fn different_spellings_have_one_normal_form() {
-        good(Scheme::BrCnpj, "11.222.333/0001-81", "11222333000181");
-        good(Scheme::BrCnpj, "12abc34501de35", "12ABC34501DE35");
+        assert_normalizes(Scheme::BrCnpj, "11.222.333/0001-81", "11222333000181");
+        assert_normalizes(Scheme::BrCnpj, "12abc34501de35", "12ABC34501DE35");
         // Banco do Brasil's CNPJ, after a spreadsheet dropped its leading zeros.
-        good(Scheme::BrCnpj, "191", "00000000000191");
-        good(Scheme::ArCuit, "30-71024269-7", "30710242697");
-        good(Scheme::UyRut, "21 403302 0011", "214033020011");
-        good(Scheme::PeRuc, "20131312955", "20131312955");
-        good(Scheme::ClRut, "060.805.000-0", "608050000");
-        good(Scheme::ClRut, "10.000.013-k", "10000013K");
-        good(Scheme::CoNit, "800.197.268-4", "8001972684");
-        good(Scheme::CoNit, "80.123.456-4", "0801234564");
-        good(Scheme::PyRuc, "80009735-1", "800097351");
-        good(Scheme::GtNit, "576937-K", "576937K");
-        good(Scheme::MxRfc, "SAT970701NN3", "SAT970701NN3");
-        good(Scheme::EcRuc, "1760013210001", "1760013210001");
-        good(Scheme::Eori, "de 1234567", "DE1234567");
-        good(Scheme::Aeo, "SLMSBN-ABCDEF-123", "SLMSBNABCDEF123");
-        good(Scheme::Duns, "15-048-3782", "150483782");
+        assert_normalizes(Scheme::BrCnpj, "191", "00000000000191");
+        assert_normalizes(Scheme::ArCuit, "30-71024269-7", "30710242697");
+        assert_normalizes(Scheme::UyRut, "21 403302 0011", "214033020011");
+        assert_normalizes(Scheme::PeRuc, "20131312955", "20131312955");
+        assert_normalizes(Scheme::ClRut, "060.805.000-0", "608050000");
+        assert_normalizes(Scheme::ClRut, "10.000.013-k", "10000013K");
+        assert_normalizes(Scheme::CoNit, "800.197.268-4", "8001972684");
+        assert_normalizes(Scheme::CoNit, "80.123.456-4", "0801234564");
+        assert_normalizes(Scheme::PyRuc, "80009735-1", "800097351");
+        assert_normalizes(Scheme::GtNit, "576937-K", "576937K");
+        assert_normalizes(Scheme::MxRfc, "SAT970701NN3", "SAT970701NN3");
+        assert_normalizes(Scheme::EcRuc, "1760013210001", "1760013210001");
+        assert_normalizes(Scheme::Eori, "de 1234567", "DE1234567");
+        assert_normalizes(Scheme::Aeo, "SLMSBN-ABCDEF-123", "SLMSBNABCDEF123");
+        assert_normalizes(Scheme::Duns, "15-048-3782", "150483782");
     }
 
     #[test]
-    fn a_wrong_digit_anywhere_is_found() {
+    fn the_check_digit_detects_a_mistyped_digit() {
         for (scheme, identifier) in [
             (Scheme::BrCnpj, "11222333000181"),
             (Scheme::ArCuit, "30710242697"),
@@ -404,17 +409,17 @@ mod tests {
                 let mut wrong = String::from(identifier).into_bytes();
                 wrong[index] = if wrong[index] == b'9' { b'0' } else { wrong[index] + 1 };
                 let wrong = String::from_utf8(wrong).unwrap();
-                let refused = scheme.normalize(&wrong);
+                let result = scheme.normalize(&wrong);
                 assert!(
-                    matches!(refused, Err(IdentifierError::CheckDigit { .. })),
-                    "{scheme} {wrong}: {refused:?}"
+                    matches!(result, Err(IdentifierError::CheckDigit { .. })),
+                    "{scheme} {wrong}: {result:?}"
                 );
             }
         }
     }
 
     #[test]
-    fn other_shapes_are_refused() {
+    fn malformed_identifiers_are_refused() {
         for (scheme, text) in [
             (Scheme::BrCnpj, ""),
             (Scheme::BrCnpj, "1122233300018112"),
@@ -434,10 +439,10 @@ mod tests {
             (Scheme::Aeo, &"9".repeat(36)),
             (Scheme::Duns, "１５０４８３７８２"),
         ] {
-            let refused = scheme.normalize(text);
+            let result = scheme.normalize(text);
             assert!(
-                matches!(refused, Err(IdentifierError::Shape { .. })),
-                "{scheme} {text}: {refused:?}"
+                matches!(result, Err(IdentifierError::Shape { .. })),
+                "{scheme} {text}: {result:?}"
             );
         }
     }

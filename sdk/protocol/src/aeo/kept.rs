@@ -28,15 +28,15 @@ pub struct KeptStatus {
 /// differs from the status that the period's latest `valid_until` would imply.
 pub fn kept_statuses(history: &[Recorded]) -> Vec<KeptStatus> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
-    let version = |index: usize| &history[index].transition.authorization;
+    let authorization_at = |index: usize| &history[index].transition.authorization;
     let mut change_times: BTreeSet<u64> = moments.iter().map(|it| it.effective_ms).collect();
-    for it in (0..history.len()).map(version) {
-        change_times.insert(it.valid_from.start_ms());
-        change_times.extend(it.terms.valid_until.map(Date::end_ms));
+    for authorization in (0..history.len()).map(authorization_at) {
+        change_times.insert(authorization.valid_from.start_ms());
+        change_times.extend(authorization.terms.valid_until.map(Date::end_ms));
     }
     let status_at = |effective_ms: u64| {
         let as_of = AsOf { effective_ms, recorded_ms: u64::MAX };
-        Some((effective_ms, standing_in(&moments, version, as_of)?))
+        Some((effective_ms, standing_in(&moments, authorization_at, as_of)?))
     };
     let time_line: Vec<_> = change_times.into_iter().filter_map(status_at).collect();
 
@@ -45,9 +45,11 @@ pub fn kept_statuses(history: &[Recorded]) -> Vec<KeptStatus> {
         // Look up the period's latest `valid_until` in the full history, because a backdated
         // renewal can override the version that set it.
         let mut amended = status.authorization.clone();
-        let newest =
-            (0..history.len()).map(version).rfind(|it| it.valid_from == amended.valid_from);
+        let newest = (0..history.len())
+            .map(authorization_at)
+            .rfind(|it| it.valid_from == amended.valid_from);
         amended.terms.valid_until = newest.and_then(|it| it.terms.valid_until);
+        // Skip the span if the latest `valid_until` yields the same status as the history does.
         if amended.stand(*from_ms).standing == status.standing {
             continue;
         }

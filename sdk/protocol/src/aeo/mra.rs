@@ -102,8 +102,8 @@ pub struct Mra {
 impl Mra {
     /// Returns when `member` accepted, if that was recorded by `as_of`.
     pub(super) fn accepted_ms(&self, member: &str, as_of: AsOf) -> Option<u64> {
-        let found = self.acceptances.iter().find(|it| it.member == member)?;
-        (found.accepted_ms <= as_of.recorded_ms).then_some(found.accepted_ms)
+        let acceptance = self.acceptances.iter().find(|it| it.member == member)?;
+        (acceptance.accepted_ms <= as_of.recorded_ms).then_some(acceptance.accepted_ms)
     }
 }
 

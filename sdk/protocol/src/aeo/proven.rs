@@ -29,7 +29,7 @@ pub struct ProvenOperators {
     aliases: BTreeMap<Hash, Vec<Alias>>,
     removals: Removals,
     /// Whether an alias links an operator in the proof to an operator whose benefits are withheld.
-    is_joined: bool,
+    has_link_to_withheld: bool,
 }
 
 /// The result of a [`Question`] under one arrangement.
@@ -66,10 +66,11 @@ impl ProvenOperators {
         let listings = || bundle.listings().filter(|it| it.prefix.contract() == contract);
         let decisions = listings().flat_map(Listing::records).filter_map(read_log).flatten();
         let removals = Removals::listed(bundle).with_withholdings(Arc::new(decisions.collect()));
-        let is_joined = listings().flat_map(Listing::records).any(is_joined_mark);
-        let mut proven = ProvenOperators { removals, is_joined, ..ProvenOperators::default() };
+        let has_link_to_withheld = listings().flat_map(Listing::records).any(is_joined_mark);
+        let mut proven =
+            ProvenOperators { removals, has_link_to_withheld, ..ProvenOperators::default() };
         for listing in listings() {
-            proven.add(listing);
+            proven.add_listing(listing);
         }
         proven
     }
@@ -87,7 +88,9 @@ impl ProvenOperators {
         &self.removals
     }
 
-    fn add(&mut self, listing: &Listing) -> Option<()> {
+    /// Stores the histories or the aliases that a listing holds for one lookup tag. Stores nothing
+    /// and returns `None` if the listing cannot be decoded.
+    fn add_listing(&mut self, listing: &Listing) -> Option<()> {
         let components: Vec<_> = listing.prefix.components().collect();
         let [kind, tag] = &components[..] else { return None };
         let tag = Hash(tag[..].try_into().ok()?);
@@ -136,15 +139,19 @@ impl ProvenOperators {
         as_of: AsOf,
     ) -> Vec<StandingAuthorization> {
         let aliases = self.aliases.get(&tag).map_or(&[][..], Vec::as_slice);
-        let is_reached = |found: &StandingAuthorization| {
-            let operator = found.authorization.operator;
-            let issuer = &found.authorization.member;
-            let leads = |alias: &Alias| alias.reaches(operator, issuer, viewer, as_of.recorded_ms);
-            operator == tag || aliases.iter().any(leads)
+        let matches_identifier = |candidate: &StandingAuthorization| {
+            let operator = candidate.authorization.operator;
+            let issuer = &candidate.authorization.member;
+            let resolves_to_candidate =
+                |alias: &Alias| alias.reaches(operator, issuer, viewer, as_of.recorded_ms);
+            operator == tag || aliases.iter().any(resolves_to_candidate)
         };
         let operators: BTreeSet<Hash> = aliases.iter().map(|it| it.operator).chain([tag]).collect();
         let histories = operators.iter().filter_map(|it| self.histories.get(it)).flatten();
-        histories.filter_map(|history| standing(history, as_of)).filter(is_reached).collect()
+        histories
+            .filter_map(|history| standing(history, as_of))
+            .filter(matches_identifier)
+            .collect()
     }
 
     /// Evaluates a query under an arrangement. Pass `None` for an arrangement that is proven
@@ -152,12 +159,12 @@ impl ProvenOperators {
     pub fn decide(&self, mra: Option<&Mra>, question: &Question) -> Decision {
         let Question { tag, as_of, .. } = *question;
         let mut results = Vec::new();
-        let Some(mra) = mra.filter(|it| it.accepted_ms(&it.proposed_by, as_of).is_some()) else {
+        let Some(mra) = mra.filter(|mra| mra.accepted_ms(&mra.proposed_by, as_of).is_some()) else {
             return Decision { reason: BenefitReason::UnknownMra, complete: true, results };
         };
         let parties = &mra.terms.parties;
         let authorizations = self.authorizations(tag, None, as_of);
-        let is_exact = question.party.is_some() && question.issuer.is_some();
+        let specifies_both_members = question.party.is_some() && question.issuer.is_some();
         let issuers: BTreeSet<_> = match &question.issuer {
             Some(issuer) => [issuer].into(),
             None if authorizations.is_empty() => parties.iter().collect(),
@@ -165,27 +172,30 @@ impl ProvenOperators {
         };
         for party in question.party.as_ref().map_or(&parties[..], core::slice::from_ref) {
             let visible_to_party = self.authorizations(tag, Some(party), as_of);
-            for &issuer in issuers.iter().filter(|it| is_exact || **it != party) {
-                let issued =
+            for &issuer in
+                issuers.iter().filter(|issuer| specifies_both_members || **issuer != party)
+            {
+                let issuer_authorizations =
                     visible_to_party.iter().filter(|it| it.authorization.member == *issuer);
-                let tags = issued.clone().map(|it| it.authorization.operator);
-                let mut issued: Vec<_> = issued.cloned().map(Some).collect();
-                if issued.is_empty() {
-                    issued.push(None);
+                let tags = issuer_authorizations.clone().map(|it| it.authorization.operator);
+                let mut issuer_authorizations: Vec<_> =
+                    issuer_authorizations.cloned().map(Some).collect();
+                if issuer_authorizations.is_empty() {
+                    issuer_authorizations.push(None);
                 }
                 let evaluate = |authorization: Option<StandingAuthorization>| {
                     // `evaluate_with` sees only one authorization, so pass it the tag of the
                     // operator whose withholding applies.
                     let operator =
                         authorization.as_ref().map_or(tag, |it| it.authorization.operator);
-                    let governing = self.removals.withholdings().governing(
+                    let governing_entry = self.removals.withholdings().governing(
                         operator,
                         &[tag],
                         tags.clone(),
                         party,
                         as_of,
                     );
-                    let tag = governing.map_or(tag, |it| it.decision.operator);
+                    let tag = governing_entry.map_or(tag, |it| it.decision.operator);
                     Question { tag, ..question.clone() }.evaluate_with(
                         mra,
                         (party, issuer),
@@ -193,21 +203,29 @@ impl ProvenOperators {
                         &self.removals,
                     )
                 };
-                results.extend(issued.into_iter().filter_map(evaluate));
+                results.extend(issuer_authorizations.into_iter().filter_map(evaluate));
             }
         }
+        // Restore the queried tag, which `evaluate` may have replaced.
         results.iter_mut().for_each(|it| it.query.tag = tag);
         let evaluated_count = results.len();
         let has_all_listings = self.aliases.get(&tag).is_some_and(|aliases| {
-            let targets = aliases.iter().filter(|it| parties.contains(&it.member));
-            targets.map(|it| it.operator).chain([tag]).all(|it| self.histories.contains_key(&it))
+            let party_aliases = aliases.iter().filter(|it| parties.contains(&it.member));
+            party_aliases
+                .map(|it| it.operator)
+                .chain([tag])
+                .all(|it| self.histories.contains_key(&it))
         });
         // An incomplete proof cannot show eligibility if an alias links the operator to a withheld
         // one: the withholding may be in an omitted listing.
-        results.retain(|it| !it.answer.is_due() || has_all_listings || !self.is_joined);
+        results.retain(|it| !it.answer.is_due() || has_all_listings || !self.has_link_to_withheld);
+        // Drop a result if the proof does not show whether the party or the issuer was removed from
+        // the network. Keep the result if the arrangement is not in force anyway.
         results.retain(|Eligibility { query, answer, .. }| {
             answer.reason <= BenefitReason::MraEnded
-                || ![&query.member, &query.partner].iter().any(|it| self.removals.is_unproven(it))
+                || ![&query.member, &query.partner]
+                    .iter()
+                    .any(|member| self.removals.is_unproven(member))
         });
         let complete = has_all_listings && results.len() == evaluated_count;
         let reason = results.iter().map(|it| it.answer.reason).max();

@@ -23,8 +23,8 @@ pub const GUARDED_REVISION: u32 = 2;
 /// change it after it has expired or ended.
 pub const RENEWING_REVISION: u32 = 3;
 
-/// Maximum distance between ledger time and a change's effective time: one year. More is treated as
-/// a typing error.
+/// Maximum distance between ledger time and a change's effective time: one year. A greater distance
+/// is treated as a typing error.
 pub const MAX_EFFECTIVE_DISTANCE_MS: u64 = 366 * super::DAY_MS;
 
 named! {
@@ -181,8 +181,12 @@ fn changes_after(moments: &[Moment], time_ms: u64, wants_status_changes: bool) -
     let mut indexes: Vec<usize> = Vec::new();
     for (index, moment) in moments.iter().enumerate().skip(1) {
         if moment.status.is_some() == wants_status_changes {
+            // This transition overrides the previously recorded changes that take effect at the
+            // same time or later.
             indexes.truncate(
-                indexes.partition_point(|it| moments[*it].effective_ms < moment.effective_ms),
+                indexes.partition_point(|earlier| {
+                    moments[*earlier].effective_ms < moment.effective_ms
+                }),
             );
             indexes.extend((moment.effective_ms > time_ms).then_some(index));
         }
@@ -214,7 +218,7 @@ pub fn phases(history: &[Recorded], now_ms: u64) -> Vec<Phase> {
     };
     let mut phases: Vec<Phase> = Vec::with_capacity(moments.len());
     for (index, &Moment { recorded_ms, effective_ms, status }) in moments.iter().enumerate() {
-        let repeats = |time_ms: u64| {
+        let repeats_value_at = |time_ms: u64| {
             let before = deciding_at(&moments[..index], time_ms);
             match status {
                 Some(_) => moments[before.status].status == status,
@@ -223,25 +227,29 @@ pub fn phases(history: &[Recorded], now_ms: u64) -> Vec<Phase> {
         };
         // A transition that repeats the status or terms does not replace a change that is scheduled
         // for exactly the same time.
-        let continues = repeats(effective_ms.max(recorded_ms));
-        let from_ms = (effective_ms + u64::from(continues)).max(recorded_ms + 1);
-        let mut replaces = false;
+        let keeps_current_value = repeats_value_at(effective_ms.max(recorded_ms));
+        let overrides_from_ms =
+            (effective_ms + u64::from(keeps_current_value)).max(recorded_ms + 1);
+        let mut replaces_scheduled_change = false;
         for (earlier, phase) in moments.iter().zip(&mut phases).skip(1) {
-            let is_overridden =
-                earlier.status.is_some() == status.is_some() && earlier.effective_ms >= from_ms;
+            let is_overridden = earlier.status.is_some() == status.is_some()
+                && earlier.effective_ms >= overrides_from_ms;
             if is_overridden && matches!(phase, Phase::Applied | Phase::Scheduled) {
                 *phase = Phase::Replaced;
-                replaces = true;
+                replaces_scheduled_change = true;
             }
         }
-        let reverts = effective_ms > recorded_ms && repeats(effective_ms - 1);
-        phases.push(if replaces && (continues || reverts) {
-            Phase::Cancellation
-        } else if index > 0 && effective_ms > now_ms {
-            Phase::Scheduled
-        } else {
-            Phase::Applied
-        });
+        let restores_previous_value =
+            effective_ms > recorded_ms && repeats_value_at(effective_ms - 1);
+        phases.push(
+            if replaces_scheduled_change && (keeps_current_value || restores_previous_value) {
+                Phase::Cancellation
+            } else if index > 0 && effective_ms > now_ms {
+                Phase::Scheduled
+            } else {
+                Phase::Applied
+            },
+        );
     }
     phases
 }

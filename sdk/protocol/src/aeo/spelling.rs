@@ -25,19 +25,20 @@ pub fn normalize_number(text: &str) -> Option<String> {
     let mut number = String::new();
     // Whether the current run of separators collapses into one hyphen. A run of only ASCII hyphens
     // is kept as written.
-    let mut merging = false;
-    for input_char in
-        text.trim_matches(|it: char| plain(it).is_none_or(char::is_whitespace)).chars()
+    let mut is_collapsing_run = false;
+    for input_char in text
+        .trim_matches(|character: char| plain(character).is_none_or(char::is_whitespace))
+        .chars()
     {
         match plain(input_char) {
             None => {}
             Some(character) if character.is_ascii_alphanumeric() => {
-                merging = false;
+                is_collapsing_run = false;
                 number.push(character.to_ascii_uppercase());
             }
             Some('-' | ' ' | '/') => {
-                merging |= input_char != '-';
-                if merging {
+                is_collapsing_run |= input_char != '-';
+                if is_collapsing_run {
                     number.truncate(number.trim_end_matches('-').len());
                 }
                 number.push('-');
@@ -58,9 +59,9 @@ pub fn parse_types(name: &str) -> Option<&'static [AeoType]> {
 /// Detects a spelling that could become another operator's identifier when its separators are
 /// removed. Returns the end of the error message, to be placed after the word "expected".
 pub(super) fn damage(scheme: Scheme, text: &str) -> Option<&'static str> {
-    let respelt: Option<String> =
+    let with_ascii_separators: Option<String> =
         (!text.is_ascii()).then(|| text.chars().filter_map(plain).collect());
-    let text = respelt.as_deref().unwrap_or(text).trim();
+    let text = with_ascii_separators.as_deref().unwrap_or(text).trim();
     // Fast path for plain digits, the usual case. Speed matters because checking a list of
     // operators tries each entry in every scheme.
     if text.bytes().all(|it| it.is_ascii_digit()) && !lacks_check_digit(scheme, text) {
@@ -82,11 +83,11 @@ pub(super) fn damage(scheme: Scheme, text: &str) -> Option<&'static str> {
 /// `false` for `7E11`, which can be a real identifier.
 fn is_scientific(text: &str) -> bool {
     let Some((mantissa, exponent)) = text.split_once(['E', 'e']) else { return false };
-    let signed = exponent.strip_prefix('+');
-    is_digits(signed.unwrap_or(exponent))
+    let exponent_after_plus = exponent.strip_prefix('+');
+    is_digits(exponent_after_plus.unwrap_or(exponent))
         && match mantissa.split_once(['.', ',']) {
             Some((unit, fraction)) => unit.len() == 1 && is_digits(unit) && is_digits(fraction),
-            None => signed.is_some() && is_digits(mantissa),
+            None => exponent_after_plus.is_some() && is_digits(mantissa),
         }
 }
 
@@ -107,13 +108,14 @@ fn has_zero_decimals(text: &str) -> bool {
 /// others.
 fn lacks_check_digit(scheme: Scheme, text: &str) -> bool {
     let groups: Vec<&str> = text.split([' ', '-', '.', '/']).filter(|it| !it.is_empty()).collect();
-    let Some((first, others)) = groups.split_first() else { return false };
+    let Some((first_group, later_groups)) = groups.split_first() else { return false };
     if !groups.iter().all(|it| is_digits(it)) {
         return false;
     }
     let digit_count: usize = groups.iter().map(|it| it.len()).sum();
-    let is_grouped_by_thousands =
-        first.len() <= 3 && !others.is_empty() && others.iter().all(|it| it.len() == 3);
+    let is_grouped_by_thousands = first_group.len() <= 3
+        && !later_groups.is_empty()
+        && later_groups.iter().all(|it| it.len() == 3);
     let ends_with_hyphen = text.ends_with('-');
     match scheme {
         Scheme::ClRut | Scheme::GtNit | Scheme::PyRuc => {
@@ -122,7 +124,7 @@ fn lacks_check_digit(scheme: Scheme, text: &str) -> bool {
         Scheme::CoNit => {
             // A company's number has nine digits and begins with 8 or 9. A person's shorter number
             // is written with a hyphen before the check digit, or with a zero in front.
-            let is_company = first.starts_with(['8', '9']);
+            let is_company = first_group.starts_with(['8', '9']);
             ends_with_hyphen
                 || (is_company && digit_count == 9 && !text.contains('-'))
                 || (is_grouped_by_thousands && digit_count <= if is_company { 9 } else { 10 })
@@ -130,7 +132,7 @@ fn lacks_check_digit(scheme: Scheme, text: &str) -> bool {
         // The text has only the company's root number, or only the root and the branch number.
         Scheme::BrCnpj => {
             (is_grouped_by_thousands && digit_count <= 8)
-                || (digit_count <= 12 && others.last().is_some_and(|it| it.len() == 4))
+                || (digit_count <= 12 && later_groups.last().is_some_and(|it| it.len() == 4))
         }
         _ => false,
     }
@@ -196,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn identifiers_that_were_misread_stay_reachable() {
+    fn damaged_identifiers_that_are_already_stored_can_be_looked_up() {
         for (scheme, text, normal) in [
             (Scheme::ClRut, "76.777.128", "76777128"),
             (Scheme::BoNit, "1027770011.0", "10277700110"),
@@ -226,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn only_an_rfc_may_have_an_irregular_check_digit() {
+    fn only_a_mexican_tax_id_may_have_a_wrong_check_digit() {
         assert!(Scheme::MxRfc.normalize("TLN980312KJ5").is_err());
         assert_eq!(
             Scheme::MxRfc.normalize_lenient("tln-980312-kj5").as_deref(),

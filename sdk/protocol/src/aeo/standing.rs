@@ -121,8 +121,8 @@ impl Deciding {
         // valid".
         let mut deciding = Deciding { status: 0, terms: 0 };
         let known_count = moments.partition_point(|it| it.recorded_ms <= as_of.recorded_ms);
-        let (_, later) = moments[..known_count].split_first()?;
-        for (index, moment) in (1..).zip(later) {
+        let (_, changes_after_grant) = moments[..known_count].split_first()?;
+        for (index, moment) in (1..).zip(changes_after_grant) {
             if moment.effective_ms > as_of.effective_ms {
                 continue;
             }
@@ -140,10 +140,10 @@ impl Deciding {
         let status = moments.get(self.status)?;
         // The grant's status starts no later than the first day of validity. A correction may have
         // moved that day.
-        let first_ms = if self.status == 0 { terms.valid_from.start_ms() } else { u64::MAX };
+        let latest_start_ms = if self.status == 0 { terms.valid_from.start_ms() } else { u64::MAX };
         Some(Authorization {
             status: status.status?,
-            effective_ms: status.effective_ms.min(first_ms),
+            effective_ms: status.effective_ms.min(latest_start_ms),
             recorded_ms: moments.get(self.status.max(self.terms))?.recorded_ms,
             ..terms
         })

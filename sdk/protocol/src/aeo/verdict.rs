@@ -97,7 +97,7 @@ impl Inquiry {
         let tags = authorizations.iter().map(|it| it.authorization.operator);
         let verdicts = authorizations.iter().map(|standing| {
             let operator_tag = standing.authorization.operator;
-            let governing = removals.withholdings().governing(
+            let governing_entry = removals.withholdings().governing(
                 operator_tag,
                 queried_tags,
                 tags.clone(),
@@ -106,21 +106,25 @@ impl Inquiry {
             );
             self.evaluate_one(
                 standing,
-                governing.map_or(operator_tag, |it| it.decision.operator),
+                governing_entry.map_or(operator_tag, |it| it.decision.operator),
                 mras,
                 removals,
             )
         });
         verdicts.max_by_key(|verdict| {
-            let reason = verdict.closest().map(BenefitAnswer::rank);
+            let rank = verdict.closest().map(BenefitAnswer::rank);
             let standing = &verdict.authorization;
-            let is_valid = removals.authorization(standing, self.as_of).0 == Standing::Valid.name();
+            let (status_name, _) = removals.authorization(standing, self.as_of);
+            let is_valid = status_name == Standing::Valid.name();
             let authorization = &standing.authorization;
-            let rank_if_covered = reason.filter(|it| it.0 > BenefitReason::UnknownOperator);
+            // The reasons after `UnknownOperator` occur only if an arrangement in force covers the
+            // authorization.
+            let rank_if_covered =
+                rank.filter(|(reason, _)| *reason > BenefitReason::UnknownOperator);
             (
                 rank_if_covered,
                 is_valid,
-                reason,
+                rank,
                 authorization.valid_from,
                 authorization.member.clone(),
                 authorization.number.clone(),
@@ -141,13 +145,14 @@ impl Inquiry {
         let is_own = *issuer == self.party;
         question.aeo_type = self.aeo_type;
         question.role = self.role;
-        let is_shared = |it: &&Mra| {
-            !is_own && [&self.party, issuer].iter().all(|id| it.terms.parties.contains(id))
+        let includes_both_members = |mra: &&Mra| {
+            !is_own && [&self.party, issuer].iter().all(|id| mra.terms.parties.contains(id))
         };
         let evaluate = |mra| {
             question.evaluate_with(mra, (&self.party, issuer), Some(standing.clone()), removals)
         };
-        let mut arrangements: Vec<_> = mras.iter().filter(is_shared).filter_map(evaluate).collect();
+        let mut arrangements: Vec<_> =
+            mras.iter().filter(includes_both_members).filter_map(evaluate).collect();
         arrangements.sort_by_key(|it| core::cmp::Reverse(it.answer.rank()));
         Verdict { authorization: standing.clone(), is_own, arrangements }
     }

@@ -219,8 +219,9 @@ pub fn read_log(record: &Record) -> Option<Vec<RecordedWithholding>> {
     let components: Vec<_> = record.key.components().collect();
     let [kind, tag, party, last] = &components[..] else { return None };
     let read = |entry| {
-        RecordedWithholding::read(entry)
-            .filter(|it| it.decision.operator.0 == tag[..] && it.decision.party.as_bytes() == party)
+        RecordedWithholding::read(entry).filter(|recorded| {
+            recorded.decision.operator.0 == tag[..] && recorded.decision.party.as_bytes() == party
+        })
     };
     (kind == HISTORY && last == WITHHELD).then(|| entries.iter().map(read).collect())?
 }

@@ -84,7 +84,7 @@ pub fn granted<'a>(
     at_ms: u64,
 ) -> Result<Grant<'a>, Obstacle> {
     let mut closest_obstacle = Obstacle::NoAgreement;
-    let mut inactive_but_retaining = None;
+    let mut obstacle_allowing_retention = None;
     let mut best: Option<Grant<'a>> = None;
     for agreement in agreements {
         match agreement.grants(request, at_ms) {
@@ -92,7 +92,7 @@ pub fn granted<'a>(
                 if !is_replaced(agreements, agreement, request, at_ms)
                     && !agreement.ended_before(request) =>
             {
-                inactive_but_retaining = inactive_but_retaining.max(Some(obstacle));
+                obstacle_allowing_retention = obstacle_allowing_retention.max(Some(obstacle));
                 closest_obstacle = closest_obstacle.max(obstacle);
             }
             Err(obstacle) => closest_obstacle = closest_obstacle.max(obstacle),
@@ -113,7 +113,7 @@ pub fn granted<'a>(
     }
     // `RetentionOver` makes the receiver erase its copy. Do not report it while a suspended or
     // ended agreement still allows a longer retention.
-    best.ok_or(match (closest_obstacle, inactive_but_retaining) {
+    best.ok_or(match (closest_obstacle, obstacle_allowing_retention) {
         (Obstacle::RetentionOver, Some(obstacle)) => obstacle,
         _ => closest_obstacle,
     })
@@ -126,7 +126,8 @@ pub fn covering<'a>(
     request: &Asked<'_>,
     at_ms: u64,
 ) -> Vec<Grant<'a>> {
-    let current = agreements.iter().filter(|it| !is_replaced(agreements, it, request, at_ms));
+    let current =
+        agreements.iter().filter(|agreement| !is_replaced(agreements, agreement, request, at_ms));
     let grant = |agreement: &'a Agreement| {
         Some(Grant { agreement, share: agreement.grants(request, at_ms).ok()? })
     };
@@ -138,18 +139,18 @@ pub fn covering<'a>(
 /// agreements are considered only if there are no others, and then the shortest period applies.
 pub fn retention_end(agreements: &[Agreement], request: &Asked<'_>, at_ms: u64) -> Option<u64> {
     let recorded_ms = request.facts?.recorded_ms;
-    let has_covered = |it: &&Agreement| {
+    let has_covered = |agreement: &&Agreement| {
         use Obstacle::{Ended, RetentionOver, Suspended};
-        matches!(it.grants(request, at_ms), Ok(_) | Err(Suspended | Ended | RetentionOver))
-            && !it.ended_before(request)
+        matches!(agreement.grants(request, at_ms), Ok(_) | Err(Suspended | Ended | RetentionOver))
+            && !agreement.ended_before(request)
     };
-    let periods = |replaced: bool| {
+    let retention_periods_ms = |replaced: bool| {
         let all = agreements.iter().filter(has_covered);
-        all.filter(move |it| is_replaced(agreements, it, request, at_ms) == replaced)
-            .map(|it| it.terms.kept_ms())
+        all.filter(move |agreement| is_replaced(agreements, agreement, request, at_ms) == replaced)
+            .map(|agreement| agreement.terms.kept_ms())
     };
-    let longest = periods(false).max_by_key(|it| it.unwrap_or(u64::MAX));
-    Some(recorded_ms + longest.unwrap_or_else(|| periods(true).flatten().min())?)
+    let longest = retention_periods_ms(false).max_by_key(|it| it.unwrap_or(u64::MAX));
+    Some(recorded_ms + longest.unwrap_or_else(|| retention_periods_ms(true).flatten().min())?)
 }
 
 /// Checks that an agreement is in force between every two of its parties, and that none of
@@ -170,7 +171,7 @@ pub fn binds_all(
         }
         agreement.is_in_force(one, other, at_ms).err()
     });
-    obstacles.min_by_key(|it| (*it != Obstacle::Ended, *it)).map_or(Ok(()), Err)
+    obstacles.min_by_key(|obstacle| (*obstacle != Obstacle::Ended, *obstacle)).map_or(Ok(()), Err)
 }
 
 /// Whether another agreement has replaced `old`. This is permanent: suspending the new one does not
@@ -218,12 +219,14 @@ impl Agreement {
         let share = share.ok_or(Obstacle::NotShared)?;
         let in_force = self.is_in_force(request.owner, request.receiver, at_ms);
         let Some(facts) = request.facts else { return in_force.map(|()| share) };
-        let is_over = |retention_ms| facts.recorded_ms + retention_ms <= at_ms;
+        let is_retention_over = |retention_ms| facts.recorded_ms + retention_ms <= at_ms;
         match in_force {
             Err(Obstacle::NotSigned | Obstacle::NotYetValid) => in_force.map(|()| share),
             _ if !share.covers(&facts) => Err(Obstacle::OutOfScope),
             Err(Obstacle::Ended) if self.ended_before(request) => Err(Obstacle::Ended),
-            _ if self.terms.kept_ms().is_some_and(is_over) => Err(Obstacle::RetentionOver),
+            _ if self.terms.kept_ms().is_some_and(is_retention_over) => {
+                Err(Obstacle::RetentionOver)
+            }
             _ => in_force.map(|()| share),
         }
     }
@@ -238,14 +241,14 @@ impl Agreement {
         request.facts.is_some_and(|facts| end_times.any(|it| it <= facts.recorded_ms))
     }
 
-    /// Returns the agreement's start time between two members; `None` if one has not signed, or
-    /// left before the start.
+    /// Returns the agreement's start time between two members; `None` if either member has not
+    /// signed, or left before the start.
     fn began_ms(&self, one: &str, other: &str) -> Option<u64> {
         let pair = [self.party(one)?, self.party(other)?];
         let both_signed_ms = pair[0].signed_ms?.max(pair[1].signed_ms?);
         let began_ms = both_signed_ms.max(self.terms.valid_from.start_ms());
         pair.iter()
-            .all(|it| it.left_ms.is_none_or(|left_ms| left_ms > began_ms))
+            .all(|party| party.left_ms.is_none_or(|left_ms| left_ms > began_ms))
             .then_some(began_ms)
     }
 
@@ -276,14 +279,14 @@ impl Agreement {
 impl Share {
     fn covers(&self, facts: &ScopeFacts<'_>) -> bool {
         (self.chapters.is_empty() || self.chapters.contains(&facts.chapter))
-            && is_one_of(&self.categories, facts.categories)
-            && is_one_of(&self.aeo_types, facts.aeo_types)
-            && is_one_of(&self.aeo_roles, facts.aeo_roles)
+            && matches_filter(&self.categories, facts.categories)
+            && matches_filter(&self.aeo_types, facts.aeo_types)
+            && matches_filter(&self.aeo_roles, facts.aeo_roles)
     }
 }
 
 /// Whether `actual` contains an item of `wanted`. An empty `wanted` matches everything.
-fn is_one_of<T: PartialEq>(wanted: &[T], actual: &[T]) -> bool {
+fn matches_filter<T: PartialEq>(wanted: &[T], actual: &[T]) -> bool {
     wanted.is_empty() || actual.iter().any(|it| wanted.contains(it))
 }
 
@@ -297,8 +300,8 @@ mod tests {
         agreements::{Purpose, Terms},
     };
 
-    const FIRST: Date = Date(20_000);
-    const LAST: Date = Date(20_100);
+    const FIRST_DAY: Date = Date(20_000);
+    const LAST_DAY: Date = Date(20_100);
 
     fn agreement(id: &str, withheld: &[&str]) -> Agreement {
         let party = |member: &str| Party { signed_ms: Some(1), ..Party::new(member.into()) };
@@ -314,8 +317,8 @@ mod tests {
                     aeo_roles: Vec::new(),
                 }],
                 purposes: vec![Purpose::RiskModels],
-                valid_from: FIRST,
-                valid_until: Some(LAST),
+                valid_from: FIRST_DAY,
+                valid_until: Some(LAST_DAY),
                 text: None,
                 keep_days: None,
                 replaces: None,
@@ -326,8 +329,8 @@ mod tests {
         }
     }
 
-    fn ask(agreements: &[Agreement], at_ms: u64) -> Result<&str, Obstacle> {
-        let recorded_ms = FIRST.start_ms();
+    fn granting_agreement_id(agreements: &[Agreement], at_ms: u64) -> Result<&str, Obstacle> {
+        let recorded_ms = FIRST_DAY.start_ms();
         let facts = Some(ScopeFacts { chapter: 8, recorded_ms, ..ScopeFacts::default() });
         let record_type = RecordType::ControlResult;
         let request = Asked { owner: "uy", receiver: "br", record_type, facts };
@@ -336,68 +339,84 @@ mod tests {
 
     #[test]
     fn binds_all_needs_active_parties_a_valid_date_and_no_replacement() {
-        let now_ms = FIRST.start_ms();
-        let mut three = agreement("a", &[]);
-        three.parties.push(Party::new("za".into()));
-        assert_eq!(binds_all(&[], &three, now_ms), Err(Obstacle::NotSigned));
-        assert_eq!(binds_all(&[], &three, LAST.end_ms()), Err(Obstacle::Ended));
-        three.parties[2].signed_ms = Some(1);
-        assert_eq!(binds_all(&[], &three, now_ms), Ok(()));
-        assert_eq!(binds_all(&[], &three, now_ms - 1), Err(Obstacle::NotYetValid));
+        let now_ms = FIRST_DAY.start_ms();
+        let mut trilateral = agreement("a", &[]);
+        trilateral.parties.push(Party::new("za".into()));
+        assert_eq!(binds_all(&[], &trilateral, now_ms), Err(Obstacle::NotSigned));
+        assert_eq!(binds_all(&[], &trilateral, LAST_DAY.end_ms()), Err(Obstacle::Ended));
+        trilateral.parties[2].signed_ms = Some(1);
+        assert_eq!(binds_all(&[], &trilateral, now_ms), Ok(()));
+        assert_eq!(binds_all(&[], &trilateral, now_ms - 1), Err(Obstacle::NotYetValid));
 
         let mut newer = [agreement("b", &[])];
         newer[0].terms.replaces = Some("a".into());
-        assert_eq!(binds_all(&newer, &three, now_ms), Err(Obstacle::Ended));
+        assert_eq!(binds_all(&newer, &trilateral, now_ms), Err(Obstacle::Ended));
         newer[0].parties[1].signed_ms = None;
-        assert_eq!(binds_all(&newer, &three, now_ms), Ok(()), "a proposal replaces nothing");
+        assert_eq!(binds_all(&newer, &trilateral, now_ms), Ok(()), "a proposal replaces nothing");
 
-        three.parties[2].suspended_ms = Some(2);
-        assert_eq!(binds_all(&[], &three, now_ms), Err(Obstacle::Suspended));
-        three.parties[0].left_ms = Some(2);
-        assert_eq!(binds_all(&[], &three, now_ms), Err(Obstacle::Ended));
+        trilateral.parties[2].suspended_ms = Some(2);
+        assert_eq!(binds_all(&[], &trilateral, now_ms), Err(Obstacle::Suspended));
+        trilateral.parties[0].left_ms = Some(2);
+        assert_eq!(binds_all(&[], &trilateral, now_ms), Err(Obstacle::Ended));
     }
 
     #[test]
     fn an_agreement_needs_two_active_parties_and_a_valid_date() {
-        let now_ms = FIRST.start_ms();
-        let with = |change: &dyn Fn(&mut Agreement)| {
+        let now_ms = FIRST_DAY.start_ms();
+        let obstacle_after = |change: &dyn Fn(&mut Agreement)| {
             let mut changed = agreement("a", &[]);
             change(&mut changed);
-            ask(&[changed], now_ms).err()
+            granting_agreement_id(&[changed], now_ms).err()
         };
-        assert_eq!(with(&|_| {}), None);
-        assert_eq!(with(&|it| it.parties[0].signed_ms = None), Some(Obstacle::NotSigned));
-        assert_eq!(with(&|it| it.parties[1].suspended_ms = Some(2)), Some(Obstacle::Suspended));
-        assert_eq!(with(&|it| it.parties[0].left_ms = Some(2)), Some(Obstacle::Ended));
-        assert_eq!(with(&|it| drop(it.parties.remove(0))), Some(Obstacle::NoAgreement));
-        assert_eq!(with(&|it| it.terms.shares[0].chapters = vec![9]), Some(Obstacle::OutOfScope));
-        assert_eq!(with(&|it| it.terms.shares.clear()), Some(Obstacle::NotShared));
+        assert_eq!(obstacle_after(&|_| {}), None);
+        assert_eq!(obstacle_after(&|it| it.parties[0].signed_ms = None), Some(Obstacle::NotSigned));
+        assert_eq!(
+            obstacle_after(&|it| it.parties[1].suspended_ms = Some(2)),
+            Some(Obstacle::Suspended)
+        );
+        assert_eq!(obstacle_after(&|it| it.parties[0].left_ms = Some(2)), Some(Obstacle::Ended));
+        assert_eq!(obstacle_after(&|it| drop(it.parties.remove(0))), Some(Obstacle::NoAgreement));
+        assert_eq!(
+            obstacle_after(&|it| it.terms.shares[0].chapters = vec![9]),
+            Some(Obstacle::OutOfScope)
+        );
+        assert_eq!(obstacle_after(&|it| it.terms.shares.clear()), Some(Obstacle::NotShared));
 
         let all = [agreement("a", &[])];
-        assert_eq!(ask(&all, now_ms - 1), Err(Obstacle::NotYetValid));
-        assert_eq!(ask(&all, LAST.end_ms() - 1), Ok("a"));
-        assert_eq!(ask(&all, LAST.end_ms()), Err(Obstacle::Ended));
+        assert_eq!(granting_agreement_id(&all, now_ms - 1), Err(Obstacle::NotYetValid));
+        assert_eq!(granting_agreement_id(&all, LAST_DAY.end_ms() - 1), Ok("a"));
+        assert_eq!(granting_agreement_id(&all, LAST_DAY.end_ms()), Err(Obstacle::Ended));
 
-        let mut kept = agreement("a", &[]);
-        kept.terms.keep_days = Some(2);
-        assert_eq!(ask(&[kept.clone()], now_ms + 2 * DAY_MS - 1), Ok("a"));
-        assert_eq!(ask(&[kept.clone()], now_ms + 2 * DAY_MS), Err(Obstacle::RetentionOver));
-        let mut without_end = agreement("b", &[]);
-        without_end.parties[0].suspended_ms = Some(2);
-        let both = [kept, without_end];
-        assert_eq!(ask(&both, now_ms + 2 * DAY_MS), Err(Obstacle::Suspended), "it stays");
+        let mut two_day_retention = agreement("a", &[]);
+        two_day_retention.terms.keep_days = Some(2);
+        assert_eq!(
+            granting_agreement_id(&[two_day_retention.clone()], now_ms + 2 * DAY_MS - 1),
+            Ok("a")
+        );
+        assert_eq!(
+            granting_agreement_id(&[two_day_retention.clone()], now_ms + 2 * DAY_MS),
+            Err(Obstacle::RetentionOver)
+        );
+        let mut unlimited_retention = agreement("b", &[]);
+        unlimited_retention.parties[0].suspended_ms = Some(2);
+        let both = [two_day_retention, unlimited_retention];
+        assert_eq!(
+            granting_agreement_id(&both, now_ms + 2 * DAY_MS),
+            Err(Obstacle::Suspended),
+            "the suspended agreement still allows retention"
+        );
         let mut both = both;
         both[1].parties[0].left_ms = Some(3);
         assert_eq!(
-            ask(&both, now_ms + 2 * DAY_MS),
+            granting_agreement_id(&both, now_ms + 2 * DAY_MS),
             Err(Obstacle::RetentionOver),
-            "left before the filing"
+            "an agreement that ended before the filing allows no retention"
         );
     }
 
     #[test]
-    fn a_retention_period_ends_exactly_when_the_record_is_no_longer_granted_for_it() {
-        let recorded_ms = FIRST.start_ms();
+    fn retention_end_matches_the_time_at_which_granted_reports_retention_over() {
+        let recorded_ms = FIRST_DAY.start_ms();
         let facts = Some(ScopeFacts { chapter: 8, recorded_ms, ..ScopeFacts::default() });
         let record_type = RecordType::ControlResult;
         let request = Asked { owner: "uy", receiver: "br", record_type, facts };
@@ -412,7 +431,7 @@ mod tests {
             for at_ms in (0..5).map(|day| recorded_ms + day * DAY_MS) {
                 assert_eq!(
                     retention_end(&all, &request, at_ms).is_some_and(|it| it <= at_ms),
-                    ask(&all, at_ms) == Err(Obstacle::RetentionOver),
+                    granting_agreement_id(&all, at_ms) == Err(Obstacle::RetentionOver),
                     "case {case} at {at_ms}"
                 );
             }
@@ -430,8 +449,8 @@ mod tests {
         let ids = |at_ms| -> Vec<&str> {
             covering(&all, &request, at_ms).iter().map(|it| it.agreement.id.as_str()).collect()
         };
-        assert_eq!(ids(FIRST.start_ms()), ["wide", "narrow"]);
-        assert_eq!(ids(LAST.end_ms()), [""; 0]);
+        assert_eq!(ids(FIRST_DAY.start_ms()), ["wide", "narrow"]);
+        assert_eq!(ids(LAST_DAY.end_ms()), [""; 0]);
     }
 
     #[test]
@@ -451,23 +470,31 @@ mod tests {
         let broker = [SupplyChainRole::Broker];
         assert!(covers(&[AeoType::C, AeoType::S], &exporter));
         assert!(!covers(&[AeoType::C], &exporter) && !covers(&[AeoType::S], &broker));
-        assert!(!covers(&[], &[]), "there is no such authorization");
+        assert!(!covers(&[], &[]), "an operator without an authorization is not covered");
     }
 
     #[test]
     fn the_most_permissive_agreement_applies_unless_it_is_replaced() {
-        let now_ms = FIRST.start_ms();
+        let now_ms = FIRST_DAY.start_ms();
         let mut all = [agreement("a", &["/x", "/y"]), agreement("b", &[]), agreement("c", &["/x"])];
-        assert_eq!(ask(&all, now_ms), Ok("b"));
+        assert_eq!(granting_agreement_id(&all, now_ms), Ok("b"));
         all[2].terms.replaces = Some("b".into());
-        assert_eq!(ask(&all, now_ms), Ok("c"));
-        all[2].terms.valid_from = Date(FIRST.0 + 1);
-        assert_eq!(ask(&all, now_ms), Ok("b"), "not yet");
-        all[2].terms.valid_from = FIRST;
+        assert_eq!(granting_agreement_id(&all, now_ms), Ok("c"));
+        all[2].terms.valid_from = Date(FIRST_DAY.0 + 1);
+        assert_eq!(
+            granting_agreement_id(&all, now_ms),
+            Ok("b"),
+            "the replacement is not yet valid"
+        );
+        all[2].terms.valid_from = FIRST_DAY;
         all[2].parties[0].suspended_ms = Some(3);
-        assert_eq!(ask(&all, now_ms), Ok("a"), "the replaced one is not back");
+        assert_eq!(granting_agreement_id(&all, now_ms), Ok("a"), "suspending c does not restore b");
         all[2].parties[0] = Party { left_ms: Some(2), ..all[2].parties[0].clone() };
         all[2].parties[1].signed_ms = Some(3);
-        assert_eq!(ask(&all, now_ms), Ok("b"), "one had left before the other signed");
+        assert_eq!(
+            granting_agreement_id(&all, now_ms),
+            Ok("b"),
+            "c never began: a party left before the other signed"
+        );
     }
 }

@@ -131,8 +131,8 @@ impl ToldList {
     /// Verifies the proof for `owner` against `root` and decodes the list. Returns `None` if either
     /// step fails.
     pub fn open(&self, owner: &str, root: &Hash) -> Option<ReadingList> {
-        let notarized = self.proof.verify_key(root, &list_key(owner)?).ok()??;
-        if notarized != Entry::plain(&self.list) {
+        let notarized_entry = self.proof.verify_key(root, &list_key(owner)?).ok()??;
+        if notarized_entry != Entry::plain(&self.list) {
             return None;
         }
         cbor::decode(&self.list).ok()
@@ -144,10 +144,10 @@ impl ToldList {
 /// # Panics
 /// If an owner's id is too long to be a member id.
 pub fn tell(lists: &BTreeMap<MemberId, ReadingList>) -> (Hash, Vec<(&MemberId, ToldList)>) {
-    let key_of = |owner: &str| list_key(owner).expect("ids of members are short");
+    let key_of = |owner: &str| list_key(owner).expect("a member id fits in a state key");
     let encoded: Vec<_> = lists.iter().map(|(owner, list)| (owner, cbor::encode(list))).collect();
     let entries = encoded.iter().map(|(owner, list)| (key_of(owner), Entry::plain(list)));
-    let tree = Trie::from_sorted(entries).expect("keys are in the order of their components");
+    let tree = Trie::from_sorted(entries).expect("sorted owner ids yield sorted keys");
     let reports = encoded.into_iter().map(|(owner, list)| {
         let proof = tree.prove(&key_of(owner));
         (owner, ToldList { list, proof })
@@ -195,22 +195,31 @@ mod tests {
             assert_eq!(report.open(owner, &root).as_ref(), lists.get(*owner));
             assert_eq!(report.open(owner, &Hash([9; 32])), None);
             for other in lists.keys().filter(|it| it != owner) {
-                assert_eq!(report.open(other, &root), None, "{owner}'s for {other}");
+                assert_eq!(
+                    report.open(other, &root),
+                    None,
+                    "{owner}'s report must not open for {other}"
+                );
             }
         }
-        assert_eq!(reports[0].1.open("pe-sunat", &root), None, "who has no list is told none");
+        assert_eq!(
+            reports[0].1.open("pe-sunat", &root),
+            None,
+            "the tree has no list for this member"
+        );
     }
 
     #[test]
-    fn a_list_that_was_changed_afterwards_is_not_the_notarized_one() {
+    fn a_list_changed_after_notarization_fails_verification() {
         let before = lists();
         let (root, reports) = tell(&before);
-        let fewer = ReadingList { salt: [2; 32], reads: vec![reads(2)] };
-        let changed = ToldList { list: cbor::encode(&fewer), ..reports[1].1.clone() };
+        let understated_list = ReadingList { salt: [2; 32], reads: vec![reads(2)] };
+        let changed = ToldList { list: cbor::encode(&understated_list), ..reports[1].1.clone() };
         assert_eq!(changed.open("br-rfb", &root), None);
         // The changed list also fails with a proof that was generated for it.
-        let after =
-            BTreeMap::from_iter(before.clone().into_iter().chain([("br-rfb".into(), fewer)]));
+        let after = BTreeMap::from_iter(
+            before.clone().into_iter().chain([("br-rfb".into(), understated_list)]),
+        );
         let (other_root, reports) = tell(&after);
         assert!(reports[1].1.open("br-rfb", &other_root).is_some());
         assert_eq!(reports[1].1.open("br-rfb", &root), None);

@@ -98,12 +98,13 @@ impl Record {
     pub fn show(&self, secret: &Secret, choose: impl Fn(&Field) -> bool) -> Disclosure {
         let salts = secret.salts();
         let is_chosen = |(_, field): &(usize, &Field)| choose(field);
-        let shown = |(index, field): (usize, &Field)| DisclosedField {
+        let disclose_field = |(index, field): (usize, &Field)| DisclosedField {
             index: index as u32,
             salt: salts.of(&field.pointer),
             field: field.clone(),
         };
-        let fields: Vec<_> = self.fields.iter().enumerate().filter(is_chosen).map(shown).collect();
+        let fields: Vec<_> =
+            self.fields.iter().enumerate().filter(is_chosen).map(disclose_field).collect();
         let leaves = self.leaves(&salts);
         Disclosure {
             record_type: self.record_type,
@@ -111,7 +112,7 @@ impl Record {
             leaves: leaves.len() as u32,
             hashes: sibling_hashes(
                 leaves,
-                fields.iter().map(|shown| shown.index as usize).collect(),
+                fields.iter().map(|disclosed| disclosed.index as usize).collect(),
             ),
             fields,
         }
@@ -175,7 +176,7 @@ impl Disclosure {
             ));
         }
         let mut problems = Vec::new();
-        field::check(self.fields.iter().map(|shown| &shown.field), &mut problems);
+        field::check(self.fields.iter().map(|disclosed| &disclosed.field), &mut problems);
         if !problems.is_empty() {
             return Err(DisclosureError::Impossible("a field is not allowed in a record"));
         }
@@ -190,6 +191,8 @@ impl Disclosure {
         let mut known_indexes: Vec<u32> = fields.iter().map(|it| it.index).collect();
         let mut hashes = Vec::new();
         let mut height = 0;
+        // Walk up the tree. Wherever the chosen fields determine only one child of a tree node, the
+        // new disclosure needs the hash of the other child.
         self.compute_root(|level, parent, children| {
             if level > height {
                 known_indexes.iter_mut().for_each(|index| *index /= 2);
@@ -213,8 +216,11 @@ impl Disclosure {
     /// interior node on the way.
     fn compute_root(&self, mut visit: impl FnMut(u32, u32, [Hash; 2])) -> Option<Hash> {
         let mut buffer = Vec::new();
-        let leaf = |shown: &DisclosedField| {
-            (shown.index, leaf_hash(shown.field.leaf(&shown.salt, &mut buffer).as_bytes()))
+        let leaf = |disclosed: &DisclosedField| {
+            (
+                disclosed.index,
+                leaf_hash(disclosed.field.leaf(&disclosed.salt, &mut buffer).as_bytes()),
+            )
         };
         let mut level: Vec<(u32, Hash)> = self.fields.iter().map(leaf).collect();
         let mut hashes = self.hashes.iter().copied();

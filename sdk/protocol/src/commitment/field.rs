@@ -70,7 +70,7 @@ impl Field {
         tagged("precinto/record-leaf", &parts)
     }
 
-    fn unfit(&self) -> Option<Unfit> {
+    fn validation_error(&self) -> Option<Unfit> {
         let value_error = match &self.value {
             Value::Text(text) => (text.len() > MAX_TEXT_BYTES).then_some(Unfit::LongText),
             Value::Integer(integer) => {
@@ -127,16 +127,16 @@ pub(super) fn check<'a>(
         1..=MAX_FIELDS => (size() > MAX_RECORD_BYTES).then_some(Unfit::Large),
         _ => Some(Unfit::ManyFields),
     };
-    problems.extend(record_error.map(|unfit| Problem::at("", unfit)));
+    problems.extend(record_error.map(|error| Problem::at("", error)));
     // A stack of the earlier pointers that are string prefixes of the current pointer. Each entry
     // extends the entries below it, so the nesting check looks only at the top.
     let mut prefixes: Vec<&str> = Vec::new();
     for field in fields {
         while prefixes.pop_if(|last| !field.pointer.starts_with(*last)).is_some() {}
-        let repeated = prefixes.last().is_some_and(|last| field.is_within(last));
+        let overlaps_earlier_field = prefixes.last().is_some_and(|last| field.is_within(last));
         prefixes.push(&field.pointer);
-        let unfit = field.unfit().or(repeated.then_some(Unfit::Repeated));
-        problems.extend(unfit.map(|unfit| Problem::at(&field.pointer, unfit)));
+        let error = field.validation_error().or(overlaps_earlier_field.then_some(Unfit::Repeated));
+        problems.extend(error.map(|error| Problem::at(&field.pointer, error)));
     }
 }
 
@@ -148,7 +148,7 @@ impl<C> Encode<C> for Value {
     ) -> Result<(), encode::Error<W::Error>> {
         match self {
             Value::Text(text) => e.str(text)?,
-            Value::Bool(truth) => e.bool(*truth)?,
+            Value::Bool(boolean) => e.bool(*boolean)?,
             Value::Null => e.null()?,
             Value::Integer(integer) => e.i64(*integer)?,
             Value::EmptyList => e.array(0)?,
@@ -160,7 +160,7 @@ impl<C> Encode<C> for Value {
 
 impl<'b, C> Decode<'b, C> for Value {
     fn decode(d: &mut Decoder<'b>, _: &mut C) -> Result<Self, decode::Error> {
-        let empty = |length, value| match length {
+        let require_empty = |length, value| match length {
             Some(0) => Ok(value),
             _ => Err(decode::Error::message("a list or object used as a value must be empty")),
         };
@@ -168,8 +168,8 @@ impl<'b, C> Decode<'b, C> for Value {
             Type::String => Ok(Value::Text(d.str()?.into())),
             Type::Bool => Ok(Value::Bool(d.bool()?)),
             Type::Null => d.null().map(|()| Value::Null),
-            Type::Array => empty(d.array()?, Value::EmptyList),
-            Type::Map => empty(d.map()?, Value::EmptyObject),
+            Type::Array => require_empty(d.array()?, Value::EmptyList),
+            Type::Map => require_empty(d.map()?, Value::EmptyObject),
             _ => Ok(Value::Integer(d.i64()?)),
         }
     }

@@ -30,11 +30,11 @@ impl Record {
     pub fn read(record_type: RecordType, schema: Hash, text: &str) -> Result<Record, RecordError> {
         let mut collector = FieldCollector::default();
         if text.len() > MAX_RECORD_BYTES {
-            collector.problem(Unfit::Large);
+            collector.report_error(Unfit::Large);
         } else {
             match serde_json::from_str(text) {
-                Ok(document) => collector.value(document),
-                Err(error) => collector.problem(error.into()),
+                Ok(document) => collector.collect_value(document),
+                Err(error) => collector.report_error(error.into()),
             }
         }
         Record::checked(record_type, schema, collector.fields, collector.problems)
@@ -52,11 +52,11 @@ struct FieldCollector {
 }
 
 impl FieldCollector {
-    fn value(&mut self, raw: &RawValue) {
+    fn collect_value(&mut self, raw: &RawValue) {
         match self.parse_value(raw.get()) {
             Ok(Some(value)) => self.fields.push(Field { pointer: self.pointer.clone(), value }),
             Ok(None) => {}
-            Err(unfit) => self.problem(unfit),
+            Err(error) => self.report_error(error),
         }
     }
 
@@ -67,7 +67,7 @@ impl FieldCollector {
             [b'{', ..] => {
                 let Members(members) = serde_json::from_str(text)?;
                 if !members.is_empty() {
-                    self.object(members);
+                    self.collect_object(members);
                     return Ok(None);
                 }
                 Value::EmptyObject
@@ -75,7 +75,7 @@ impl FieldCollector {
             [b'[', ..] => {
                 let elements: Vec<&RawValue> = serde_json::from_str(text)?;
                 if !elements.is_empty() {
-                    self.list(elements);
+                    self.collect_list(elements);
                     return Ok(None);
                 }
                 Value::EmptyList
@@ -89,25 +89,25 @@ impl FieldCollector {
         }))
     }
 
-    fn object(&mut self, members: Vec<(&RawValue, &RawValue)>) {
+    fn collect_object(&mut self, members: Vec<(&RawValue, &RawValue)>) {
         let mut names = BTreeSet::new();
         for (name, value) in members {
             match decode_string(name.get()) {
                 Ok(name) => {
                     self.visit_child(&name, |collector| match names.contains(&name) {
-                        true => collector.problem(Unfit::Repeated),
-                        false => collector.value(value),
+                        true => collector.report_error(Unfit::Repeated),
+                        false => collector.collect_value(value),
                     });
                     names.insert(name);
                 }
-                Err(unfit) => self.problem(unfit),
+                Err(error) => self.report_error(error),
             }
         }
     }
 
-    fn list(&mut self, elements: Vec<&RawValue>) {
+    fn collect_list(&mut self, elements: Vec<&RawValue>) {
         for (index, element) in elements.into_iter().enumerate() {
-            self.visit_child(&format!("{index}"), |collector| collector.value(element));
+            self.visit_child(&format!("{index}"), |collector| collector.collect_value(element));
         }
     }
 
@@ -125,14 +125,14 @@ impl FieldCollector {
             self.pointer.push_str(name);
         }
         match pointer_error(&self.pointer) {
-            Some(unfit) => self.problem(unfit),
+            Some(error) => self.report_error(error),
             None => read(self),
         }
         self.pointer.truncate(parent_len);
     }
 
-    fn problem(&mut self, unfit: Unfit) {
-        self.problems.push(Problem::at(&self.pointer, unfit));
+    fn report_error(&mut self, error: Unfit) {
+        self.problems.push(Problem::at(&self.pointer, error));
     }
 }
 
@@ -156,8 +156,8 @@ struct Members<'a>(Vec<(&'a RawValue, &'a RawValue)>);
 
 impl<'de> Deserialize<'de> for Members<'de> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct Collect;
-        impl<'de> Visitor<'de> for Collect {
+        struct MembersVisitor;
+        impl<'de> Visitor<'de> for MembersVisitor {
             type Value = Members<'de>;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -172,6 +172,6 @@ impl<'de> Deserialize<'de> for Members<'de> {
                 Ok(Members(members))
             }
         }
-        deserializer.deserialize_map(Collect)
+        deserializer.deserialize_map(MembersVisitor)
     }
 }

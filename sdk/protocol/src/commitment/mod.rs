@@ -131,11 +131,11 @@ impl Record {
     /// Computes the record's commitment under `secret`.
     pub fn commit(&self, secret: &Secret) -> Hash {
         let mut level = self.leaves(&secret.salts());
-        let count = level.len();
+        let leaf_count = level.len();
         while level.len() > 1 {
             level = parents(&level);
         }
-        commitment(self.record_type, &self.schema, count as u32, &level[0])
+        commitment(self.record_type, &self.schema, leaf_count as u32, &level[0])
     }
 
     /// Returns the leaf hashes: first the fields, then padding leaves that hide the exact number of
@@ -156,9 +156,9 @@ fn parents(level: &[Hash]) -> Vec<Hash> {
     level.chunks_exact(2).map(|pair| node_hash(&pair[0], &pair[1])).collect()
 }
 
-/// The commitment of a record whose tree has `count` leaves and this root.
-fn commitment(record_type: RecordType, schema: &Hash, count: u32, root: &Hash) -> Hash {
+/// The commitment of a record whose tree has `leaf_count` leaves and this root.
+fn commitment(record_type: RecordType, schema: &Hash, leaf_count: u32, root: &Hash) -> Hash {
     let parts =
-        [&[record_type as u8][..], schema.as_bytes(), &count.to_be_bytes(), root.as_bytes()];
+        [&[record_type as u8][..], schema.as_bytes(), &leaf_count.to_be_bytes(), root.as_bytes()];
     tagged("precinto/record", &parts)
 }

@@ -1,4 +1,4 @@
-//! Movements of goods under an ATA carnet.
+//! Movements of goods under an ATA carnet, the customs document for duty-free temporary admission.
 //!
 //! At any time each piece is in one location: at home, on its way, or in a member's country. A
 //! movement takes pieces from one location to another, and can take only pieces that are there. All

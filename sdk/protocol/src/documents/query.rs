@@ -62,8 +62,9 @@ pub fn standing(
     let (Some(first), Some(last)) = (known_entries().next(), known_entries().next_back()) else {
         return Ok(None);
     };
-    let decode_document =
-        |entry: &RecordLogEntry| cbor::decode(&entry.payload).map(|it: DocumentChange| it.document);
+    let decode_document = |entry: &RecordLogEntry| {
+        cbor::decode(&entry.payload).map(|change: DocumentChange| change.document)
+    };
     let mut document = decode_document(last)?;
     if !matches!(document.reason, Some(RevokeReason::Error | RevokeReason::Fraud)) {
         document = decode_document(

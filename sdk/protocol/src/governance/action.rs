@@ -102,8 +102,9 @@ impl Action {
             Action::AddNode(_) | Action::RetireNode(_) | Action::SetRole { .. } => {
                 [Quorum::Nodes].into()
             }
-            Action::SetParameter(it) => {
-                it.name.parse().into_iter().chain([Quorum::Parameters]).collect()
+            Action::SetParameter(setting) => {
+                // If the parameter defines a quorum, changing it requires that quorum too.
+                setting.name.parse().into_iter().chain([Quorum::Parameters]).collect()
             }
             Action::SetPolicy { contract: name, .. }
             | Action::InstallContract(Installation { name, .. })
@@ -168,12 +169,12 @@ impl Configuration {
             Action::SetRole { node, role } => {
                 self.active_node(*node)?.role = assignable_role(*role)?
             }
-            Action::SetParameter(it) if it.name == parameter::PROTOCOL_VERSION => {
+            Action::SetParameter(setting) if setting.name == parameter::PROTOCOL_VERSION => {
                 return Err(Objection::invalid(
                     "protocol-version changes only by the activation of a version",
                 ));
             }
-            Action::SetParameter(it) => self.set_parameter(&it.name, it.value),
+            Action::SetParameter(setting) => self.set_parameter(&setting.name, setting.value),
             Action::SetPolicy { contract, policy } => {
                 let entry = self.contracts.iter_mut().find(|it| it.name == *contract);
                 let current_policy = entry.and_then(|entry| {
@@ -224,13 +225,14 @@ impl Configuration {
     pub(super) fn add_node(&mut self, new: &NewNode) -> Result<(), Objection> {
         let node = Node { role: assignable_role(new.role)?, ..new.node() };
         let id = node.id;
-        let highest = self.nodes.last().map_or(0, |node| node.id);
+        let highest_id = self.nodes.last().map_or(0, |node| node.id);
         let problem = if self.member(&node.member).is_none() {
             format!("{:?} is not a member", node.member)
-        } else if id == 0 || self.node(id).is_some() || id > highest.saturating_add(MAX_ID_STEP) {
+        } else if id == 0 || self.node(id).is_some() || id > highest_id.saturating_add(MAX_ID_STEP)
+        {
             format!(
                 "the id is or was in use, or is out of range; the next id is {}",
-                highest.saturating_add(1)
+                highest_id.saturating_add(1)
             )
         } else if self.nodes.iter().any(|known| known.storage_id == node.storage_id) {
             "its storage is already registered".into()
@@ -251,21 +253,27 @@ impl Configuration {
         let Installation { name, id, code_hash, policies } = new.clone();
         let invalid =
             |problem: String| Err(Objection::invalid(format!("contract {name}: {problem}")));
-        let version = match self.contracts.iter().find(|it| it.name == name || it.id == id) {
-            Some(it) if it.name != name || it.id != id => {
+        let version = match self
+            .contracts
+            .iter()
+            .find(|installed| installed.name == name || installed.id == id)
+        {
+            Some(installed) if installed.name != name || installed.id != id => {
                 return invalid(format!(
                     "id {id} conflicts with contract {}, which has id {}",
-                    it.name, it.id
+                    installed.name, installed.id
                 ));
             }
-            Some(it) if it.code_hash == code_hash && it.policies == policies => {
+            Some(installed)
+                if installed.code_hash == code_hash && installed.policies == policies =>
+            {
                 return invalid("this module is already active".into());
             }
-            Some(it) => it.version.saturating_add(1),
+            Some(installed) => installed.version.saturating_add(1),
             None if id == SYSTEM_CONTRACT => return invalid("id 0 is reserved".into()),
             None => 1,
         };
-        if self.contracts.iter().any(|it| it.id == id && it.name != name) {
+        if self.contracts.iter().any(|installed| installed.id == id && installed.name != name) {
             return invalid(format!("id {id} is in use"));
         }
         let is_missing =
@@ -313,7 +321,7 @@ impl Configuration {
         let has_active_node = |id: &str| after.active_nodes().any(|node| node.member == id);
         match self
             .operating_members()
-            .find(|it| after.member(&it.id).is_some() && !has_active_node(&it.id))
+            .find(|member| after.member(&member.id).is_some() && !has_active_node(&member.id))
         {
             Some(member) => {
                 refuse(format!("{} would have no node: remove the member instead", member.id))

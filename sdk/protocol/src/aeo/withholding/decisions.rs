@@ -1,5 +1,6 @@
 //! An index of all parties' withholding decisions, and the rules that select the decision that
-//! applies to an authorization.
+//! applies to an authorization. An *extension* repeats a withholding for a linked operator. A
+//! *release* is a supervisor's decision to lift only the extension.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -80,10 +81,12 @@ impl Withholdings {
         as_of: AsOf,
     ) -> Option<&RecordedWithholding> {
         let periods = self.implied.get(operator).into_iter().flatten();
-        let periods = periods.filter(|it| it[0].decision.party == party).map(Vec::as_slice);
+        let periods = periods.filter(|period| period[0].decision.party == party).map(Vec::as_slice);
         let logs = [self.log(operator, party)].into_iter().chain(periods);
-        let applying = logs.filter_map(|log| log.iter().rfind(|it| it.applies(as_of)));
-        prevailing_decision(applying, |it| (it.is_implied, it.decision.effective_ms))
+        let applicable_decisions = logs.filter_map(|log| log.iter().rfind(|it| it.applies(as_of)));
+        prevailing_decision(applicable_decisions, |entry| {
+            (entry.is_implied, entry.decision.effective_ms)
+        })
     }
 
     /// Returns the party's decision that governs an authorization of `operator`: a withholding in
@@ -100,8 +103,9 @@ impl Withholdings {
         party: &str,
         as_of: AsOf,
     ) -> Option<&RecordedWithholding> {
-        let is_released =
-            self.releases(&operator, party).any(|(_, it)| it.recorded_ms <= as_of.recorded_ms);
+        let is_released = self
+            .releases(&operator, party)
+            .any(|(_, release)| release.recorded_ms <= as_of.recorded_ms);
         let found_tags = found_tags.into_iter().filter(|_| !is_released);
         let tags = queried_tags
             .iter()
@@ -109,9 +113,9 @@ impl Withholdings {
             .chain(found_tags)
             .filter(|it| *it != operator)
             .chain([operator]);
-        let decisions = tags.filter_map(|it| self.deciding(&it, party, as_of));
-        prevailing_decision(decisions, |it| {
-            (it.decision.operator != operator, it.decision.operator)
+        let decisions = tags.filter_map(|tag| self.deciding(&tag, party, as_of));
+        prevailing_decision(decisions, |entry| {
+            (entry.decision.operator != operator, entry.decision.operator)
         })
     }
 
@@ -122,7 +126,7 @@ impl Withholdings {
         operator: &Hash,
         party: &str,
     ) -> impl Iterator<Item = (&RecordedWithholding, &RecordedWithholding)> + use<'_> {
-        let pairs = self.log(operator, party).windows(2).map(|it| (&it[0], &it[1]));
+        let pairs = self.log(operator, party).windows(2).map(|pair| (&pair[0], &pair[1]));
         pairs.filter(|(before, after)| {
             before.decision.is_withheld
                 && before.decision.is_automatic()
@@ -137,12 +141,14 @@ impl Withholdings {
         operator: Hash,
         as_of: AsOf,
     ) -> impl Iterator<Item = &RecordedWithholding> {
-        let recorded = self.logs.get(&operator).into_iter().flat_map(BTreeMap::keys);
+        let parties_with_logs = self.logs.get(&operator).into_iter().flat_map(BTreeMap::keys);
         let periods = self.implied.get(&operator).into_iter().flatten();
-        let parties = BTreeSet::from_iter(recorded.chain(periods.map(|it| &it[0].decision.party)));
-        let deciding =
-            parties.into_iter().filter_map(move |it| self.deciding(&operator, it, as_of));
-        deciding.filter(|it| it.decision.is_withheld)
+        let parties = BTreeSet::from_iter(
+            parties_with_logs.chain(periods.map(|period| &period[0].decision.party)),
+        );
+        let decisions =
+            parties.into_iter().filter_map(move |party| self.deciding(&operator, party, as_of));
+        decisions.filter(|it| it.decision.is_withheld)
     }
 }
 
@@ -159,8 +165,8 @@ fn prevailing_decision<'a, K: Ord>(
 
 impl FromIterator<RecordedWithholding> for Withholdings {
     fn from_iter<I: IntoIterator<Item = RecordedWithholding>>(entries: I) -> Withholdings {
-        let mut all = Withholdings::default();
-        entries.into_iter().for_each(|it| all.push(it));
-        all
+        let mut withholdings = Withholdings::default();
+        entries.into_iter().for_each(|it| withholdings.push(it));
+        withholdings
     }
 }
