@@ -61,20 +61,20 @@ pub(crate) struct CheckedView<'a> {
 }
 
 impl CheckedView<'_> {
-    fn committed(&self, key: &StateKey, kind: EntryKind) -> Option<Entry> {
+    fn tree_entry(&self, key: &StateKey, kind: EntryKind) -> Option<Entry> {
         self.trie.get(key).filter(|entry| entry.kind == kind)
     }
 
-    /// Returns `stored` if it matches the tree's entry `committed`, and `ViewError::Corrupt`
-    /// otherwise.
-    fn checked<T>(
+    /// Returns `stored` if it matches `expected`, the key's entry in the state tree. Returns
+    /// `ViewError::Corrupt` otherwise.
+    fn verify_stored<T>(
         key: &StateKey,
-        committed: Entry,
+        expected: Entry,
         stored: Option<T>,
-        entry: impl Fn(&T) -> Entry,
+        to_entry: impl Fn(&T) -> Entry,
     ) -> Result<Option<T>, ViewError> {
         match stored {
-            Some(stored) if entry(&stored) == committed => Ok(Some(stored)),
+            Some(stored) if to_entry(&stored) == expected => Ok(Some(stored)),
             _ => Err(ViewError::Corrupt(key.clone())),
         }
     }
@@ -82,10 +82,10 @@ impl CheckedView<'_> {
 
 impl StateView for CheckedView<'_> {
     fn get(&self, key: &StateKey) -> Result<Option<Vec<u8>>, ViewError> {
-        let Some(committed) = self.committed(key, EntryKind::Plain) else {
+        let Some(expected) = self.tree_entry(key, EntryKind::Plain) else {
             return Ok(None);
         };
-        Self::checked(key, committed, self.view.get(key)?, |value| Entry::plain(value))
+        Self::verify_stored(key, expected, self.view.get(key)?, |value| Entry::plain(value))
     }
 
     fn scan(
@@ -111,14 +111,14 @@ impl StateView for CheckedView<'_> {
     }
 
     fn record_log(&self, key: &StateKey) -> Result<Option<Frontier>, ViewError> {
-        let Some(committed) = self.committed(key, EntryKind::RecordLog) else {
+        let Some(expected) = self.tree_entry(key, EntryKind::RecordLog) else {
             return Ok(None);
         };
-        Self::checked(key, committed, self.view.record_log(key)?, Entry::record_log)
+        Self::verify_stored(key, expected, self.view.record_log(key)?, Entry::record_log)
     }
 
     fn record_log_entry(&self, key: &StateKey, index: u64) -> Result<Option<Vec<u8>>, ViewError> {
-        match self.committed(key, EntryKind::RecordLog) {
+        match self.tree_entry(key, EntryKind::RecordLog) {
             Some(_) => self.view.record_log_entry(key, index),
             None => Ok(None),
         }

@@ -23,10 +23,10 @@ use crate::{
 pub const CUT_OFF_COLUMN: &str = "node_cut_off_since";
 
 /// Maximum number of column problems in one message.
-const MAX_LISTED: usize = 20;
+const MAX_LISTED_PROBLEMS: usize = 20;
 
 /// Maximum number of columns that one field can join.
-const MAX_JOINED: usize = 16;
+const MAX_JOINED_COLUMNS: usize = 16;
 
 /// Maximum number of filled cells in a subheading or a note. In CSV, an unquoted note is split into
 /// several cells at its commas.
@@ -40,16 +40,18 @@ pub struct Binding {
     /// Position and heading of each column that supplies no field and is not ignored.
     pub unread: Vec<(usize, String)>,
     pub(crate) spelling: Spelling,
-    /// The options, which say what to do with marked rows and which texts are empty.
+    /// The user's mapping. It says what to do with hidden or struck-through rows, and which texts
+    /// count as empty.
     pub(crate) mapping: Mapping,
     /// Whether text cells are used verbatim, because Precinto itself exported the table.
     pub(crate) is_exact: bool,
+    /// Whether the file has several rows on one line.
     shares_lines: bool,
     /// The columns of dates or numbers, by column index.
     typed_columns: BTreeMap<usize, TypedColumn>,
     /// Signs of spreadsheet conversion in the columns outside `typed_columns`; `None` if the file
     /// is not a workbook.
-    others: Option<ConversionEvidence>,
+    untyped_evidence: Option<ConversionEvidence>,
 }
 
 /// A column of dates or numbers, which a spreadsheet may have partly converted.
@@ -127,7 +129,7 @@ impl Mapping {
         let mut problems = Vec::new();
         let mut conditions = Vec::new();
         let mut field_indexes = BTreeMap::new();
-        let mut used = BTreeSet::new();
+        let mut used_columns = BTreeSet::new();
         for (key, source) in &self.fields {
             let Some(name) = field(key) else {
                 problems.push(format!("the mapping names the unknown field {key:?}"));
@@ -143,7 +145,7 @@ impl Mapping {
             }
             let column = match &origin {
                 Origin::Columns(column_indexes) => {
-                    used.extend(column_indexes.iter().copied());
+                    used_columns.extend(column_indexes.iter().copied());
                     column_indexes
                         .iter()
                         .map(|index| label(*index, &head.headings[*index]))
@@ -152,14 +154,16 @@ impl Mapping {
                 }
                 Origin::Constant(_) | Origin::Digest(_) => name.clone(),
             };
-            conditions.extend(source.0.when.as_ref().map(|other| (fields.len(), other)));
+            conditions.extend(
+                source.0.when.as_ref().map(|condition_field| (fields.len(), condition_field)),
+            );
             let steps = Steps::new(source.0.clone(), class(&name));
             fields.push(BoundField { name, column, origin, steps, when: None });
         }
         let mapped_count = fields.len();
         let mut unread = Vec::new();
         for (index, heading) in head.headings.iter().enumerate() {
-            if used.contains(&index)
+            if used_columns.contains(&index)
                 || self.ignores(&head.headings, index)
                 || heading == CUT_OFF_COLUMN
             {
@@ -194,12 +198,15 @@ impl Mapping {
                 }
             }
         }
-        for &(index, other) in &conditions {
-            let found = field(other).and_then(|name| field_indexes.get(&name).copied());
-            fields[index].when = found.filter(|it| conditions.iter().all(|(index, _)| index != it));
+        for &(index, condition_field) in &conditions {
+            let condition_index =
+                field(condition_field).and_then(|name| field_indexes.get(&name).copied());
+            fields[index].when =
+                condition_index.filter(|it| conditions.iter().all(|(index, _)| index != it));
             if fields[index].when.is_none() {
-                problems
-                    .push(format!("`when` must name a mapped field without `when`, not {other:?}"));
+                problems.push(format!(
+                    "`when` must name a mapped field without `when`, not {condition_field:?}"
+                ));
             }
         }
         let mut typed_columns = BTreeMap::new();
@@ -226,7 +233,7 @@ impl Mapping {
                 is_exact: false,
                 shares_lines: head.shares_lines,
                 typed_columns,
-                others: head.format.is_workbook().then(ConversionEvidence::default),
+                untyped_evidence: head.format.is_workbook().then(ConversionEvidence::default),
             },
             problems,
         ))
@@ -235,9 +242,9 @@ impl Mapping {
 
 /// Whether a row is a subheading or a note, or has so few values that it may be one.
 pub(crate) fn is_remark(row: &Row) -> bool {
-    let filled =
+    let filled_count =
         row.cells.iter().filter(|it| !it.is_empty()).count().saturating_sub(row.copies.len());
-    row.kind != RowKind::Data || filled <= MAX_REMARK_CELLS.min(row.cells.len() / 2)
+    row.kind != RowKind::Data || filled_count <= MAX_REMARK_CELLS.min(row.cells.len() / 2)
 }
 
 fn duplicate_column_message(heading: &str, second: usize) -> String {
@@ -249,8 +256,8 @@ fn duplicate_column_message(heading: &str, second: usize) -> String {
 
 /// Returns one error for all problems with a file's columns.
 pub(crate) fn bad_columns(head: &Head, mut problems: Vec<String>, hint: &str) -> Error {
-    if let more @ 1.. = problems.len().saturating_sub(MAX_LISTED) {
-        problems.truncate(MAX_LISTED);
+    if let more @ 1.. = problems.len().saturating_sub(MAX_LISTED_PROBLEMS) {
+        problems.truncate(MAX_LISTED_PROBLEMS);
         problems.push(format!("and {more} more"));
     }
     Error::new("bad-columns", problems.join("; "), hint).at(head.line)
@@ -265,13 +272,13 @@ fn origin(rule: &Rule, key: &str, headings: &[String]) -> Result<Origin, String>
             return Err(format!("the mapping of {key:?} has `digest` beside another source"));
         }
         return Ok(Origin::Digest(
-            rule.digest.iter().map(|it| find(it, headings)).collect::<Result<_, _>>()?,
+            rule.digest.iter().map(|it| find_column(it, headings)).collect::<Result<_, _>>()?,
         ));
     }
     Ok(match (&rule.column, rule.columns.len(), &rule.value) {
-        (Some(_), 0, None) | (None, 1..=MAX_JOINED, None) => {
+        (Some(_), 0, None) | (None, 1..=MAX_JOINED_COLUMNS, None) => {
             let names = rule.column.iter().chain(&rule.columns);
-            Origin::Columns(names.map(|it| find(it, headings)).collect::<Result<_, _>>()?)
+            Origin::Columns(names.map(|it| find_column(it, headings)).collect::<Result<_, _>>()?)
         }
         (None, 0, Some(Value::String(text))) if text.is_empty() => Origin::Constant(Cell::Empty),
         (None, 0, Some(Value::String(text))) => Origin::Constant(Cell::Text(text.clone())),
@@ -279,7 +286,7 @@ fn origin(rule: &Rule, key: &str, headings: &[String]) -> Result<Origin, String>
         (None, 0, Some(Value::Bool(it))) => Origin::Constant(Cell::Bool(*it)),
         _ => {
             return Err(format!(
-                "the mapping of {key:?} needs either `column`, or up to {MAX_JOINED} `columns`, or `value` with a text, \
+                "the mapping of {key:?} needs either `column`, or up to {MAX_JOINED_COLUMNS} `columns`, or `value` with a text, \
                  a number or a boolean"
             ));
         }
@@ -287,18 +294,18 @@ fn origin(rule: &Rule, key: &str, headings: &[String]) -> Result<Origin, String>
 }
 
 /// Returns the index of `column`, which is a heading or a position such as `#7`.
-fn find(column: &str, headings: &[String]) -> Result<usize, String> {
+fn find_column(column: &str, headings: &[String]) -> Result<usize, String> {
     if let Some(index) = position(column, headings).filter(|index| *index < headings.len()) {
         return Ok(index);
     }
     let positions = |is_match: &dyn Fn(&str) -> bool| -> Vec<usize> {
         (0..headings.len()).filter(|index| is_match(&headings[*index])).collect()
     };
-    let mut found = positions(&|it| it == column);
-    if found.is_empty() {
-        found = positions(&|it| is_same(it, column));
+    let mut matches = positions(&|it| it == column);
+    if matches.is_empty() {
+        matches = positions(&|it| is_same(it, column));
     }
-    match found[..] {
+    match matches[..] {
         [index] => Ok(index),
         [] => Err(format!("column {column:?}, which the mapping names, is missing")),
         [_, second, ..] => Err(duplicate_column_message(column, second)),
@@ -366,15 +373,18 @@ impl Binding {
     /// # Errors
     /// If the user must decide.
     pub(crate) fn settle_typed(&mut self) -> Result<Vec<Finding>, Error> {
-        let Some(others) = &self.others else { return Ok(Vec::new()) };
+        let Some(untyped_evidence) = &self.untyped_evidence else { return Ok(Vec::new()) };
         let mut dates = Vec::new();
         let mut numbers = Vec::new();
         for TypedColumn { heading, class, evidence } in self.typed_columns.values_mut() {
             if *class == Class::Date { &mut dates } else { &mut numbers }
                 .push((heading.as_str(), evidence));
         }
-        let findings =
-            ConversionEvidence::settle_dates(&mut dates, others, self.mapping.typed_dates)?;
+        let findings = ConversionEvidence::settle_dates(
+            &mut dates,
+            untyped_evidence,
+            self.mapping.typed_dates,
+        )?;
         Ok([
             findings,
             ConversionEvidence::settle_numbers(&mut numbers, self.mapping.typed_numbers)?,
@@ -410,14 +420,14 @@ impl Binding {
     /// date order.
     pub(crate) fn observe(&mut self, row: &Row, evidence: &mut Evidence) {
         row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
-        if let Some(others) = &mut self.others {
+        if let Some(untyped_evidence) = &mut self.untyped_evidence {
             for (index, cell) in row.cells.iter().enumerate() {
                 match self.typed_columns.get_mut(&index) {
                     Some(column) if column.class == Class::Date => {
                         column.evidence.date(cell, row.line)
                     }
                     Some(column) => column.evidence.number(cell, row.line),
-                    None => others.other(cell, row.line),
+                    None => untyped_evidence.other(cell, row.line),
                 }
             }
         }
@@ -448,8 +458,9 @@ impl Binding {
         let mut cells = Vec::with_capacity(self.fields.len());
         let mut errors = Vec::new();
         for (index, field) in self.fields.iter().enumerate() {
-            let is_disabled =
-                field.when.is_some_and(|other| self.cell(row, other).is_ok_and(|it| it.is_empty()));
+            let is_disabled = field.when.is_some_and(|condition_index| {
+                self.cell(row, condition_index).is_ok_and(|it| it.is_empty())
+            });
             let cell = if is_disabled { Ok(Cell::Empty) } else { self.cell(row, index) };
             cells.push(cell.map_err(|it| errors.push(it)).unwrap_or_default());
         }

@@ -13,7 +13,7 @@ use serde::{
 };
 use serde_json::Value;
 
-/// The options of an import. The default detects the file's form and matches columns to fields by
+/// The options of an import. The default detects the file's format and matches columns to fields by
 /// their headings.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -126,8 +126,8 @@ pub struct Rule {
 // key.
 impl<'de> Deserialize<'de> for Source {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Source, D::Error> {
-        struct Either;
-        impl<'de> Visitor<'de> for Either {
+        struct SourceVisitor;
+        impl<'de> Visitor<'de> for SourceVisitor {
             type Value = Rule;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -142,7 +142,7 @@ impl<'de> Deserialize<'de> for Source {
                 Rule::deserialize(MapAccessDeserializer::new(map))
             }
         }
-        deserializer.deserialize_any(Either).map(Source)
+        deserializer.deserialize_any(SourceVisitor).map(Source)
     }
 }
 
@@ -185,8 +185,9 @@ impl Mapping {
 
     /// Whether the user chose not to read a column.
     pub(crate) fn ignores(&self, headings: &[String], index: usize) -> bool {
-        let matches_column = |it: &String| {
-            position(it, headings).map_or_else(|| is_same(it, &headings[index]), |it| it == index)
+        let matches_column = |ignored: &String| {
+            position(ignored, headings)
+                .map_or_else(|| is_same(ignored, &headings[index]), |it| it == index)
         };
         self.ignore.iter().any(matches_column)
     }

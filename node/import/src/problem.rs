@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// Maximum number of characters of a bad value that an error quotes.
-const MAX_VALUE_SHOWN: usize = 60;
+const MAX_QUOTED_CHARS: usize = 60;
 
 /// Maximum number of examples in a notice.
-const MAX_LISTED: usize = 20;
+const MAX_EXAMPLES: usize = 20;
 
 /// The location of a row in its file. Values sort in file order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -80,26 +80,30 @@ impl From<Finding> for Notice {
 /// The first few rows or values that a notice concerns, and a count of the rest.
 #[derive(Default)]
 pub(crate) struct Examples {
-    first: Vec<String>,
-    more: u64,
+    listed: Vec<String>,
+    omitted_count: u64,
 }
 
 impl Examples {
     pub(crate) fn add(&mut self, example: impl fmt::Display) {
-        if self.first.len() < MAX_LISTED {
-            self.first.push(example.to_string());
+        if self.listed.len() < MAX_EXAMPLES {
+            self.listed.push(example.to_string());
         } else {
-            self.more += 1;
+            self.omitted_count += 1;
         }
     }
 
     /// Returns a notice that ends with the examples, if there are any.
-    pub(crate) fn notice(&self, code: &'static str, start: &str) -> Option<Notice> {
-        let more = if self.more > 0 { format!(" and {} more", self.more) } else { String::new() };
-        let list = self.first.join(", ");
-        let notice = Notice::new(code, format!("{start}: {list}{more}"));
-        let value = Some(if self.more > 0 { list + ", ..." } else { list });
-        (!self.first.is_empty()).then_some(Notice { value, ..notice })
+    pub(crate) fn notice(&self, code: &'static str, message: &str) -> Option<Notice> {
+        let more = if self.omitted_count > 0 {
+            format!(" and {} more", self.omitted_count)
+        } else {
+            String::new()
+        };
+        let list = self.listed.join(", ");
+        let notice = Notice::new(code, format!("{message}: {list}{more}"));
+        let value = Some(if self.omitted_count > 0 { list + ", ..." } else { list });
+        (!self.listed.is_empty()).then_some(Notice { value, ..notice })
     }
 }
 
@@ -154,15 +158,20 @@ impl RowError {
     /// Converts a validation error in `document` into a row error at the given row and column.
     pub fn from_validation_error(
         (place, column): (Place, String),
-        fault: Problem,
+        problem: Problem,
         document: &Value,
     ) -> RowError {
-        let value = match document.pointer(&fault.pointer) {
+        let value = match document.pointer(&problem.pointer) {
             Some(Value::String(text)) => text.clone(),
             Some(Value::Number(number)) => number.to_string(),
             _ => String::new(),
         };
-        RowError::of_cell(place, &column, &value, misread(fault.hint, "").coded(fault.code.code()))
+        RowError::of_cell(
+            place,
+            &column,
+            &value,
+            misread(problem.hint, "").coded(problem.code.code()),
+        )
     }
 
     /// Sets the code.
@@ -185,7 +194,7 @@ impl RowError {
 
 /// Truncates a long value for display in a message.
 pub(crate) fn shortened(value: &str) -> String {
-    let start: String = value.chars().take(MAX_VALUE_SHOWN).collect();
+    let start: String = value.chars().take(MAX_QUOTED_CHARS).collect();
     if start.len() < value.len() { start + "..." } else { start }
 }
 

@@ -40,6 +40,7 @@ const MAX_EXACT_DIGITS: usize = 15;
 pub(super) struct Checker {
     pub(super) columns: Columns,
     accept_irregular_rfc: bool,
+    // These three sets hold the interned values that rows share.
     terms: BTreeSet<Arc<ListedTerms>>,
     statuses: BTreeSet<Arc<Status>>,
     addresses: BTreeSet<Arc<Address>>,
@@ -82,14 +83,14 @@ impl Checker {
             fields.check_no_status("number", marks_number);
             fields.check_no_status("name", marks_name);
         }
-        let name = fields.words("name");
-        let city = fields.words("city");
-        let country = fields.words("country").map(|it| it.to_ascii_uppercase());
+        let name = fields.normalized_text("name");
+        let city = fields.normalized_text("city");
+        let country = fields.normalized_text("country").map(|it| it.to_ascii_uppercase());
         if !fields.errors.is_empty() {
             return Err(fields.errors);
         }
         let is_country_code =
-            |it: &str| it.len() == 2 && it.bytes().all(|it| it.is_ascii_uppercase());
+            |text: &str| text.len() == 2 && text.bytes().all(|it| it.is_ascii_uppercase());
         let address = match (city, country) {
             _ if name.is_none() => None,
             (None, None) => None,
@@ -124,17 +125,17 @@ impl Checker {
                 address: address.map(|it| intern(&mut self.addresses, it)),
             })
         };
-        Ok(build_row().expect("a field that cannot be read is an error"))
+        Ok(build_row().expect("the row has no errors, so every required field was read"))
     }
 }
 
 /// Interns a value, so that all rows share one copy.
-fn intern<T: Ord>(known: &mut BTreeSet<Arc<T>>, value: T) -> Arc<T> {
-    if let Some(found) = known.get(&value) {
-        return Arc::clone(found);
+fn intern<T: Ord>(pool: &mut BTreeSet<Arc<T>>, value: T) -> Arc<T> {
+    if let Some(existing) = pool.get(&value) {
+        return Arc::clone(existing);
     }
     let value = Arc::new(value);
-    known.insert(Arc::clone(&value));
+    pool.insert(Arc::clone(&value));
     value
 }
 
@@ -171,8 +172,10 @@ impl<'a> Fields<'a> {
     }
 
     fn reject_value<T>(&mut self, field: &str, value: &str, misread: Misread) -> Option<T> {
-        // The error has the field's name, unless the file calls the column something else.
-        let prefers_heading = |it: &&str| field == "status" || !fold(it).starts_with(&fold(field));
+        // Label the error with the field's name. Use the file's heading instead if it does not
+        // begin with that name, or if the field is the status.
+        let prefers_heading =
+            |heading: &&str| field == "status" || !fold(heading).starts_with(&fold(field));
         let column = self.heading(field).filter(prefers_heading).unwrap_or(field);
         self.errors.push(RowError::of_cell(self.place, column, value, misread));
         None
@@ -183,7 +186,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Reads a text field and normalizes its whitespace. Rejects invisible characters.
-    fn words(&mut self, field: &str) -> Option<String> {
+    fn normalized_text(&mut self, field: &str) -> Option<String> {
         let text = plain(self.get(field)?.text());
         let Some(character) = first_invisible(&text) else { return Some(text) };
         let reason = format!("contains the invisible character {character:?}");
@@ -226,15 +229,16 @@ impl<'a> Fields<'a> {
             let misread = Misread::new("is not a known status", hint).coded("unknown-value");
             return self.reject_value(field, text, misread.with(Remedy::new("ignore", &[column])));
         };
-        let shown = self.get("status").map(Cell::text).filter(|it| *it != text);
-        if shown.is_some_and(|it| it != ISSUER_LEFT && StatedStatus::read(it) != Some(listed)) {
+        let main_status = self.get("status").map(Cell::text).filter(|it| *it != text);
+        if main_status.is_some_and(|it| it != ISSUER_LEFT && StatedStatus::read(it) != Some(listed))
+        {
             let hint = "write the same status in status and own_status";
             return self.reject("status", "contradiction", "differs from own_status", hint);
         }
         Some(Status { column: column.into(), text: text.into(), listed })
     }
 
-    /// Reads the date of the status. An unreadable one does not make the row invalid.
+    /// Reads the date of the status. An unreadable date does not make the row invalid.
     fn since(&self) -> Since {
         let Some(cell) = self.get(self.status_fields()[1]) else { return Since::Unstated };
         let spelling = &self.checker.columns.binding.spelling;
@@ -382,28 +386,28 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// Finds the enum variant in `all` whose name matches `written`. Records an error if none does.
+    /// Finds the enum variant whose name matches `written`. Records an error if none does.
     fn enum_variant<T: Copy>(
         &mut self,
         field: &str,
         written: &str,
-        all: &[T],
+        variants: &[T],
         name: fn(T) -> &'static str,
     ) -> Option<T> {
-        let exact = all.iter().find(|it| name(**it) == written);
-        let found = exact.or_else(|| {
+        let exact = variants.iter().find(|it| name(**it) == written);
+        let variant = exact.or_else(|| {
             let folded = fold(written);
-            all.iter().find(|it| name(**it).chars().filter(|it| *it != '-').eq(folded.chars()))
+            variants.iter().find(|it| name(**it).chars().filter(|it| *it != '-').eq(folded.chars()))
         });
-        found.copied().or_else(|| {
-            let names: Vec<&str> = all.iter().map(|it| name(*it)).collect();
-            self.reject_value(field, written, unknown(&suggestion(written, &names)))
+        variant.copied().or_else(|| {
+            let names: Vec<&str> = variants.iter().map(|it| name(*it)).collect();
+            self.reject_value(field, written, unknown_value(&suggestion(written, &names)))
         })
     }
 
     /// Reads a field that holds several names, such as `AEOC+AEOS`. Converts each name with `read`,
     /// and returns the values sorted and without duplicates.
-    fn set<T: Ord>(
+    fn parse_set<T: Ord>(
         &mut self,
         field: &str,
         mut read: impl FnMut(&mut Self, &str) -> Option<Vec<T>>,
@@ -430,15 +434,16 @@ impl<'a> Fields<'a> {
     }
 
     fn types(&mut self) -> Option<Vec<AeoType>> {
-        self.set("types", |fields, name| {
+        self.parse_set("types", |fields, name| {
             let types = parse_types(&fold(name).to_uppercase()).map(<[AeoType]>::to_vec);
-            types
-                .or_else(|| fields.reject_value("types", name, unknown("write AEOC, AEOS or AEOF")))
+            types.or_else(|| {
+                fields.reject_value("types", name, unknown_value("write AEOC, AEOS or AEOF"))
+            })
         })
     }
 
     fn roles(&mut self) -> Option<Vec<SupplyChainRole>> {
-        self.set("roles", |fields, name| {
+        self.parse_set("roles", |fields, name| {
             let name = labels::role(name).unwrap_or(name);
             let role =
                 fields.enum_variant("roles", name, SupplyChainRole::ALL, SupplyChainRole::name);
@@ -479,7 +484,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-fn unknown(hint: &str) -> Misread {
+fn unknown_value(hint: &str) -> Misread {
     Misread::new("is unknown", hint).coded("unknown-value")
 }
 

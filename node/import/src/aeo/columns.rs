@@ -90,18 +90,19 @@ const FIELDS: [(&str, &str); 19] = [
 /// column suggests a different meaning.
 pub(super) struct AmbiguousHeadings {
     field: &'static str,
-    vague: &'static str,
+    /// The vague headings of `field`, separated by spaces.
+    vague_headings: &'static str,
     /// Space-separated substrings. The match is in doubt if the normalized heading of an unread
     /// column contains one of them.
-    others: &'static str,
+    competing_words: &'static str,
 }
 
 /// If the file also has a column for a surname or a company name, "name" probably means a person's
 /// name.
 const AMBIGUOUS_NAME: AmbiguousHeadings = AmbiguousHeadings {
     field: "name",
-    vague: "name nombre nome nom",
-    others: "surname lastname firstname familyname apellido sobrenome prenom cognome vorname denomina razonsocial \
+    vague_headings: "name nombre nome nom",
+    competing_words: "surname lastname firstname familyname apellido sobrenome prenom cognome vorname denomina razonsocial \
              razaosocial raisonsociale ragionesociale legalname businessname operatorname nombredelaempresa \
              nomedaempresa nomeempresarial nomdelentreprise",
 };
@@ -110,8 +111,8 @@ const AMBIGUOUS_NAME: AmbiguousHeadings = AmbiguousHeadings {
 /// a certificate or an authorization.
 pub(super) const AMBIGUOUS_NUMBER: AmbiguousHeadings = AmbiguousHeadings {
     field: "number",
-    vague: "number",
-    others: "cert authori autori licen aeo oea",
+    vague_headings: "number",
+    competing_words: "cert authori autori licen aeo oea",
 };
 
 /// Returns the fields that a person may assign to columns, and whether each is required.
@@ -156,16 +157,17 @@ pub fn likely_field(heading: &str) -> Option<String> {
     })
 }
 
-/// Returns a hint for an unknown word. It suggests the closest names in `known`, or lists them all.
-pub(super) fn suggestion(word: &str, known: &[&str]) -> String {
-    let near: Vec<String> = nearest(word, known).iter().map(|it| format!("{it:?}")).collect();
-    if near.is_empty() {
-        return format!("expected one of: {}", known.join(", "));
+/// Returns a hint for an unknown word. It suggests the closest of `known_names`, or lists them all.
+pub(super) fn suggestion(word: &str, known_names: &[&str]) -> String {
+    let closest: Vec<String> =
+        nearest(word, known_names).iter().map(|it| format!("{it:?}")).collect();
+    if closest.is_empty() {
+        return format!("expected one of: {}", known_names.join(", "));
     }
-    format!("did you mean {}?", near.join(" or "))
+    format!("did you mean {}?", closest.join(" or "))
 }
 
-/// The columns of a file, bound to the fields of a list.
+/// The columns of a file, bound to the fields of an authorization.
 pub(super) struct Columns {
     pub(super) binding: Binding,
     /// Headings of the columns that are not read.
@@ -206,16 +208,17 @@ impl Columns {
             .filter(|(index, _)| !mapping.ignores(&head.headings, *index));
         // Collect the fields that have a standard heading. The explorer's labels are only a
         // fallback for the remaining fields.
-        let standard_fields = headings.clone().filter(|it| labels::column(it.1).is_none());
+        let standard_fields =
+            headings.clone().filter(|(_, heading)| labels::column(heading).is_none());
         let standard_fields: BTreeSet<String> =
-            standard_fields.filter_map(|it| field(it.1)).collect();
+            standard_fields.filter_map(|(_, heading)| field(heading)).collect();
         let find_field =
             |heading: &str| match labels::column(heading).or_else(|| labels::date(head, heading)) {
                 Some(name) => (!standard_fields.contains(name)).then(|| name.to_owned()),
                 None => likely_field(heading),
             };
         let has_name = headings
-            .map(|it| it.1)
+            .map(|(_, heading)| heading)
             .chain(mapping.fields.keys())
             .any(|it| field(it).as_deref() == Some("name"));
         // Without a name column, skip city and country unless they are mapped explicitly: an
@@ -285,21 +288,24 @@ impl Columns {
     /// match.
     pub(super) fn check_ambiguous(
         &self,
-        AmbiguousHeadings { field, vague, others }: &AmbiguousHeadings,
+        AmbiguousHeadings { field, vague_headings, competing_words }: &AmbiguousHeadings,
     ) -> Result<(), Error> {
         let bound = self.binding.fields.iter().find(|it| it.name == *field && it.is_guessed());
-        let column =
-            bound.map(|it| &it.column).filter(|it| vague.split(' ').any(|word| word == fold(it)));
-        let rival = self
-            .binding
-            .unread
-            .iter()
-            .find(|it| others.split(' ').any(|part| fold(&it.1).contains(part)));
-        let Some((column, (_, rival))) = column.zip(rival) else { return Ok(()) };
-        let message =
-            format!("beside {rival:?}, the column {column:?} may not be the field {field}");
+        let column = bound
+            .map(|it| &it.column)
+            .filter(|it| vague_headings.split(' ').any(|word| word == fold(it)));
+        let competing_heading = self.binding.unread.iter().find(|(_, heading)| {
+            competing_words.split(' ').any(|part| fold(heading).contains(part))
+        });
+        let Some((column, (_, competing_heading))) = column.zip(competing_heading) else {
+            return Ok(());
+        };
+        let message = format!(
+            "beside {competing_heading:?}, the column {column:?} may not be the field {field}"
+        );
         let hint = "choose the field's column in a mapping, or ignore the other column";
-        Err(Error::new("bad-columns", message, hint).with(Remedy::new("ignore", &[rival])))
+        Err(Error::new("bad-columns", message, hint)
+            .with(Remedy::new("ignore", &[competing_heading])))
     }
 
     /// Refuses the unknown fields of a JSON object: a misspelt `valid_until` would otherwise grant
@@ -311,8 +317,8 @@ impl Columns {
                 && !matches!(field(heading).as_deref(), Some("city" | "country"))
         };
         let error = |(_, heading): &(usize, String)| {
-            let known = suggestion(heading, &FIELDS.map(|(name, _)| name));
-            let hint = format!("correct the name ({known}), or ignore the field");
+            let name_hint = suggestion(heading, &FIELDS.map(|(name, _)| name));
+            let hint = format!("correct the name ({name_hint}), or ignore the field");
             let error = RowError::of_row(self.binding.place(row), "is an unknown field", hint)
                 .coded("unknown-field")
                 .with(Remedy::new("ignore", &[heading]));

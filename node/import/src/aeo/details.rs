@@ -39,17 +39,17 @@ impl Holder {
         let text = |value: &Value| plain(value.as_str().unwrap_or_default());
         let entries = |name: &str| record[name].as_array().into_iter().flatten();
         let address = entries("addresses").find(|it| it["kind"] == "registered");
-        let part = |name: &str| address.map(|it| text(&it[name])).unwrap_or_default();
-        let identifier = |it: &Value| {
-            let scheme: Scheme = it["scheme"].as_str()?.parse().ok()?;
-            Some((scheme, scheme.normalize_stored(it["value"].as_str()?).ok()?))
+        let address_field = |name: &str| address.map(|it| text(&it[name])).unwrap_or_default();
+        let identifier = |entry: &Value| {
+            let scheme: Scheme = entry["scheme"].as_str()?.parse().ok()?;
+            Some((scheme, scheme.normalize_stored(entry["value"].as_str()?).ok()?))
         };
         Holder {
             name: text(&record["names"][0]["name"]),
-            street: part("street"),
-            city: part("city"),
-            postcode: part("postcode"),
-            country: part("country"),
+            street: address_field("street"),
+            city: address_field("city"),
+            postcode: address_field("postcode"),
+            country: address_field("country"),
             identifiers: entries("identifiers").filter_map(identifier).collect(),
         }
     }

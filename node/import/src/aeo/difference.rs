@@ -130,7 +130,7 @@ impl Amendment {
 impl RecordedAuthorization {
     /// Returns the first day and the terms that were recorded last.
     pub(super) fn last(&self) -> (Date, &ListedTerms) {
-        self.later.as_ref().map_or((self.valid_from, &self.terms), |it| (it.0, &it.1))
+        self.later.as_ref().map_or((self.valid_from, &self.terms), |(day, terms)| (*day, terms))
     }
 }
 
@@ -158,7 +158,7 @@ impl Verdict {
         first_day: Option<FirstDay>,
     ) -> Verdict {
         let operator = match (tag, row.operator) {
-            (Some(tag), Some(written)) if tag != written => {
+            (Some(tag), Some(stated_tag)) if tag != stated_tag => {
                 let hint =
                     "correct the identifier or the lookup tag, or leave the operator column empty";
                 return Verdict::conflict(
@@ -167,7 +167,7 @@ impl Verdict {
                     hint,
                 );
             }
-            (tag, written) => tag.or(written),
+            (tag, stated_tag) => tag.or(stated_tag),
         };
         let Some(recorded) = ledger.get(&row.number) else {
             if let Some(similar) = operator.and_then(|it| ledger.similar_number(it, &row.number)) {
@@ -215,7 +215,7 @@ impl Verdict {
         let differences = |(valid_from, terms): (Date, &ListedTerms)| {
             changes((row.valid_from, &row.terms_over(terms)), (valid_from, terms))
         };
-        let withdrawal = || {
+        let consent_withdrawal = || {
             let is_withdrawn = recorded.terms.consent && !row.terms_over(&recorded.terms).consent;
             let change = Change { field: "consent", from: "yes".into(), to: "no".into() };
             is_withdrawn.then(|| Verdict::Amend(vec![change], Amendment::Consent))
@@ -223,33 +223,40 @@ impl Verdict {
         if matches!(recorded.standing, Standing::Revoked | Standing::Withdrawn | Standing::Annulled)
         {
             let hint = "an ended authorization cannot be reinstated: grant one with a new number";
-            return withdrawal().unwrap_or_else(|| match row.status.as_ref().map(|it| it.listed) {
-                Some(StatedStatus::Ended) => Verdict::Unchanged,
-                _ => Verdict::conflict(
-                    "ended",
-                    format!("the authorization is {}", recorded.standing),
-                    hint,
-                ),
+            return consent_withdrawal().unwrap_or_else(|| {
+                match row.status.as_ref().map(|it| it.listed) {
+                    Some(StatedStatus::Ended) => Verdict::Unchanged,
+                    _ => Verdict::conflict(
+                        "ended",
+                        format!("the authorization is {}", recorded.standing),
+                        hint,
+                    ),
+                }
             });
         }
+        let (latest_from, latest_terms) = recorded.last();
         // A withdrawal of consent applies immediately, even if a future period is recorded. The
         // next import applies the row's other changes.
-        if let Some(withdrawal) = withdrawal().filter(|_| recorded.last().0 != recorded.valid_from)
+        if let Some(consent_withdrawal) =
+            consent_withdrawal().filter(|_| latest_from != recorded.valid_from)
         {
-            return withdrawal;
+            return consent_withdrawal;
         }
-        let latest = recorded.last();
         let is_unexpired = recorded.standing != Standing::Expired;
-        let changes = differences(latest);
+        let changes = differences((latest_from, latest_terms));
         let last_day = |it: &ListedTerms| it.valid_until.unwrap_or(Date::LAST);
         if changes.is_empty() || differences((recorded.valid_from, &recorded.terms)).is_empty() {
             return Verdict::Unchanged;
         }
-        let earlier_values: Vec<_> =
-            recorded.versions.iter().flat_map(|it| column_values((it.0, &it.1))).collect();
+        let earlier_values: Vec<_> = recorded
+            .versions
+            .iter()
+            .flat_map(|(day, terms)| column_values((*day, terms)))
+            .collect();
         let mut reverting_changes = changes.clone();
-        reverting_changes.retain(|it| earlier_values.contains(&(it.field, it.to.clone())));
-        let is_extended = last_day(&row.terms) > last_day(latest.1);
+        reverting_changes
+            .retain(|change| earlier_values.contains(&(change.field, change.to.clone())));
+        let is_extended = last_day(&row.terms) > last_day(latest_terms);
         let later_amendment = || {
             let hint = "see the authorization's history; correct the file, or amend the authorization separately";
             Verdict::conflict(
@@ -258,8 +265,8 @@ impl Verdict {
                 hint,
             )
         };
-        let amendment = match (row.valid_from.cmp(&latest.0), first_day) {
-            (Ordering::Equal, _) if latest.0 != recorded.valid_from => Amendment::Ahead,
+        let amendment = match (row.valid_from.cmp(&latest_from), first_day) {
+            (Ordering::Equal, _) if latest_from != recorded.valid_from => Amendment::Ahead,
             // An amendment made now would replace the pending amendment, so a renewal would be
             // lost.
             (Ordering::Equal, _) if recorded.later.is_some() => return later_amendment(),
@@ -267,7 +274,7 @@ impl Verdict {
             (Ordering::Equal, _) if is_extended => Amendment::Extension,
             (Ordering::Equal, _) => {
                 let hint = "only a later last day or a new period changes an expired authorization: correct the file";
-                return withdrawal().unwrap_or(Verdict::conflict(
+                return consent_withdrawal().unwrap_or(Verdict::conflict(
                     "expired",
                     "the authorization has expired",
                     hint,
@@ -283,7 +290,8 @@ impl Verdict {
             // which is too early for a renewal. This holds even if the last day is later: the
             // typing error may have shifted both dates.
             (Ordering::Greater, Some(FirstDay::Correct))
-                if row.valid_from.0 - latest.0.0 < (last_day(latest.1).0 - latest.0.0) / 2 =>
+                if row.valid_from.0 - latest_from.0
+                    < (last_day(latest_terms).0 - latest_from.0) / 2 =>
             {
                 Amendment::Correction
             }
@@ -306,14 +314,14 @@ impl Verdict {
                 };
                 return Verdict::conflict(
                     "other-start",
-                    format!("valid_from on the ledger is {}", latest.0),
+                    format!("valid_from on the ledger is {latest_from}"),
                     hint,
                 );
             }
         };
         // A renewal may repeat earlier terms, but must not restore a consent that was withdrawn.
-        reverting_changes.retain(|it| {
-            amendment != Amendment::Renewal || (it.field == "consent" && it.to == "yes")
+        reverting_changes.retain(|change| {
+            amendment != Amendment::Renewal || (change.field == "consent" && change.to == "yes")
         });
 
         if row.identifier.is_none() {
@@ -348,23 +356,23 @@ fn column_values(
 
 fn changes(listed: (Date, &ListedTerms), recorded: (Date, &ListedTerms)) -> Vec<Change> {
     let pairs = column_values(recorded).zip(column_values(listed));
-    let differ = pairs.filter(|((_, from), (_, to))| from != to);
-    differ.map(|((field, from), (_, to))| Change { field, from, to }).collect()
+    let differing_pairs = pairs.filter(|((_, from), (_, to))| from != to);
+    differing_pairs.map(|((field, from), (_, to))| Change { field, from, to }).collect()
 }
 
 /// Formats the terms as in an import file, each with its column name.
 pub(super) fn texts(terms: &ListedTerms) -> [(&'static str, String); 5] {
     let yes_no = |flag: bool| if flag { "yes" } else { "no" }.to_owned();
     [
-        ("types", joined(&terms.types)),
-        ("roles", joined(&terms.roles)),
+        ("types", join_with_plus(&terms.types)),
+        ("roles", join_with_plus(&terms.roles)),
         ("valid_until", terms.valid_until.map(|date| date.to_string()).unwrap_or_default()),
         ("consent", yes_no(terms.consent)),
         ("publish", yes_no(terms.publish)),
     ]
 }
 
-fn joined<T: ToString>(names: &[T]) -> String {
+fn join_with_plus<T: ToString>(names: &[T]) -> String {
     names.iter().map(ToString::to_string).collect::<Vec<_>>().join("+")
 }
 
@@ -373,12 +381,12 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::aeo::tests::{GOOD, row as checked};
+    use crate::aeo::tests::{GOOD, row as parse_row};
 
     const TAG: Hash = Hash([7; 32]);
 
     fn row() -> Row {
-        checked(GOOD)
+        parse_row(GOOD)
     }
 
     fn recorded(row: &Row, standing: Standing) -> RecordedAuthorization {
@@ -411,7 +419,7 @@ mod tests {
     }
 
     #[test]
-    fn other_terms_are_amended_with_every_field_that_differs() {
+    fn an_amendment_lists_every_field_that_differs() {
         let row = row();
         let mut on_ledger = recorded(&row, Standing::Suspended);
         on_ledger.terms.types.remove(0);
@@ -483,21 +491,21 @@ mod tests {
                 row.number.clone(),
                 RecordedAuthorization { versions, ..recorded(&second, standing) },
             )]);
-            let found = match Verdict::of(&row, Some(TAG), &ledger, choice) {
+            let actual = match Verdict::of(&row, Some(TAG), &ledger, choice) {
                 Verdict::Amend(_, amendment) => Ok(amendment),
                 Verdict::Conflict { cause, .. } => Err(cause),
                 other => panic!("{other:?}"),
             };
-            assert_eq!(found, expected, "{:?} {standing} {choice:?}", row.valid_from);
+            assert_eq!(actual, expected, "{:?} {standing} {choice:?}", row.valid_from);
         }
     }
 
     #[test]
-    fn an_amendment_does_not_undo_a_renewal_that_is_still_to_begin() {
+    fn an_amendment_does_not_undo_a_scheduled_renewal() {
         let row = row();
         let until =
             |day| ListedTerms { valid_until: Date::parse(day), ..ListedTerms::clone(&row.terms) };
-        let renewed = |later| {
+        let verdict_with_pending = |later| {
             let present = recorded(&row, Standing::Valid);
             verdict(
                 &row,
@@ -508,11 +516,11 @@ mod tests {
                 },
             )
         };
-        assert!(matches!(renewed(until("2031-12-31")), Verdict::Conflict { .. }));
+        assert!(matches!(verdict_with_pending(until("2031-12-31")), Verdict::Conflict { .. }));
         assert_eq!(
-            renewed(ListedTerms::clone(&row.terms)),
+            verdict_with_pending(ListedTerms::clone(&row.terms)),
             Verdict::Unchanged,
-            "it is what the list has"
+            "the pending amendment already has the terms of the row"
         );
     }
 

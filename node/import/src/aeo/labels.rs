@@ -56,27 +56,29 @@ const ROLES: [(&str, &str); 15] = [
     ("industrial-park", "parqueindustrial parcindustriel"),
 ];
 
-fn find(list: &[(&'static str, &str)], text: &str) -> Option<&'static str> {
+fn name_for_label(list: &[(&'static str, &str)], text: &str) -> Option<&'static str> {
     let folded = fold(text);
-    list.iter().find(|it| it.1.split(' ').any(|label| label == folded)).map(|it| it.0)
+    list.iter()
+        .find(|(_, labels)| labels.split(' ').any(|label| label == folded))
+        .map(|(name, _)| *name)
 }
 
 /// Returns the field with this label.
 pub(super) fn column(heading: &str) -> Option<&'static str> {
-    find(&COLUMNS, heading)
+    name_for_label(&COLUMNS, heading)
 }
 
 /// Returns the date field for a heading such as `Validité/Du`. The two parts may also be in two
 /// heading rows, one above the other.
 pub(super) fn date(head: &Head, heading: &str) -> Option<&'static str> {
     let (group, subheading) = heading.split_once('/').unwrap_or(("", heading));
-    let field = find(&DATE_HEADINGS, subheading)?;
-    let above = head.headings.iter().zip(&head.groups).find(|it| it.0 == heading);
-    let group = fold(above.map_or(group, |it| it.1));
+    let field = name_for_label(&DATE_HEADINGS, subheading)?;
+    let heading_and_group = head.headings.iter().zip(&head.groups).find(|it| it.0 == heading);
+    let group = fold(heading_and_group.map_or(group, |it| it.1));
     (group.is_empty() || VALIDITY.contains(&&*group)).then_some(field)
 }
 
 /// Returns the name of the role with this label.
 pub(super) fn role(label: &str) -> Option<&'static str> {
-    ROLES.iter().map(|it| it.0).find(|it| *it == label).or_else(|| find(&ROLES, label))
+    ROLES.iter().map(|it| it.0).find(|it| *it == label).or_else(|| name_for_label(&ROLES, label))
 }

@@ -13,7 +13,7 @@ pub struct Ledger {
     by_number: BTreeMap<String, RecordedAuthorization>,
     /// An index of the authorization numbers that have leading zeros. The key is the operator's
     /// lookup tag and the number without those zeros.
-    padded: BTreeMap<(Hash, String), String>,
+    zero_padded_numbers: BTreeMap<(Hash, String), String>,
 }
 
 impl Ledger {
@@ -25,7 +25,7 @@ impl Ledger {
     /// Adds an authorization.
     pub fn insert(&mut self, number: String, recorded: RecordedAuthorization) {
         if let Cow::Owned(unpadded) = without_zeros(&number) {
-            self.padded.insert((recorded.operator, unpadded), number.clone());
+            self.zero_padded_numbers.insert((recorded.operator, unpadded), number.clone());
         }
         self.by_number.insert(number, recorded);
     }
@@ -42,8 +42,10 @@ impl Ledger {
         let unprefixed = unpadded.trim_start_matches(|it: char| !it.is_ascii_digit());
         let mut candidates =
             [&*unpadded, unprefixed].into_iter().filter_map(|it| self.by_number.get_key_value(it));
-        let direct_match = candidates.find(|it| it.1.operator == operator).map(|it| it.0);
-        direct_match.or_else(|| self.padded.get(&(operator, unpadded.to_string())))
+        let direct_match = candidates
+            .find(|(_, recorded)| recorded.operator == operator)
+            .map(|(number, _)| number);
+        direct_match.or_else(|| self.zero_padded_numbers.get(&(operator, unpadded.to_string())))
     }
 }
 
@@ -56,9 +58,9 @@ impl Deref for Ledger {
 }
 
 impl FromIterator<(String, RecordedAuthorization)> for Ledger {
-    fn from_iter<I: IntoIterator<Item = (String, RecordedAuthorization)>>(all: I) -> Ledger {
+    fn from_iter<I: IntoIterator<Item = (String, RecordedAuthorization)>>(entries: I) -> Ledger {
         let mut ledger = Ledger::new();
-        all.into_iter().for_each(|(number, recorded)| ledger.insert(number, recorded));
+        entries.into_iter().for_each(|(number, recorded)| ledger.insert(number, recorded));
         ledger
     }
 }

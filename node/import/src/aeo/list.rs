@@ -55,7 +55,8 @@ impl List {
     /// Reads and checks a file.
     ///
     /// # Errors
-    /// If the file is not a list, or has no rows. Invalid rows are in the result.
+    /// If the file is not a table of authorizations, or has no rows. An invalid row does not fail
+    /// the call; it is reported in [`List::errors`].
     pub fn read(
         mut input: impl Read + Seek,
         mapping: &Mapping,
@@ -85,9 +86,11 @@ impl List {
         }
         let mut remarks = Remarks::new(&head, mapping, columns.places("status").next().is_some());
         let mut checker = Checker::new(columns, accept_irregular_rfc);
-        let adverse = head.comments.iter().filter(|it| it.0 > head.line && is_adverse(&it.1));
+        // Collect, by line, the cell comments which suggest that an authorization is not valid.
+        let status_comments =
+            head.comments.iter().filter(|(line, text)| *line > head.line && is_adverse(text));
         let mut comments = BTreeMap::<u64, Vec<&str>>::new();
-        adverse.for_each(|it| comments.entry(it.0).or_default().push(&it.1));
+        status_comments.for_each(|(line, text)| comments.entry(*line).or_default().push(text));
         table.rows(&head, |row| {
             let columns = &checker.columns;
             let place = checker.columns.binding.place(&row);
@@ -108,15 +111,15 @@ impl List {
                 columns.check_former(&row, &cells).map(|()| cells)
             });
             match cells.and_then(|cells| checker.check(place, &cells)) {
-                Ok(checked) => {
+                Ok(valid_row) => {
                     // Look for hidden statuses only in rows that count as valid. If a row states
                     // another status, its remarks probably just explain that status.
-                    if checked.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid) {
+                    if valid_row.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid) {
                         checker.columns.check_unread(&row)?;
                     } else {
                         row_comments.clear();
                     }
-                    rows.push(checked);
+                    rows.push(valid_row);
                 }
                 Err(row_errors) => {
                     if !checker.columns.is_json && !checker.columns.is_message {
@@ -142,6 +145,7 @@ impl List {
             let hint = "write one row for each authorization below the headings";
             return Err(Error::new("no-rows", "the file has no rows", hint));
         }
+        // If the authorization numbers are 1, 2, 3 and so on, the column may be a row counter.
         if errors.is_empty()
             && (1..).zip(&rows).all(|(count, row): (u64, &Row)| row.number == count.to_string())
         {
@@ -220,12 +224,13 @@ fn remove_repeated(
 ) -> Result<Option<Notice>, Error> {
     // Group the rows by operator by sorting their indexes. This takes far less memory than one map
     // of all authorization numbers.
-    let key = |index: usize| (&rows[index].identifier, rows[index].operator);
+    let operator_of = |index: usize| (&rows[index].identifier, rows[index].operator);
     let mut order: Vec<usize> = (0..rows.len()).collect();
-    order.sort_by_key(|index| key(*index));
+    order.sort_by_key(|index| operator_of(*index));
     let mut equivalent_rows = HashMap::new();
-    for operator_rows in
-        order.chunk_by(|one, next| key(*one) == key(*next)).filter(|it| it.len() > 1)
+    for operator_rows in order
+        .chunk_by(|one, next| operator_of(*one) == operator_of(*next))
+        .filter(|it| it.len() > 1)
     {
         let mut first_by_number = HashMap::new();
         for &index in operator_rows {
@@ -234,7 +239,7 @@ fn remove_repeated(
         }
     }
     let mut first_by_number: HashMap<&str, usize> = HashMap::with_capacity(rows.len());
-    let mut is_first = Vec::with_capacity(rows.len());
+    let mut keep_row = Vec::with_capacity(rows.len());
     let mut exact_duplicates = Examples::default();
     for (index, row) in rows.iter().enumerate() {
         let first = *first_by_number.entry(&row.number).or_insert(index);
@@ -242,7 +247,7 @@ fn remove_repeated(
         // export, and the ledger may really hold both spellings of the number.
         let first =
             equivalent_rows.get(&index).filter(|_| row.operator.is_none()).map_or(first, |it| *it);
-        is_first.push(first == index);
+        keep_row.push(first == index);
         if first == index {
             continue;
         }
@@ -258,10 +263,10 @@ fn remove_repeated(
         let hint = "remove one of the two rows; authorization numbers must be unique";
         // If the two rows contradict each other, reject the earlier row too: neither can be
         // trusted.
-        if is_first[first]
+        if keep_row[first]
             && (Row { place: *place, number: number.clone(), ..row.clone() }) != rows[first]
         {
-            is_first[first] = false;
+            keep_row[first] = false;
             let error = RowError::of_row(
                 *place,
                 format!("is also on line {}, with other values", row.place),
@@ -277,7 +282,7 @@ fn remove_repeated(
         errors.push(RowError { field: "number".into(), value: row.number.clone(), ..error });
         check_error_limit(errors)?;
     }
-    let mut is_first = is_first.into_iter();
-    rows.retain(|_| is_first.next() == Some(true));
+    let mut keep_row = keep_row.into_iter();
+    rows.retain(|_| keep_row.next() == Some(true));
     Ok(exact_duplicates.notice("equal-rows", "these lines repeat an earlier row, and count once"))
 }

@@ -63,18 +63,20 @@ impl MissingAuthorizations {
         let mut in_force = 0;
         let mut replaceable = Vec::new();
         let mut unlisted = BTreeMap::new();
-        for (it, versions) in issued {
-            in_force += usize::from(counts_as_in_force(it));
-            if unmatched_numbers.remove(it.authorization.number.as_str()) {
-                replaceable.extend((!counts_as_in_force(it)).then_some(it));
+        for (current, version_count) in issued {
+            in_force += usize::from(counts_as_in_force(current));
+            if unmatched_numbers.remove(current.authorization.number.as_str()) {
+                replaceable.extend((!counts_as_in_force(current)).then_some(current));
                 continue;
             }
-            unlisted.insert(it.authorization.number.as_str(), it);
-            if counts_as_in_force(it) || it.standing == Standing::Suspended {
-                absent.push((it, versions));
+            unlisted.insert(current.authorization.number.as_str(), current);
+            if counts_as_in_force(current) || current.standing == Standing::Suspended {
+                absent.push((current, version_count));
             }
         }
-        // A row for an authorization that is no longer in force also covers its successor.
+        // A row for an authorization that is no longer in force also covers its successor, so the
+        // successor is not missing. A successor replaces a mistyped operator, and has a number such
+        // as `T-1-R1` for `T-1`.
         while let Some(StandingAuthorization { authorization: old, .. }) = replaceable.pop() {
             let next = successor(&old.number).and_then(|it| unlisted.get(it.as_str()).copied());
             if let Some(next) = next.filter(|it| it.authorization.operator != old.operator) {
@@ -82,12 +84,13 @@ impl MissingAuthorizations {
                 replaceable.extend((!counts_as_in_force(next)).then_some(next));
             }
         }
-        absent.retain(|it| unlisted.contains_key(it.0.authorization.number.as_str()));
+        absent.retain(|(missing, _)| unlisted.contains_key(missing.authorization.number.as_str()));
         // Do not suspend an authorization whose number matches a row except for leading zeros. A
         // spreadsheet may have dropped the zeros, and only the user can confirm that.
         let unpadded: BTreeSet<_> = unmatched_numbers.into_iter().map(without_zeros).collect();
-        let should_suspend = |it: &StandingAuthorization| {
-            counts_as_in_force(it) && !unpadded.contains(&without_zeros(&it.authorization.number))
+        let should_suspend = |missing: &StandingAuthorization| {
+            counts_as_in_force(missing)
+                && !unpadded.contains(&without_zeros(&missing.authorization.number))
         };
         absent.sort_by_key(|it| &it.0.authorization.number);
         let suspension_count = absent.iter().filter(|it| should_suspend(it.0)).count();
@@ -95,20 +98,20 @@ impl MissingAuthorizations {
             .suspend
             .filter(|_| suspension_count > 0)
             .and_then(|_| completeness.refusal(suspension_count, in_force));
-        let suspension = |(it, version_count): (&StandingAuthorization, usize)| {
+        let suspension = |(missing, version_count): (&StandingAuthorization, usize)| {
             let request = completeness
                 .suspend
-                .filter(|_| should_suspend(it) && refusal.is_none())
+                .filter(|_| should_suspend(missing) && refusal.is_none())
                 .map(|reason| {
                     json!({
                         "action": Action::Suspend.name(),
-                        "number": it.authorization.number,
+                        "number": missing.authorization.number,
                         "class": reason.name(),
                         "reference": NOT_LISTED,
                         "follows": version_count,
                     })
                 });
-            (it.clone(), request)
+            (missing.clone(), request)
         };
         MissingAuthorizations {
             authorizations: absent.into_iter().map(suspension).collect(),
@@ -132,12 +135,12 @@ impl Completeness {
             );
             return Some(Error::new("unread-rows", message, "correct the invalid rows"));
         }
-        let is_many = (suspension_count > MAX_MISSING_UNCHECKED
+        let is_suspiciously_many = (suspension_count > MAX_MISSING_UNCHECKED
             && suspension_count * MISSING_SHARE_DIVISOR > in_force)
             || suspension_count * 2 > in_force;
         // A lower count than the user confirmed is fine: another import may have made some of the
         // suspensions in the meantime.
-        (is_many && self.expected.is_none_or(|it| it < suspension_count)).then(|| {
+        (is_suspiciously_many && self.expected.is_none_or(|it| it < suspension_count)).then(|| {
             let message = format!("the file lacks {suspension_count} of the {in_force} authorizations in force, and may be truncated");
             Error::new("truncated-list", message, "check that the file is complete, and then confirm that number")
                 .with(Remedy::new("expect_missing", &[suspension_count.to_string()]))

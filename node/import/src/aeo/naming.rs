@@ -65,8 +65,8 @@ impl Naming {
             Err(NameRefusal { code: code.into(), reason: reason.into(), hint })
         };
         match (record, row.details()) {
-            (DetailsRecordState::Proposed(it), _)
-                if with_legal_name(it, name, may_be_truncated).is_none() =>
+            (DetailsRecordState::Proposed(proposed), _)
+                if with_legal_name(proposed, name, may_be_truncated).is_none() =>
             {
                 Ok(Naming::Proposed)
             }
@@ -77,8 +77,8 @@ impl Naming {
             ),
             (DetailsRecordState::Filed(filed), _) => {
                 let from = filed["names"][0]["name"].as_str().unwrap_or_default().to_owned();
-                let changed = with_legal_name(filed, name, may_be_truncated);
-                Ok(changed.map_or(Naming::Unchanged, |document| Naming::Renamed { from, document }))
+                let renamed = with_legal_name(filed, name, may_be_truncated);
+                Ok(renamed.map_or(Naming::Unchanged, |document| Naming::Renamed { from, document }))
             }
             // Refuse until the node has caught up: one of the records that it lacks may be this
             // operator's. This check precedes the identifier check, because only a new record needs
@@ -105,10 +105,14 @@ impl Naming {
         identifiers: &[(Scheme, String)],
     ) -> Naming {
         let add_identifiers = |document: &mut Value| {
-            let known = Holder::of(document).identifiers;
-            let new = identifiers.iter().filter(|it| !known.contains(it));
-            if let Some(all) = document["identifiers"].as_array_mut() {
-                all.extend(new.map(|(scheme, it)| json!({ "scheme": scheme.name(), "value": it })));
+            let existing_identifiers = Holder::of(document).identifiers;
+            let new_identifiers =
+                identifiers.iter().filter(|it| !existing_identifiers.contains(it));
+            if let Some(entries) = document["identifiers"].as_array_mut() {
+                entries.extend(
+                    new_identifiers
+                        .map(|(scheme, it)| json!({ "scheme": scheme.name(), "value": it })),
+                );
             }
         };
         match (&mut self, record) {

@@ -21,7 +21,7 @@ use super::{
 };
 use crate::RowError;
 
-/// The user's choices for a whole list.
+/// The user's choices for a whole import file.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PlanOptions {
     /// The reason to record when the file's statuses are applied. If it is `None`, a row whose
@@ -103,67 +103,71 @@ impl Facts {
     ) {
         let history = &history[..history.partition_point(|it| it.recorded_ms <= now_ms)];
         let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
-        let Some(present) = standing(history, AsOf { effective_ms: now_ms, recorded_ms: now_ms })
+        let Some(current) = standing(history, AsOf { effective_ms: now_ms, recorded_ms: now_ms })
         else {
             return;
         };
-        let mut recorded = self.recorded(row, &present);
+        let mut recorded = self.to_recorded(row, &current);
         let versions = history.iter().map(|it| &it.transition.authorization);
         recorded.versions = versions.map(|it| (it.valid_from, (&it.terms).into())).collect();
         let last = &recorded.versions[deciding_at(&moments, u64::MAX).terms];
-        recorded.later =
-            Some(last.clone()).filter(|it| (it.0, &it.1) != (recorded.valid_from, &recorded.terms));
+        recorded.later = Some(last.clone())
+            .filter(|(day, terms)| (*day, terms) != (recorded.valid_from, &recorded.terms));
         let status =
             &history[deciding_at(&moments, now_ms.max(moments[0].effective_ms)).status].transition;
         let is_suspended_as =
             |reference| status.action == aeo::Action::Suspend && status.reference == reference;
-        let is_absence = is_suspended_as(NOT_LISTED);
-        self.was_mistyped = history.iter().enumerate().any(|(index, it)| {
-            it.transition.action == aeo::Action::Annul
-                && it.transition.class == Some(ReasonClass::Correction)
-                && manual_suspension_ms(&history[..index], it.recorded_ms).is_none()
+        let is_suspended_as_missing = is_suspended_as(NOT_LISTED);
+        self.was_mistyped = history.iter().enumerate().any(|(index, version)| {
+            version.transition.action == aeo::Action::Annul
+                && version.transition.class == Some(ReasonClass::Correction)
+                && manual_suspension_ms(&history[..index], version.recorded_ms).is_none()
         });
-        let manual_ms = manual_suspension_ms(history, now_ms);
+        let manual_start_ms = manual_suspension_ms(history, now_ms);
         self.timeline = Some(Timeline {
             moments,
             now_ms,
             has_proposal,
-            was_missing: is_absence && manual_ms.is_none(),
-            is_manual: manual_ms.is_some(),
-            displaced_ms: manual_ms.filter(|_| is_absence || is_suspended_as(FROM_LIST)),
+            was_missing: is_suspended_as_missing && manual_start_ms.is_none(),
+            is_manual: manual_start_ms.is_some(),
+            displaced_ms: manual_start_ms
+                .filter(|_| is_suspended_as_missing || is_suspended_as(FROM_LIST)),
         });
         self.history = history.to_vec();
-        self.ledger.insert(present.authorization.number, recorded);
+        self.ledger.insert(current.authorization.number, recorded);
     }
 
     /// Simulates an amendment, made now, that ends the validity on `last_day`. Returns the periods
     /// after that day whose status would stay unchanged, because backdating is limited.
     fn unchanged_periods_after(&self, last_day: Date) -> Vec<KeptStatus> {
         let Some(Timeline { moments, now_ms, .. }) = &self.timeline else { return Vec::new() };
-        let reach_ms = if self.renews { MAX_EFFECTIVE_DISTANCE_MS } else { 0 };
+        let max_backdating_ms = if self.renews { MAX_EFFECTIVE_DISTANCE_MS } else { 0 };
         let mut amendment = self.history[deciding_at(moments, *now_ms).terms].clone();
         amendment.recorded_ms = *now_ms;
         amendment.transition.action = aeo::Action::Amend;
-        amendment.transition.effective_ms = now_ms.saturating_sub(reach_ms);
+        amendment.transition.effective_ms = now_ms.saturating_sub(max_backdating_ms);
         amendment.transition.authorization.terms.valid_until = Some(last_day);
-        let mut kept = kept_statuses(&[&self.history[..], &[amendment]].concat());
-        kept.retain(|it| it.from_ms >= last_day.end_ms());
-        kept
+        let mut periods = kept_statuses(&[&self.history[..], &[amendment]].concat());
+        periods.retain(|it| it.from_ms >= last_day.end_ms());
+        periods
     }
 
     /// Adds the operators that the row's identifier resolves to. Call this before
     /// [`Facts::add_history`].
-    pub fn add_operators(&mut self, member: &str, row: &Row, found: &[FoundOperator]) {
-        let aliased = found.iter().filter(|it| it.via.iter().any(|via| via.member == member));
+    pub fn add_operators(&mut self, member: &str, row: &Row, operators: &[FoundOperator]) {
+        let aliased = operators.iter().filter(|it| it.via.iter().any(|via| via.member == member));
         self.aliased = aliased.map(|it| it.operator).collect();
-        for it in found.iter().flat_map(|it| &it.authorizations) {
-            match (it.authorization.member == member, it.authorization.number == self.number) {
+        for candidate in operators.iter().flat_map(|it| &it.authorizations) {
+            match (
+                candidate.authorization.member == member,
+                candidate.authorization.number == self.number,
+            ) {
                 (true, false) => {
-                    let recorded = self.recorded(row, it);
-                    self.ledger.insert(it.authorization.number.clone(), recorded);
+                    let recorded = self.to_recorded(row, candidate);
+                    self.ledger.insert(candidate.authorization.number.clone(), recorded);
                 }
                 (false, true) if self.operator.is_none() => {
-                    self.partner = Some(it.authorization.member.clone());
+                    self.partner = Some(candidate.authorization.member.clone());
                 }
                 _ => {}
             }
@@ -172,7 +176,11 @@ impl Facts {
 
     /// Converts an authorization for comparison with a row. If the row identifies the operator by
     /// an alias, the result has the alias's lookup tag.
-    fn recorded(&self, row: &Row, authorization: &StandingAuthorization) -> RecordedAuthorization {
+    fn to_recorded(
+        &self,
+        row: &Row,
+        authorization: &StandingAuthorization,
+    ) -> RecordedAuthorization {
         let recorded = RecordedAuthorization::from(authorization);
         let alias =
             self.row_operator_tag(row).filter(|_| self.aliased.contains(&recorded.operator));
@@ -186,21 +194,23 @@ impl Facts {
 fn manual_suspension_ms(history: &[standing::Recorded], now_ms: u64) -> Option<u64> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let at_ms = now_ms.max(moments.first()?.effective_ms);
-    let mut relevant = statuses_after(&moments, at_ms);
-    relevant.push(deciding_at(&moments, at_ms).status);
+    let mut candidate_indexes = statuses_after(&moments, at_ms);
+    candidate_indexes.push(deciding_at(&moments, at_ms).status);
+    // A version is replaced if a status change that was recorded after it takes effect before it.
     let is_replaced = |index: usize| {
         let mut later = moments[index + 1..].iter().filter(|it| it.status.is_some());
         later.any(|it| it.effective_ms < moments[index].effective_ms)
     };
-    let is_unlifted = |index: &usize| {
+    let leaves_suspension_in_place = |index: &usize| {
         history[*index].transition.action != aeo::Action::Reinstate || is_replaced(*index)
     };
-    relevant.extend((0..history.len()).rev().take_while(is_unlifted));
-    relevant.retain(|index| {
-        let it = &history[*index].transition;
-        it.action == aeo::Action::Suspend && ![FROM_LIST, NOT_LISTED].contains(&&*it.reference)
+    candidate_indexes.extend((0..history.len()).rev().take_while(leaves_suspension_in_place));
+    candidate_indexes.retain(|index| {
+        let transition = &history[*index].transition;
+        transition.action == aeo::Action::Suspend
+            && ![FROM_LIST, NOT_LISTED].contains(&&*transition.reference)
     });
-    relevant.into_iter().map(|index| moments[index].effective_ms).max()
+    candidate_indexes.into_iter().map(|index| moments[index].effective_ms).max()
 }
 
 /// The actions that an import takes for a row.
@@ -273,18 +283,18 @@ impl Refusal {
     #[must_use]
     pub fn with_suspension(self, row: &Row, facts: &Facts, options: PlanOptions) -> Refusal {
         let number = facts.similar_number(row).unwrap_or(&facts.number);
-        let known = facts.ledger.get(number).zip(facts.timeline.as_ref());
+        let existing = facts.ledger.get(number).zip(facts.timeline.as_ref());
         let is_suspended_or_ended = row
             .status
             .as_ref()
             .is_some_and(|it| matches!(it.listed, StatedStatus::Suspended | StatedStatus::Ended));
-        let Some(reason) = options.statuses.filter(|_| is_suspended_or_ended && known.is_some())
+        let Some(reason) = options.statuses.filter(|_| is_suspended_or_ended && existing.is_some())
         else {
             return self;
         };
         let rules = Statuses { reason, today: facts.today, renews: facts.renews };
         let mut row = Row { number: number.clone(), ..row.clone() };
-        let mut decision = rules.decide(&row, known, false);
+        let mut decision = rules.decide(&row, existing, false);
         // If the row's date is unusable, retry without it. The suspension then takes effect when it
         // is recorded.
         if decision
@@ -292,7 +302,7 @@ impl Refusal {
             .is_err_and(|it| ["bad-status-date", "status-in-future"].contains(&&*it.code))
         {
             row.since = Since::Unstated;
-            decision = rules.decide(&row, known, false);
+            decision = rules.decide(&row, existing, false);
         }
         match decision {
             Ok(status) => Refusal { status: status.filter(StatusChange::suspends), ..self },
@@ -332,13 +342,13 @@ impl Plan {
 
     fn compare(row: &Row, facts: &Facts, options: PlanOptions) -> Result<Plan, Refusal> {
         let Facts { tag, today, renews, .. } = *facts;
-        let known = facts.ledger.get(&row.number).zip(facts.timeline.as_ref());
+        let existing = facts.ledger.get(&row.number).zip(facts.timeline.as_ref());
         // Dropping the earlier versions disables the check that a row would undo an amendment.
         let without_versions =
-            known.filter(|_| options.restore || options.no_amend).map(|(it, _)| {
+            existing.filter(|_| options.restore || options.no_amend).map(|(recorded, _)| {
                 Ledger::from_iter([(
                     row.number.clone(),
-                    RecordedAuthorization { versions: Vec::new(), ..it.clone() },
+                    RecordedAuthorization { versions: Vec::new(), ..recorded.clone() },
                 )])
             });
         let verdict = Verdict::of(
@@ -350,17 +360,21 @@ impl Plan {
         let amendment =
             if let Verdict::Amend(_, amendment) = verdict { Some(amendment) } else { None };
         let applied_amendment = amendment.filter(|_| !options.no_amend);
-        let last_day = match known {
-            Some((it, _)) if matches!(applied_amendment, None | Some(Amendment::Consent)) => {
-                it.last().1.valid_until
+        let last_day = match existing {
+            Some((recorded, _)) if matches!(applied_amendment, None | Some(Amendment::Consent)) => {
+                recorded.last().1.valid_until
             }
             _ => row.terms.valid_until,
         };
         let has_expired = last_day.is_some_and(|last| last < today);
-        let standing = known.map(|(it, timeline)| {
-            if has_expired { it.standing } else { timeline.status_ignoring_expiry(it.standing) }
+        let standing = existing.map(|(recorded, timeline)| {
+            if has_expired {
+                recorded.standing
+            } else {
+                timeline.status_ignoring_expiry(recorded.standing)
+            }
         });
-        let is_listed_again = known.is_some_and(|it| it.1.was_missing)
+        let is_listed_again = existing.is_some_and(|(_, timeline)| timeline.was_missing)
             && row.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid);
         let reason = options.statuses.or(options.suspend_missing.filter(|_| is_listed_again));
         if let Some(error) = disagreement(row, standing, today).filter(|_| reason.is_none()) {
@@ -386,22 +400,25 @@ impl Plan {
         };
         let rules = reason.map(|reason| Statuses { reason, today, renews });
         let status = rules
-            .map(|it| it.decide(row, known, applied_amendment.is_some()))
+            .map(|it| it.decide(row, existing, applied_amendment.is_some()))
             .transpose()?
             .flatten();
         let is_skipped = status.as_ref().is_some_and(StatusChange::skips_row);
-        let mut request = match known.zip(applied_amendment) {
+        let mut request = match existing.zip(applied_amendment) {
             Some(((recorded, _), amendment)) => Some(row.request(Some((recorded, amendment)))),
             None => (verdict == "new" && !is_skipped).then(|| row.request(None)),
         };
         // An extension may leave a gap after the old last day. Validity resumes at the row's
         // `status_since`, but no earlier than the contract allows backdating.
-        let old_end = known
-            .and_then(|it| it.0.terms.valid_until)
+        let old_end = existing
+            .and_then(|(recorded, _)| recorded.terms.valid_until)
             .filter(|_| applied_amendment == Some(Amendment::Extension));
         let is_valid = row.status.as_ref().is_some_and(|it| it.listed == StatedStatus::Valid);
-        let since_ms =
-            row.since.span_ms().filter(|_| is_valid && rules.is_some()).map_or(0, |it| it.0);
+        let since_ms = row
+            .since
+            .span_ms()
+            .filter(|_| is_valid && rules.is_some())
+            .map_or(0, |(start_ms, _)| start_ms);
         let resumed_ms = since_ms.max(super::transition::earliest_ms(today));
         if let Some(request) =
             request.as_mut().filter(|_| old_end.is_some_and(|it| it.end_ms() < resumed_ms))
@@ -413,14 +430,14 @@ impl Plan {
                 to: Date::of_ms(resumed_ms).to_string(),
             });
         }
-        let valid_from = known
+        let valid_from = existing
             .filter(|_| applied_amendment.is_none())
-            .map_or(row.valid_from, |it| it.0.last().0);
-        let applies_now = |it: &&StatusChange| {
-            it.request.is_some()
-                && it.effective_ms.is_none_or(|it| it < today.end_ms().max(valid_from.end_ms()))
+            .map_or(row.valid_from, |(recorded, _)| recorded.last().0);
+        let applies_now = |change: &&StatusChange| {
+            change.request.is_some()
+                && change.effective_ms.is_none_or(|it| it < today.end_ms().max(valid_from.end_ms()))
         };
-        let previous_standing = known.map(|it| it.0.standing);
+        let previous_standing = existing.map(|(recorded, _)| recorded.standing);
         let standing = match (status.as_ref().filter(applies_now), standing) {
             (_, Some(ended @ (Standing::Revoked | Standing::Withdrawn | Standing::Annulled))) => {
                 ended

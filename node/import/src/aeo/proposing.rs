@@ -46,6 +46,8 @@ fn is_list_of(text: &str, test: impl Fn(&str) -> bool) -> bool {
     names.peek().is_some() && names.all(test)
 }
 
+/// Whether the import accepts `text` for a field without a translation. Returns `None` if the field
+/// has no fixed list of values.
 fn is_understood(field: &str, text: &str) -> Option<bool> {
     let is_role = |name: &str| {
         labels::role(name).is_some()
@@ -66,20 +68,20 @@ fn is_understood(field: &str, text: &str) -> Option<bool> {
 }
 
 /// Infers a column's identifier scheme from check digits. A scheme matches if nearly all values are
-/// valid in it, either alone or with the check digit from the column `digits` appended. If several
+/// valid in it, either alone or with the digit from the column `check_digits` appended. If several
 /// schemes match, a heading such as `RUT` decides.
-fn infer_scheme(column: &Column, digits: Option<&Column>) -> Option<Scheme> {
-    let fits = |scheme: &Scheme, digits: Option<&Column>| {
+fn infer_scheme(column: &Column, check_digits: Option<&Column>) -> Option<Scheme> {
+    let fits = |scheme: &Scheme, check_digits: Option<&Column>| {
         let rows = column.first.iter().enumerate().filter(|it| !it.1.is_empty());
         let identifiers =
-            rows.map(|(index, it)| it.clone() + digits.map_or("", |it| &it.first[index]));
+            rows.map(|(index, text)| text.clone() + check_digits.map_or("", |it| &it.first[index]));
         let (valid, invalid): (Vec<_>, Vec<_>) =
             identifiers.partition(|it| scheme.normalize(it).is_ok());
         BTreeSet::from_iter(&valid).len() >= MIN_VALID_IDENTIFIERS
             && valid.len() > 4 * invalid.len()
     };
     let mut schemes = Vec::from(CHECK_DIGIT_SCHEMES);
-    schemes.retain(|it| fits(it, None) || fits(it, digits));
+    schemes.retain(|it| fits(it, None) || fits(it, check_digits));
     if schemes.len() > 1 {
         schemes.retain(|it| fold(&column.heading).contains(&it.name()[3..]));
     }
@@ -97,14 +99,16 @@ impl ImportTarget for AuthorizationTarget {
             sources
                 .find(field, |it| labels::date(head, &it.heading) == Some(field) && it.has_dates());
         }
-        let digits = sources.fields.get("check_digit").and_then(|it| it.column);
+        let check_digits = sources.fields.get("check_digit").and_then(|it| it.column);
         sources.find("identifier", |it| content(&it.heading) == Some(Content::Identifier));
-        sources.find("number", |it| {
-            content(&it.heading) == Some(Content::Number) && !it.counts_rows() && !it.has_dates()
+        sources.find("number", |column| {
+            content(&column.heading) == Some(Content::Number)
+                && !column.counts_rows()
+                && !column.has_dates()
         });
-        sources.find("identifier", |it| infer_scheme(it, digits).is_some());
+        sources.find("identifier", |it| infer_scheme(it, check_digits).is_some());
         let identifiers = sources.fields.get("identifier").and_then(|it| it.column);
-        if let Some(scheme) = identifiers.and_then(|it| infer_scheme(it, digits)) {
+        if let Some(scheme) = identifiers.and_then(|it| infer_scheme(it, check_digits)) {
             sources.set("scheme", Rule { value: Some(scheme.name().into()), ..Rule::default() });
         }
         sources.find("name", |it| content(&it.heading) == Some(Content::Name) && !it.has_numbers());
@@ -116,7 +120,7 @@ impl ImportTarget for AuthorizationTarget {
         _: &dyn Fn(&str) -> Option<Vec<String>>,
     ) -> Vec<DraftField> {
         let is_json = matches!(sources.head.format, Format::Json | Format::JsonLines);
-        let is_given = |name: &str| {
+        let is_satisfied = |name: &str| {
             let is_optional = is_json
                 && (name == "valid_until"
                     || (sources.has("operator") && matches!(name, "scheme" | "identifier")));
@@ -125,7 +129,7 @@ impl ImportTarget for AuthorizationTarget {
         let field = |name: &str| DraftField { name: name.into(), ..DraftField::default() };
         // An address needs both a city and a country.
         let country = sources.has("city").then_some("country");
-        COLUMNS.into_iter().chain(country).filter(|it| !is_given(it)).map(field).collect()
+        COLUMNS.into_iter().chain(country).filter(|it| !is_satisfied(it)).map(field).collect()
     }
 
     fn note(&self, field: &str) -> Option<&'static str> {

@@ -17,14 +17,14 @@ use crate::{
 /// Maximum number of remarks listed in one error.
 const MAX_LISTED_REMARKS: usize = 50;
 
-/// The remarks of a list that may state a status. Each stops the import until the user declares it
-/// harmless.
+/// The remarks in an import file that may state a status. Each remark stops the import until the
+/// user declares it harmless.
 pub(super) struct Remarks<'a> {
     mapping: &'a Mapping,
     /// The error message and line number for the first unresolved remark.
-    first: Option<(String, Option<u64>)>,
+    first_error: Option<(String, Option<u64>)>,
     /// The unresolved remarks, spelled as the user must list them under `harmless`.
-    open: Vec<String>,
+    unresolved: Vec<String>,
     harmless: Examples,
 }
 
@@ -32,14 +32,20 @@ impl<'a> Remarks<'a> {
     /// Checks the sheet's name and the titles and comments above the rows. In a file without a
     /// status column, such a text may state the status of all rows.
     pub(super) fn new(head: &Head, mapping: &'a Mapping, has_statuses: bool) -> Remarks<'a> {
-        let mut remarks =
-            Remarks { mapping, first: None, open: Vec::new(), harmless: Examples::default() };
+        let mut remarks = Remarks {
+            mapping,
+            first_error: None,
+            unresolved: Vec::new(),
+            harmless: Examples::default(),
+        };
         if !has_statuses {
             let sheet = head.sheet.iter().map(|it| ("name of the sheet", None, it));
-            let titles = head.titles.iter().map(|it| ("title", Some(it.0), &it.1));
-            let comments = head.comments.iter().filter(|it| it.0 <= head.line);
-            let all = sheet.chain(titles).chain(comments.map(|it| ("comment", Some(it.0), &it.1)));
-            for (kind, line, text) in all.filter(|it| is_adverse(it.2)) {
+            let titles = head.titles.iter().map(|(line, text)| ("title", Some(*line), text));
+            let comments = head.comments.iter().filter(|(line, _)| *line <= head.line);
+            let texts = sheet
+                .chain(titles)
+                .chain(comments.map(|(line, text)| ("comment", Some(*line), text)));
+            for (kind, line, text) in texts.filter(|(_, _, text)| is_adverse(text)) {
                 remarks.add(kind, line, text, None);
             }
         }
@@ -63,11 +69,11 @@ impl<'a> Remarks<'a> {
         if self.mapping.is_harmless(&name) || self.mapping.is_harmless(&text) {
             return self.harmless.add(format_args!("{:?}", shortened(&name)));
         }
-        self.first.get_or_insert_with(|| {
+        self.first_error.get_or_insert_with(|| {
             (format!("the {kind} {:?} may state a status", shortened(&text)), line)
         });
-        if self.open.len() < MAX_LISTED_REMARKS && !self.open.contains(&name) {
-            self.open.push(name);
+        if self.unresolved.len() < MAX_LISTED_REMARKS && !self.unresolved.contains(&name) {
+            self.unresolved.push(name);
         }
     }
 
@@ -76,18 +82,19 @@ impl<'a> Remarks<'a> {
     /// # Errors
     /// If a remark is not declared harmless.
     pub(super) fn finish(self) -> Result<Option<Notice>, Error> {
-        let Some((mut message, line)) = self.first else {
+        let Some((mut message, line)) = self.first_error else {
             return Ok(self
                 .harmless
                 .notice("harmless-remarks", "remarks that are declared harmless"));
         };
-        if self.open.len() > 1 {
+        if self.unresolved.len() > 1 {
             message += ", and so may other remarks";
         }
         let hint = "if a remark concerns rows of the list, give them a status and remove it; otherwise declare it harmless";
         Err(Error {
             line,
-            ..Error::new("bad-columns", message, hint).with(Remedy::new("harmless", &self.open))
+            ..Error::new("bad-columns", message, hint)
+                .with(Remedy::new("harmless", &self.unresolved))
         })
     }
 }
@@ -116,10 +123,13 @@ pub(super) fn marks_name(name: &str) -> bool {
             all_words.iter().rposition(|it| LEGAL_FORMS.occurs_in(it)).map_or(0, |it| it + 1);
         let rest = &all_words[legal_form_end..];
         let rest = &rest[rest.iter().take_while(|it| FILLERS.occurs_in(it)).count()..];
-        let length =
+        let status_length =
             ADVERSE.leading(rest).or_else(|| DOUBTFUL.leading(rest).filter(|_| clause_index > 0));
-        length.is_some_and(|it| {
-            rest[it..].iter().take_while(|it| !SINCE.occurs_in(it)).all(|it| FILLERS.occurs_in(it))
+        status_length.is_some_and(|word_count| {
+            rest[word_count..]
+                .iter()
+                .take_while(|it| !SINCE.occurs_in(it))
+                .all(|it| FILLERS.occurs_in(it))
         })
     };
     let is_uppercase_status = |word: &str| {

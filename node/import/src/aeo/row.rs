@@ -17,7 +17,7 @@ use super::{
 };
 use crate::Place;
 
-/// The terms of an authorization, as a list states them.
+/// The terms of an authorization, as an import file states them.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ListedTerms {
     /// The authorization types: sorted, unique and not empty.
@@ -44,7 +44,7 @@ pub struct Omissions {
     pub end_of_name: bool,
 }
 
-/// A valid row. Rows share equal terms, statuses and addresses, because a list may have a million
+/// A valid row. Rows share equal terms, statuses and addresses, because a file may have a million
 /// rows.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(into = "ListedRow", try_from = "ListedRow")]
@@ -55,7 +55,7 @@ pub struct Row {
     pub identifier: Option<(Scheme, String)>,
     /// Whether the identifier is an RFC with an irregular check digit, which the user accepted.
     pub accepts_irregular_rfc: bool,
-    /// The operator's lookup tag, if the list has it.
+    /// The operator's lookup tag, if the file has it.
     pub operator: Option<Hash>,
     /// Authorization number, normalized.
     pub number: String,
@@ -63,7 +63,7 @@ pub struct Row {
     pub valid_from: Date,
     /// The granted terms.
     pub terms: Arc<ListedTerms>,
-    /// The status that the row states, if the list has a status column.
+    /// The status that the row states, if the file has a status column.
     pub status: Option<Arc<Status>>,
     /// The time since which that status applies.
     pub since: Since,
@@ -97,10 +97,10 @@ impl Row {
     pub fn request(&self, amends: Option<(&RecordedAuthorization, Amendment)>) -> Value {
         let terms = match amends {
             None => Cow::Borrowed(&*self.terms),
-            Some((it, Amendment::Consent)) => {
-                Cow::Owned(ListedTerms { consent: false, ..it.terms.clone() })
+            Some((recorded, Amendment::Consent)) => {
+                Cow::Owned(ListedTerms { consent: false, ..recorded.terms.clone() })
             }
-            Some((it, _)) => self.terms_over(it.last().1),
+            Some((recorded, _)) => self.terms_over(recorded.last().1),
         };
         let mut request = json!({
             "action": if amends.is_some() { "amend" } else { "certify" },
@@ -165,7 +165,7 @@ impl Row {
             (field == "consent" && self.omissions.consent)
                 || (field == "publish" && self.omissions.publish)
         };
-        let all = basic_fields.chain(texts(&self.terms));
-        all.filter(|(field, text)| !text.is_empty() && !is_omitted(field)).collect()
+        let all_fields = basic_fields.chain(texts(&self.terms));
+        all_fields.filter(|(field, text)| !text.is_empty() && !is_omitted(field)).collect()
     }
 }

@@ -29,11 +29,11 @@ pub enum StatedStatus {
 /// A status cell and its meaning.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Status {
-    /// Heading of its column.
+    /// Heading of the status column.
     pub column: String,
     /// Text of the cell.
     pub text: String,
-    /// Its meaning.
+    /// The status that the text means.
     pub listed: StatedStatus,
 }
 
@@ -94,10 +94,10 @@ const HEADINGS: &str =
 
 /// Word prefixes that identify the heading of a status flag or a status date, such as `Suspended`
 /// or `Revoked on`.
-const MARKS: &str = "suspen revo annul anul cancel withdr cassa inactiv inativ inactif";
+const FLAG_PREFIXES: &str = "suspen revo annul anul cancel withdr cassa inactiv inativ inactif";
 
-/// Like [`MARKS`], but matched as whole words, such as `Activo`.
-const FLAGS: &str = "active activo activa ativo ativa actif vigente baja retirado retire";
+/// Like [`FLAG_PREFIXES`], but matched as whole words, such as `Activo`.
+const FLAG_WORDS: &str = "active activo activa ativo ativa actif vigente baja retirado retire";
 
 fn is_in(list: &str, word: &str) -> bool {
     list.split(' ').any(|it| it == word)
@@ -111,8 +111,9 @@ pub(super) fn is_heading(heading: &str) -> bool {
 /// Whether this is the heading of a status flag or a status date, such as `Suspended` or
 /// `Revoked on`.
 pub(super) fn is_mark(heading: &str) -> bool {
-    let is_status_word =
-        |word: String| MARKS.split(' ').any(|it| word.starts_with(it)) || is_in(FLAGS, &word);
+    let is_status_word = |word: String| {
+        FLAG_PREFIXES.split(' ').any(|it| word.starts_with(it)) || is_in(FLAG_WORDS, &word)
+    };
     words(heading).any(is_status_word)
 }
 
@@ -208,7 +209,7 @@ mod tests {
         for heading in ["Razón social", "Actividad", "Statement", "País"] {
             assert!(!is_mark(heading) && !is_heading(heading), "{heading}");
         }
-        let read = [
+        let texts = [
             "Vigente",
             "not-yet-valid",
             "SUSPENSO",
@@ -225,7 +226,7 @@ mod tests {
             StatedStatus::Ended,
             StatedStatus::Expired,
         ];
-        assert_eq!(read.map(StatedStatus::read)[..5], expected.map(Some));
-        assert_eq!(read.map(StatedStatus::read)[5..], [None; 3]);
+        assert_eq!(texts.map(StatedStatus::read)[..5], expected.map(Some));
+        assert_eq!(texts.map(StatedStatus::read)[5..], [None; 3]);
     }
 }

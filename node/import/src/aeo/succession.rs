@@ -3,7 +3,7 @@
 //!
 //! An authorization never changes its operator. After a merger, the issuer declares the new
 //! identifier as an alias. After a typing error, the issuer annuls the authorization, and the
-//! *successor* `NUMBER-R1` takes its place in every list.
+//! *successor* `NUMBER-R1` takes its place in every import file.
 
 use std::borrow::Cow;
 
@@ -100,23 +100,25 @@ impl Facts {
             row.identifier.as_ref().map_or_else(|| describe_tag(row.operator), describe_identifier);
         let number = &self.number;
         let reason = format!("{number} is recorded for {old}, but the row has {new}");
-        let next = successor(number);
+        let successor_number = successor(number);
         let standing = self.ledger.get(number).map(|it| it.standing);
-        let merger = "if it is the same firm, declare the row's identifier as an alias";
-        let renumber =
+        let merger_hint = "if it is the same firm, declare the row's identifier as an alias";
+        let renumber_hint =
             "grant an authorization with a new number, and write that number in the file";
         if let Some(ended) = standing.filter(|it| has_ended(*it)) {
-            let grant = next.map_or(renumber.into(), |it| format!("grant the successor {it}"));
-            let hint = format!("{merger}; if the row's firm is to be authorized, {grant}");
+            let grant_hint = successor_number
+                .map_or(renumber_hint.into(), |it| format!("grant the successor {it}"));
+            let hint =
+                format!("{merger_hint}; if the row's firm is to be authorized, {grant_hint}");
             return (format!("{reason}; {number} is {ended}"), hint);
         }
-        let grant =
-            next.map_or(renumber.into(), |it| format!("import the file again, which grants {it}"));
+        let grant_hint = successor_number
+            .map_or(renumber_hint.into(), |it| format!("import the file again, which grants {it}"));
         (
             format!("{reason}; the recorded identifier stays eligible whenever {number} is valid"),
             format!(
-                "{merger}; if the recorded identifier was mistyped, annul {number} as a correction, and after the \
-                 approval {grant}; otherwise correct the file"
+                "{merger_hint}; if the recorded identifier was mistyped, annul {number} as a correction, and after the \
+                 approval {grant_hint}; otherwise correct the file"
             ),
         )
     }
@@ -127,7 +129,7 @@ mod tests {
     use super::successor;
 
     #[test]
-    fn a_successor_counts_up_and_never_shortens_its_number() {
+    fn a_successor_increments_the_suffix_and_never_truncates_the_number() {
         for (number, expected) in [
             ("T-1", Some("T-1-R1")),
             ("T-1-R9", Some("T-1-R10")),

@@ -24,9 +24,9 @@ fn read(text: &str) -> Result<List, Error> {
     read_with(text, &Mapping::default())
 }
 
-/// Returns a CSV file with the usual columns, `more` columns, and these rows.
-fn csv(more: &str, rows: &str) -> String {
-    format!("{}{more}\n{rows}\n", COLUMNS.join(","))
+/// Returns a CSV file with the usual columns, `extra_headings`, and these rows.
+fn csv(extra_headings: &str, rows: &str) -> String {
+    format!("{}{extra_headings}\n{rows}\n", COLUMNS.join(","))
 }
 
 fn only_row(text: &str) -> Row {
@@ -39,7 +39,8 @@ pub(super) fn row(text: &str) -> Row {
     only_row(&csv("", text))
 }
 
-/// Returns the identifier that a row with a column `DV` gives, or the reason of its error.
+/// Reads a row whose check digit is in a separate column, `DV`. Returns the normalized identifier,
+/// or the reason why the row is invalid.
 fn identifier(scheme: &str, written: &str, digit: &str) -> Result<String, String> {
     let row = format!("{scheme},{written},N-1,AEOS,importer,2026-01-01,,yes,yes,{digit}");
     let mut list = read(&csv(",DV", &row)).unwrap();
@@ -78,19 +79,20 @@ fn every_spelling_of_a_row_gives_the_same_values() {
 
 #[test]
 fn a_former_members_row_has_its_own_status_or_is_refused() {
-    let ignoring: Mapping = serde_json::from_value(json!({ "ignore": ["status"] })).unwrap();
+    let ignoring_status: Mapping = serde_json::from_value(json!({ "ignore": ["status"] })).unwrap();
     let headings = ",status,status_since,own_status,own_status_since";
-    let new = csv(headings, &format!("{GOOD},issuer-left,2026-06-01,suspended,2026-03-02"));
-    let old = csv(",status", &format!("{GOOD},issuer-left"));
-    for mapping in [Mapping::default(), ignoring] {
-        let row = read_with(&new, &mapping).unwrap().rows.remove(0);
+    let with_own_status =
+        csv(headings, &format!("{GOOD},issuer-left,2026-06-01,suspended,2026-03-02"));
+    let without_own_status = csv(",status", &format!("{GOOD},issuer-left"));
+    for mapping in [Mapping::default(), ignoring_status] {
+        let row = read_with(&with_own_status, &mapping).unwrap().rows.remove(0);
         assert_eq!(row.status.unwrap().listed, StatedStatus::Suspended);
         assert_eq!(row.since, Since::Day(Date::parse("2026-03-02").unwrap()));
-        let List { rows, errors, .. } = read_with(&old, &mapping).unwrap();
+        let List { rows, errors, .. } = read_with(&without_own_status, &mapping).unwrap();
         assert_eq!((rows.len(), &*errors[0].code), (0, "no-own-status"));
         assert!(errors[0].remedy.is_none());
     }
-    let edited = read(&new.replace("issuer-left", "valid")).unwrap();
+    let edited = read(&with_own_status.replace("issuer-left", "valid")).unwrap();
     assert_eq!(edited.errors[0].code, "contradiction");
 }
 
@@ -130,7 +132,7 @@ fn a_separate_check_digit_is_part_of_the_identifier() {
 }
 
 #[test]
-fn a_number_never_becomes_another_identifier() {
+fn a_numeric_cell_is_never_misread_as_a_different_identifier() {
     assert_ne!(identifier("bo-nit", "1020304050.0", ""), Ok("10203040500".to_owned()));
     for (scheme, number) in
         [("aeo", json!(42)), ("duns", json!(50_483_782)), ("bo-nit", json!(1_020_304.5))]
@@ -170,10 +172,10 @@ fn a_lookup_tag_can_replace_the_identifier() {
 
 #[test]
 fn numbers_that_normalize_alike_are_duplicates() {
-    let twice = format!("{GOOD}\n{}", GOOD.replace("UY-1", "uy 1"));
-    let list = read(&csv("", &twice)).unwrap();
+    let duplicate_rows = format!("{GOOD}\n{}", GOOD.replace("UY-1", "uy 1"));
+    let list = read(&csv("", &duplicate_rows)).unwrap();
     assert_eq!((list.rows.len(), list.errors.len()), (1, 0));
-    let list = read(&csv("", &twice.replacen("AEOS+AEOC", "AEOS", 1))).unwrap();
+    let list = read(&csv("", &duplicate_rows.replacen("AEOS+AEOC", "AEOS", 1))).unwrap();
     assert_eq!((list.rows.len(), list.errors[1].line), (0, 3));
     assert_eq!(list.errors[1].reason, "is already used on line 2");
     assert_eq!(row(&GOOD.replace("UY-1", "'-A1")).number, "-A1");
@@ -207,7 +209,7 @@ fn a_misspelt_json_field_does_not_remove_the_end_date() {
 }
 
 #[test]
-fn a_name_is_not_filed_over_a_change_that_awaits_approval_or_a_missing_record() {
+fn a_name_is_not_filed_while_a_change_awaits_approval_or_the_node_is_behind() {
     let mut row = only_row(&csv(",Name", &format!("{GOOD},Lanas SA")));
     let same = row.details().unwrap();
     let other = json!({ "names": [{ "name": "Hilos SA" }] });
@@ -225,7 +227,7 @@ fn a_name_is_not_filed_over_a_change_that_awaits_approval_or_a_missing_record() 
 }
 
 #[test]
-fn a_name_becomes_a_record_and_changes_nothing_else_of_an_existing_one() {
+fn a_company_name_creates_a_record_or_changes_only_the_name_in_it() {
     let text = csv(",Grupo,Name,Ciudad,País", &format!("{GOOD},Group,Lanas  del Sur SA,Salto,uy"));
     let record = only_row(&text).details().unwrap();
     let expected = json!({
@@ -276,7 +278,7 @@ fn the_record_of_a_merged_operator_keeps_both_identifiers() {
 }
 
 #[test]
-fn a_decision_needs_its_row_and_excludes_the_other_decision() {
+fn a_decision_fails_for_an_unknown_number_or_after_the_opposite_decision() {
     let mut rows = [row(GOOD)];
     let mut set = |decision: Decision, number: &str| decision.set(&mut rows, &[number.into()]);
     assert!(set(Decision::Reinstate, "UY-2").unwrap_err().contains("no valid row"));
@@ -308,7 +310,7 @@ proptest! {
 
     /// No text causes a panic, and every error names a line of the text.
     #[test]
-    fn any_text_gets_a_result(rows in "[\"a,;\\n{}:é0-9-]{0,200}") {
+    fn arbitrary_text_never_causes_a_panic(rows in "[\"a,;\\n{}:é0-9-]{0,200}") {
         let text = csv("", &rows);
         if let Ok(list) = read(&text) {
             let lines = text.lines().count() as u64;

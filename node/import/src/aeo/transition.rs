@@ -33,7 +33,7 @@ pub struct Timeline {
     pub now_ms: u64,
     /// Whether a revocation or an annulment can still be approved.
     pub has_proposal: bool,
-    /// Whether the authorization is suspended only because an earlier list lacked it.
+    /// Whether the authorization is suspended only because an earlier import file lacked it.
     pub was_missing: bool,
     /// Whether the current suspension, or a scheduled one, was made manually instead of by an
     /// import.
@@ -64,7 +64,7 @@ pub struct StatusChange {
     pub request: Option<Value>,
 }
 
-/// The user's decision to apply the statuses of a list.
+/// The user's decision to apply the statuses in an import file.
 #[derive(Clone, Copy, Debug)]
 pub struct Statuses {
     /// The reason that every change records.
@@ -77,17 +77,19 @@ pub struct Statuses {
 
 impl Timeline {
     /// Returns the last change of status that has taken effect, or else the grant.
-    fn present(&self) -> Moment {
-        self.moments[deciding_at(&self.moments, self.at_ms()).status]
+    fn current_change(&self) -> Moment {
+        self.moments[deciding_at(&self.moments, self.as_of_ms()).status]
     }
 
-    fn at_ms(&self) -> u64 {
+    /// Returns the time at which the status is evaluated: now, or the start of the authorization's
+    /// first day if that is later.
+    fn as_of_ms(&self) -> u64 {
         first_day(&self.moments).start_ms().max(self.now_ms)
     }
 
     /// Returns the status that the authorization would have if it had not expired.
     pub(super) fn status_ignoring_expiry(&self, standing: Standing) -> Standing {
-        match (standing, self.present().status) {
+        match (standing, self.current_change().status) {
             (Standing::Expired, Some(AeoStatus::Suspended)) => Standing::Suspended,
             (Standing::Expired, _) => Standing::Valid,
             _ => standing,
@@ -127,8 +129,8 @@ impl Statuses {
     /// Decides the status change for a row. Returns `None` if the row's status agrees with the
     /// ledger.
     ///
-    /// `known` is `None` for a new authorization. `amends` says whether the import also amends the
-    /// known authorization to the row's terms.
+    /// `existing` is `None` for a new authorization. `amends` says whether the import also amends
+    /// the existing authorization to the row's terms.
     ///
     /// # Errors
     /// If no change leads to the row's status, the file is older than the ledger, a scheduled
@@ -136,20 +138,25 @@ impl Statuses {
     pub fn decide(
         self,
         row: &Row,
-        known: Option<(&RecordedAuthorization, &Timeline)>,
+        existing: Option<(&RecordedAuthorization, &Timeline)>,
         amends: bool,
     ) -> Result<Option<StatusChange>, RowError> {
-        let last_day = match known {
+        let last_day = match existing {
             Some((recorded, _)) if !amends => recorded.last().1.valid_until,
             _ => row.terms.valid_until,
         };
         let has_expired = last_day.is_some_and(|last| last < self.today);
-        let standing = known.map(|(it, timeline)| {
-            if has_expired { it.standing } else { timeline.status_ignoring_expiry(it.standing) }
+        let standing = existing.map(|(recorded, timeline)| {
+            if has_expired {
+                recorded.standing
+            } else {
+                timeline.status_ignoring_expiry(recorded.standing)
+            }
         });
         let listed = row.status.as_ref().map_or(StatedStatus::Valid, |it| it.listed);
-        let is_listed_again =
-            row.status.is_none() && known.is_some_and(|it| it.1.was_missing) && !has_expired;
+        let is_listed_again = row.status.is_none()
+            && existing.is_some_and(|(_, timeline)| timeline.was_missing)
+            && !has_expired;
         let mismatch_error = match disagreement(row, standing, self.today) {
             Some(mismatch_error) => mismatch_error,
             None if is_listed_again => status_error(
@@ -168,11 +175,11 @@ impl Statuses {
         // Apply the change even to an expired authorization, if the row's status began before the
         // expiry.
         let began_before_expiry = |last: Date| {
-            row.since
-                .span_ms()
-                .is_some_and(|it| self.renews && it.0.max(earliest_ms(self.today)) < last.end_ms())
+            row.since.span_ms().is_some_and(|(since_ms, _)| {
+                self.renews && since_ms.max(earliest_ms(self.today)) < last.end_ms()
+            })
         };
-        let change = match known {
+        let change = match existing {
             None if listed == StatedStatus::Ended => {
                 StatusChange::new(NOT_GRANTED, "not granted, because the authorization has ended")
             }
@@ -209,32 +216,33 @@ impl Statuses {
         amends: bool,
     ) -> Result<Option<StatusChange>, RowError> {
         let Timeline { moments, has_proposal, was_missing, .. } = timeline;
-        let at_ms = timeline.at_ms();
-        let Moment { effective_ms: began_ms, status: Some(present), .. } = timeline.present()
+        let as_of_ms = timeline.as_of_ms();
+        let Moment { effective_ms: began_ms, status: Some(current_status), .. } =
+            timeline.current_change()
         else {
             return Ok(None);
         };
-        let scheduled = statuses_after(moments, at_ms).into_iter().map(|index| moments[index]);
+        let scheduled = statuses_after(moments, as_of_ms).into_iter().map(|index| moments[index]);
         let (scheduled_ends, scheduled_changes): (Vec<Moment>, Vec<Moment>) =
             scheduled.partition(|it| it.status.is_some_and(AeoStatus::is_terminal));
         let day = |it: &Moment| Date::of_ms(it.effective_ms);
-        let already_recorded = |it: &Moment| {
+        let already_recorded = |moment: &Moment| {
             let detail = format!(
                 "no change, because the ledger has it as {} from {}",
-                it.status.unwrap_or(present),
-                day(it)
+                moment.status.unwrap_or(current_status),
+                day(moment)
             );
             Ok(Some(StatusChange::new("already-recorded", detail)))
         };
-        let wanted =
+        let target_status =
             if listed == StatedStatus::Valid { AeoStatus::Valid } else { AeoStatus::Suspended };
         match listed {
-            StatedStatus::Ended if present.is_terminal() => {
-                return already_recorded(&timeline.present());
+            StatedStatus::Ended if current_status.is_terminal() => {
+                return already_recorded(&timeline.current_change());
             }
-            _ if present.is_terminal() => return Ok(None),
-            StatedStatus::Valid | StatedStatus::Suspended if present == wanted => {
-                return already_recorded(&timeline.present());
+            _ if current_status.is_terminal() => return Ok(None),
+            StatedStatus::Valid | StatedStatus::Suspended if current_status == target_status => {
+                return already_recorded(&timeline.current_change());
             }
             StatedStatus::Valid if row.decision == Some(Decision::KeepSuspended) => {
                 return Ok(Some(StatusChange::new("kept", "stays suspended, as you decided")));
@@ -243,11 +251,16 @@ impl Statuses {
         }
         // The time of the status change that the row would undo. An older row is refused, unless
         // the authorization was suspended only for being missing from a file.
-        let undone_ms = (listed != StatedStatus::Ended && deciding_at(moments, at_ms).status > 0)
+        let undone_ms = (listed != StatedStatus::Ended
+            && deciding_at(moments, as_of_ms).status > 0)
             .then_some(began_ms);
-        let is_older = row.since.span_ms().zip(undone_ms).is_some_and(|(since, it)| since.1 < it);
-        if is_older && !was_missing {
-            let since = Date::of_ms(row.since.span_ms().map_or(0, |it| it.0));
+        let is_row_outdated = row
+            .since
+            .span_ms()
+            .zip(undone_ms)
+            .is_some_and(|((_, latest_ms), change_ms)| latest_ms < change_ms);
+        if is_row_outdated && !was_missing {
+            let since = Date::of_ms(row.since.span_ms().map_or(0, |(start_ms, _)| start_ms));
             let reason = format!(
                 "dates from {since}, and would undo the later change of {}",
                 Date::of_ms(began_ms)
@@ -263,23 +276,24 @@ impl Statuses {
             if amends { first_day(moments).min(row.valid_from) } else { first_day(moments) };
         let effective_ms = self
             .effective_ms(row, undone_ms.unwrap_or(valid_from.start_ms()))?
-            .filter(|_| !is_older);
+            .filter(|_| !is_row_outdated);
         let takes_effect_in_time =
-            |it: &&Moment| effective_ms.is_some_and(|time_ms| it.effective_ms <= time_ms);
+            |moment: &&Moment| effective_ms.is_some_and(|time_ms| moment.effective_ms <= time_ms);
         let matching_change = scheduled_changes
             .first()
-            .filter(|it| it.status == Some(wanted))
+            .filter(|it| it.status == Some(target_status))
             .filter(takes_effect_in_time);
         let start_date = Date::of_ms(began_ms);
-        let follows = moments.len() + usize::from(amends);
+        let version_count = moments.len() + usize::from(amends);
         let with_request = |code, action, detail: String| {
             let change = StatusChange {
                 undoes: undone_ms.map(|_| start_date.to_string()),
                 ..StatusChange::new(code, detail)
             };
-            Ok(Some(self.with_request(row, change, (action, follows), effective_ms)))
+            Ok(Some(self.with_request(row, change, (action, version_count), effective_ms)))
         };
-        let counts_as_suspended = present == AeoStatus::Suspended || matching_change.is_some();
+        let counts_as_suspended =
+            current_status == AeoStatus::Suspended || matching_change.is_some();
         match (listed, scheduled_ends.first(), matching_change) {
             (StatedStatus::Ended, Some(end), _)
                 if counts_as_suspended || takes_effect_in_time(&end) =>
@@ -316,7 +330,7 @@ impl Statuses {
                     let hint = "correct the status, or reinstate the authorization separately";
                     return Err(status_error(row, "status-scheduled", reason, hint));
                 }
-                let listed_ms = row.since.span_ms().map_or(timeline.now_ms, |it| it.1);
+                let listed_ms = row.since.span_ms().map_or(timeline.now_ms, |(_, end_ms)| end_ms);
                 if let Some(start_ms) = timeline.displaced_ms.filter(|it| listed_ms < *it) {
                     let reason = format!(
                         "would also end the suspension that a person scheduled for {}",
@@ -384,7 +398,7 @@ impl Statuses {
         self,
         row: &Row,
         mut change: StatusChange,
-        (action, follows): (Action, usize),
+        (action, version_count): (Action, usize),
         effective_ms: Option<u64>,
     ) -> StatusChange {
         let mut request = json!({
@@ -392,7 +406,7 @@ impl Statuses {
             "number": row.number,
             "class": self.reason.name(),
             "reference": FROM_LIST,
-            "follows": follows,
+            "follows": version_count,
         });
         if action == Action::Revoke && self.renews {
             request["suspend"] = true.into();

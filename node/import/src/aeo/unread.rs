@@ -27,7 +27,7 @@ enum ColumnKind {
     /// A status, such as `Condición`.
     Status,
     /// A flag or a date for a suspension or a revocation.
-    Mark,
+    Flag,
     /// A column such as a risk level or a city. There, the Spanish `Baja` means "low" or is a place
     /// name, and does not mean "deregistered".
     Level,
@@ -39,7 +39,7 @@ pub(super) struct UnreadColumn {
     pub at: usize,
     pub column: UnknownColumn,
     kind: ColumnKind,
-    has_empty: bool,
+    has_empty_cell: bool,
 }
 
 impl UnreadColumn {
@@ -47,7 +47,7 @@ impl UnreadColumn {
         let heading = head.headings[at].as_str();
         let group = head.groups.get(at).map_or("", String::as_str);
         let kind = if [heading, group].into_iter().any(|it| is_adverse(it) || status::is_mark(it)) {
-            ColumnKind::Mark
+            ColumnKind::Flag
         } else if has_only_words_from(&HEADINGS, words(heading)) {
             ColumnKind::Status
         } else if words(heading).any(|it| LEVELS.occurs_in(&it)) {
@@ -59,7 +59,7 @@ impl UnreadColumn {
             at,
             column: UnknownColumn { heading: label(at, heading), samples: Vec::new() },
             kind,
-            has_empty: false,
+            has_empty_cell: false,
         }
     }
 
@@ -70,26 +70,26 @@ impl UnreadColumn {
     pub(super) fn check(&mut self, cell: &Cell, spelling: &Spelling) -> Result<(), Error> {
         let text = cell.text();
         let samples = &mut self.column.samples;
-        self.has_empty |= cell.is_empty();
+        self.has_empty_cell |= cell.is_empty();
         let has_value = !cell.is_empty() || !samples.is_empty();
-        if self.kind == ColumnKind::Status && self.has_empty && has_value {
+        if self.kind == ColumnKind::Status && self.has_empty_cell && has_value {
             return Err(status_error(&self.column.heading, "has a status in only some rows"));
         }
         if cell.is_empty() || samples.iter().any(|it| it == text) {
             return Ok(());
         }
-        let is_doubtful = match self.kind {
+        let may_be_status = match self.kind {
             ColumnKind::Status => {
                 StatedStatus::read(text) != Some(StatedStatus::Valid)
                     && spelling.boolean(cell) != Ok(true)
             }
-            ColumnKind::Mark => {
+            ColumnKind::Flag => {
                 spelling.boolean(cell) != Ok(false) && text != "-" && !is_marker(text)
             }
             ColumnKind::Level if fold(text) == "baja" => false,
             ColumnKind::Level | ColumnKind::Other => is_adverse(text),
         };
-        if is_doubtful {
+        if may_be_status {
             return Err(status_error(
                 &self.column.heading,
                 &format!("may hold a status: {:?}", shortened(text)),

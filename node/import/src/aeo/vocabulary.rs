@@ -142,8 +142,8 @@ pub(super) fn words(text: &str) -> impl Iterator<Item = String> {
 /// Parses a status. The entire text must match an entry of `STATUSES`.
 pub(super) fn status(text: &str) -> Option<StatedStatus> {
     static BY_WORDS: LazyLock<BTreeMap<Vec<String>, StatedStatus>> = LazyLock::new(|| {
-        let entries = |(listed, all): (StatedStatus, &'static str)| {
-            all.split(',').map(move |it| (words(it).collect(), listed))
+        let entries = |(listed, spellings): (StatedStatus, &'static str)| {
+            spellings.split(',').map(move |it| (words(it).collect(), listed))
         };
         STATUSES.into_iter().flat_map(entries).collect()
     });
@@ -160,15 +160,18 @@ impl Phrases {
             let phrase = words(it).collect::<Vec<_>>().join(" ");
             [boundary(it.starts_with('*')), &phrase, boundary(it.ends_with('*'))].concat()
         };
-        Phrases(AhoCorasick::new(list.split(',').map(pattern)).expect("the lists are small"))
+        Phrases(
+            AhoCorasick::new(list.split(',').map(pattern))
+                .expect("the word lists are far below the matcher's size limit"),
+        )
     }
 
     /// Returns the length, in words, of the longest entry that matches at the start of `words`.
     pub(super) fn leading(&self, words: &[String]) -> Option<usize> {
         let first = words.first()?;
         let text = format!(" {} ", words.join(" "));
-        let found = self.0.find_overlapping_iter(&text).filter(|it| it.start() <= first.len());
-        found.map(|it| text[..it.end()].split_whitespace().count()).max()
+        let matches = self.0.find_overlapping_iter(&text).filter(|it| it.start() <= first.len());
+        matches.map(|it| text[..it.end()].split_whitespace().count()).max()
     }
 
     /// Whether the text contains any entry. The text must be the output of [`words`], joined by

@@ -39,7 +39,7 @@ pub(crate) struct Column {
     pub has_more_values: bool,
     /// Whether the column is empty in any row.
     pub has_gaps: bool,
-    indexes: BTreeMap<String, usize>,
+    value_indexes: BTreeMap<String, usize>,
 }
 
 impl Column {
@@ -55,7 +55,7 @@ impl Column {
             first: Vec::new(),
             has_more_values: false,
             has_gaps: false,
-            indexes: BTreeMap::new(),
+            value_indexes: BTreeMap::new(),
         }
     }
 
@@ -65,10 +65,10 @@ impl Column {
         }
         if cell.is_empty() {
             self.has_gaps = true;
-        } else if let Some(&index) = self.indexes.get(cell.text()) {
+        } else if let Some(&index) = self.value_indexes.get(cell.text()) {
             self.values[index].1 += 1;
         } else if self.values.len() < MAX_VALUES && cell.text().len() <= MAX_VALUE_BYTES {
-            self.indexes.insert(cell.text().into(), self.values.len());
+            self.value_indexes.insert(cell.text().into(), self.values.len());
             self.values.push((cell, 1));
         } else {
             self.has_more_values = true;
@@ -77,8 +77,9 @@ impl Column {
 
     /// Returns the share of rows whose value passes `test`, among the rows counted in `values`.
     pub(crate) fn share(&self, test: impl Fn(&Cell) -> bool) -> f64 {
-        let total: u64 = self.values.iter().map(|it| it.1).sum();
-        let passed: u64 = self.values.iter().filter(|it| test(&it.0)).map(|it| it.1).sum();
+        let total: u64 = self.values.iter().map(|(_, count)| count).sum();
+        let passed: u64 =
+            self.values.iter().filter(|(cell, _)| test(cell)).map(|(_, count)| count).sum();
         passed as f64 / total.max(1) as f64
     }
 
@@ -89,12 +90,15 @@ impl Column {
 
     /// Whether each stored value occurs in exactly one row.
     pub(crate) fn is_unique(&self) -> bool {
-        !self.values.is_empty() && self.values.iter().all(|it| it.1 == 1)
+        !self.values.is_empty() && self.values.iter().all(|(_, count)| *count == 1)
     }
 
     /// Whether the values are 1, 2, 3 and so on.
     pub(crate) fn counts_rows(&self) -> bool {
-        self.values.iter().zip(1_u64..).all(|(it, count)| it.0.text() == count.to_string())
+        self.values
+            .iter()
+            .zip(1_u64..)
+            .all(|((cell, _), row_number)| cell.text() == row_number.to_string())
     }
 
     /// Whether most values look like dates or times, with either order of day and month.
@@ -109,8 +113,8 @@ impl Column {
 
     /// Whether most values are numbers, with either a decimal point or a decimal comma.
     pub(crate) fn has_numbers(&self) -> bool {
-        let signs = [DecimalSign::Point, DecimalSign::Comma].map(|it| spelling(Some(it)));
-        self.share(|cell| signs.iter().any(|it| it.decimal(cell).is_ok())) > 0.5
+        let spellings = [DecimalSign::Point, DecimalSign::Comma].map(|it| spelling(Some(it)));
+        self.share(|cell| spellings.iter().any(|it| it.decimal(cell).is_ok())) > 0.5
     }
 }
 

@@ -32,9 +32,11 @@ static LISTS: LazyLock<BTreeMap<&str, Labels>> = LazyLock::new(|| {
             let parts =
                 ALTERNATIVES.iter().fold((*name).to_owned(), |text, sign| text.replace(sign, "\t"));
             let parts = parts.split('\t').filter(|_| !matches!(list, "countries" | "field"));
-            let is_place = list == "concealment-methods" && code != "none";
-            let places = parts.clone().filter(|_| is_place).map(without_preposition);
-            for name in parts.chain(places).chain([*name]).map(fold).filter(|it| !it.is_empty()) {
+            let is_hiding_place = list == "concealment-methods" && code != "none";
+            let hiding_places = parts.clone().filter(|_| is_hiding_place).map(without_preposition);
+            for name in
+                parts.chain(hiding_places).chain([*name]).map(fold).filter(|it| !it.is_empty())
+            {
                 let codes = labels.by_name.entry(name).or_default();
                 codes.extend((!codes.contains(&code)).then_some(code));
             }
@@ -61,9 +63,9 @@ impl Labels {
 
     /// Returns the longest list whose codes are all in `codes`.
     pub(crate) fn of_codes(codes: &[&str]) -> Option<&'static Labels> {
-        let fitting =
+        let matching_lists =
             LISTS.values().filter(|list| list.codes.iter().all(|it| codes.contains(&it.0)));
-        fitting.max_by_key(|it| it.codes.len())
+        matching_lists.max_by_key(|it| it.codes.len())
     }
 
     /// Returns all codes with this name.

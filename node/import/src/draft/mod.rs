@@ -36,7 +36,7 @@ const MAX_SAMPLES: usize = 3;
 
 /// Maximum number of values that a draft lists for an unread column. The limit does not apply if
 /// the values are known names of codes.
-const MAX_LISTED: usize = 25;
+const MAX_LISTED_VALUES: usize = 25;
 
 /// The kind of data in an import file.
 #[derive(Clone, Copy, Debug)]
@@ -70,7 +70,7 @@ pub struct DraftColumn {
     /// The name by which a mapping refers to the column: its heading, or its position, such as
     /// `#7`.
     pub name: String,
-    /// The first different values.
+    /// The first distinct values.
     pub samples: Vec<String>,
     /// Whether the column supplies a field, or the user ignores it.
     pub is_read: bool,
@@ -79,7 +79,7 @@ pub struct DraftColumn {
     pub codes: Vec<(String, Option<String>)>,
 }
 
-/// The source of a field in a draft.
+/// The state of a field in a draft: whether it has a source, or still needs one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum State {
     /// The user's mapping or an exact heading supplies the field.
@@ -119,7 +119,7 @@ pub struct DraftField {
     /// The allowed values, each with its English label or an empty string. Filled only for fields
     /// with a short list of values.
     pub allowed: Vec<(String, String)>,
-    /// The different values of a coded column, each with its translation if one is known. Empty if
+    /// The distinct values of a coded column, each with its translation if one is known. Empty if
     /// the import understands all values as they are.
     pub codes: Vec<(String, Option<String>)>,
     /// The condition under which this field is required: another field, and its values that trigger
@@ -230,19 +230,20 @@ impl<'a> Sources<'a> {
     ) -> Result<Sources<'a>, Error> {
         let binding = mapping.bind_partly(head, |it| target.field(it))?;
         let is_used = |index: usize| binding.fields.iter().any(|it| it.columns().contains(&index));
-        let is_free = |it: &&Column| {
-            !it.values.is_empty()
-                && !is_used(it.index)
-                && !mapping.ignores(&head.headings, it.index)
+        let is_free = |column: &&Column| {
+            !column.values.is_empty()
+                && !is_used(column.index)
+                && !mapping.ignores(&head.headings, column.index)
         };
         let free: Vec<&Column> = columns.iter().filter(is_free).collect();
         let mut fields = BTreeMap::new();
         for bound in &binding.fields {
             let column = if let [index] = bound.columns() { columns.get(*index) } else { None };
             let matches_field = |heading: &str| target.field(heading).as_ref() == Some(&bound.name);
-            let given = mapping.fields.iter().find(|it| !bound.is_guessed() && matches_field(it.0));
+            let user_entry =
+                mapping.fields.iter().find(|it| !bound.is_guessed() && matches_field(it.0));
             let has_competing_column = free.iter().any(|it| matches_field(&it.heading));
-            let (rule, state, key) = match (given, column) {
+            let (rule, state, key) = match (user_entry, column) {
                 (Some((key, Source(rule))), _) => (rule.clone(), State::Given, Some(key.clone())),
                 (None, Some(it))
                     if has_competing_column || fold(&it.heading) != fold(&bound.name) =>
@@ -270,10 +271,10 @@ impl<'a> Sources<'a> {
         }
         self.free.retain(|it| it.index != column.index);
         self.set(field, rule_of(column));
-        self.fields.get_mut(field).map(|it| {
-            it.column = Some(column);
-            it.positions = vec![column.index];
-            &mut it.rule
+        self.fields.get_mut(field).map(|source| {
+            source.column = Some(column);
+            source.positions = vec![column.index];
+            &mut source.rule
         })
     }
 
@@ -301,7 +302,7 @@ pub(crate) fn rule_of(column: &Column) -> Rule {
     Rule { column: Some(column.name.clone()), ..Rule::default() }
 }
 
-/// Returns the different values of a coded column with their translations, and adds the known ones
+/// Returns the distinct values of a coded column with their translations, and adds the known ones
 /// to the rule.
 fn translate(
     target: &dyn ImportTarget,
@@ -317,31 +318,39 @@ fn translate(
         codes.iter().map(|(from, to)| (code_key(from), to)).collect();
     let mut translations = Vec::new();
     let mut new_codes = Vec::new();
-    let mut is_needed = !codes.is_empty();
+    let mut needs_translation = !codes.is_empty();
     let mut by_spelling = BTreeMap::new();
-    for value in column.values.iter().map(|it| it.0.text()) {
-        let given = codes.get(value).or(by_key.get(&code_key(value)).copied()).or(codes.get("*"));
-        let mut translation = match (given, target.read(name, value)) {
-            (Some(given), _) => Some(if given == "*" { value.to_owned() } else { given.clone() }),
+    for value in column.values.iter().map(|(cell, _)| cell.text()) {
+        let user_translation =
+            codes.get(value).or(by_key.get(&code_key(value)).copied()).or(codes.get("*"));
+        let mut translation = match (user_translation, target.read(name, value)) {
+            (Some(user_translation), _) => Some(if user_translation == "*" {
+                value.to_owned()
+            } else {
+                user_translation.clone()
+            }),
             (None, None) if codes.is_empty() => return Vec::new(),
             (None, Some(Reading::Understood)) => Some(value.to_owned()),
             (None, Some(Reading::Translated(code))) => Some(code),
             (None, None | Some(Reading::Unknown)) => None,
         };
-        is_needed |= translation.as_deref() != Some(value);
+        needs_translation |= translation.as_deref() != Some(value);
         // Merge spellings of the same name, such as `BELEM` and `Belém`. Do not merge values with
         // digits: `A1-1` and `A-11` may be different offices.
         let is_name = value.contains(char::is_alphabetic) && !value.contains(char::is_numeric);
-        if given.is_none() && is_name {
+        if user_translation.is_none() && is_name {
             translation =
                 translation.map(|it| by_spelling.entry(fold(value)).or_insert(it).clone());
         }
         new_codes.extend(
-            translation.clone().filter(|_| given.is_none()).map(|it| (value.to_owned(), it)),
+            translation
+                .clone()
+                .filter(|_| user_translation.is_none())
+                .map(|it| (value.to_owned(), it)),
         );
         translations.push((value.to_owned(), translation));
     }
-    if !is_needed {
+    if !needs_translation {
         return Vec::new();
     }
     if !new_codes.is_empty() {
@@ -371,19 +380,19 @@ fn suggest_codes(
     let is_name =
         |field, value: &str| value.len() > 1 && code(field, value).is_some_and(|it| it != value);
     // Leave out `*`: as a key of `codes`, it would match every value.
-    let values = column.values.iter().map(|it| it.0.text()).filter(|it| *it != "*");
+    let values = column.values.iter().map(|(cell, _)| cell.text()).filter(|it| *it != "*");
     // Test a few values first, which rules out most fields cheaply.
     let has_names = |field| {
-        values.clone().take(MAX_LISTED).any(|it| is_name(field, it))
+        values.clone().take(MAX_LISTED_VALUES).any(|it| is_name(field, it))
             && column.is_mostly(|it| is_name(field, it))
     };
     // Skip `office`: almost any text converts to an office code, so every column would match.
     let field = unassigned_fields.iter().copied().find(|it| *it != "office" && has_names(it));
-    if !column.has_more_values && (field.is_some() || column.values.len() <= MAX_LISTED) {
+    if !column.has_more_values && (field.is_some() || column.values.len() <= MAX_LISTED_VALUES) {
         return values.map(|it| (it.into(), field.and_then(|field| code(field, it)))).collect();
     }
     let empty = values.filter(|it| is_placeholder(it)).map(|it| (it.into(), Some(String::new())));
-    let mut codes: Vec<_> = empty.take(MAX_LISTED).collect();
+    let mut codes: Vec<_> = empty.take(MAX_LISTED_VALUES).collect();
     codes.extend((!codes.is_empty()).then(|| ("*".into(), Some("*".into()))));
     codes
 }
@@ -397,19 +406,19 @@ impl Draft {
     pub fn new(mut input: impl Read + Seek, kind: Kind, mapping: &Mapping) -> Result<Draft, Error> {
         let mut input: &mut dyn Input = &mut input;
         match kind {
-            Kind::Authorizations => Draft::of(input, &AuthorizationTarget, mapping),
+            Kind::Authorizations => Draft::for_target(input, &AuthorizationTarget, mapping),
             Kind::Records(_) if records::is_export(&mut input)? => Err(Error::new(
                 "bad-option",
                 "the file is an export of records",
                 "import it without a mapping",
             )),
             Kind::Records(record_type) => {
-                Draft::of(input, &RecordTarget::new(record_type), mapping)
+                Draft::for_target(input, &RecordTarget::new(record_type), mapping)
             }
         }
     }
 
-    fn of(
+    fn for_target(
         mut input: &mut dyn Input,
         target: &dyn ImportTarget,
         user_mapping: &Mapping,
@@ -450,7 +459,9 @@ impl Draft {
             {
                 (Some(value), _) => Some(vec![value.as_str()?.to_owned()]),
                 (None, column) => match &fields.iter().find(|it| it.name == name)?.codes[..] {
-                    [] => Some(column?.values.iter().map(|it| it.0.text().to_owned()).collect()),
+                    [] => Some(
+                        column?.values.iter().map(|(cell, _)| cell.text().to_owned()).collect(),
+                    ),
                     codes => codes.iter().map(|it| it.1.clone()).collect(),
                 },
             };
@@ -482,19 +493,19 @@ impl Draft {
         let unassigned_fields: Vec<&str> =
             unassigned_fields.filter(|it| !sources.has(it)).collect();
         let is_read = |it: &Column| sources.free.iter().all(|free| free.index != it.index);
-        let column = |it: &Column| DraftColumn {
-            name: it.name.clone(),
-            is_read: is_read(it),
-            codes: if is_read(it) {
+        let column = |file_column: &Column| DraftColumn {
+            name: file_column.name.clone(),
+            is_read: is_read(file_column),
+            codes: if is_read(file_column) {
                 Vec::new()
             } else {
-                suggest_codes(target, &unassigned_fields, it)
+                suggest_codes(target, &unassigned_fields, file_column)
             },
-            samples: it
+            samples: file_column
                 .values
                 .iter()
                 .take(MAX_SAMPLES)
-                .map(|it| crate::problem::shortened(it.0.text()))
+                .map(|(cell, _)| crate::problem::shortened(cell.text()))
                 .collect(),
         };
         let columns = columns.iter().map(column).collect();
@@ -504,8 +515,8 @@ impl Draft {
     /// Whether the draft offers more than the single option that the import's error already
     /// suggests.
     pub fn is_useful(&self) -> bool {
-        let translates = |it: &DraftField| {
-            it.codes.iter().any(|(value, to)| to.as_ref().is_some_and(|it| it != value))
+        let translates = |field: &DraftField| {
+            field.codes.iter().any(|(value, to)| to.as_ref().is_some_and(|it| it != value))
         };
         let needs_mapping = |it: &DraftField| it.state == State::Required || translates(it);
         self.adds_sources || self.questions.len() > 1 || self.fields.iter().any(needs_mapping)

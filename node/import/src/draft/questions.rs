@@ -95,27 +95,27 @@ impl Questions {
             .find(|it| it.remedy.option == option && (!is_list || it.code == question.code))
         {
             None => self.open.push(question),
-            Some(Question { remedy: known, .. }) => {
-                let new: Vec<String> =
-                    values.iter().filter(|it| !known.values.contains(it)).cloned().collect();
-                if !is_list || new.is_empty() || known.values.len() >= MAX_ENTRIES {
+            Some(Question { remedy: existing, .. }) => {
+                let new_values: Vec<String> =
+                    values.iter().filter(|it| !existing.values.contains(it)).cloned().collect();
+                if !is_list || new_values.is_empty() || existing.values.len() >= MAX_ENTRIES {
                     return false;
                 }
-                known.values.extend(new);
+                existing.values.extend(new_values);
             }
         }
         let mut answers = json!(self.answers);
         answers[&*option] = match (is_list, answers[&*option].take()) {
-            (true, Value::Array(known)) => {
-                known.into_iter().chain(values.into_iter().map(Value::from)).collect()
+            (true, Value::Array(existing)) => {
+                existing.into_iter().chain(values.into_iter().map(Value::from)).collect()
             }
             (true, _) => values.into(),
             // Answer with the first choice. Only the `zone` option offers no choices, so the
             // fallback is UTC.
             (false, _) => values.first().map_or("UTC", String::as_str).into(),
         };
-        self.answers =
-            serde_json::from_value(answers).expect("a remedy names an option with its values");
+        self.answers = serde_json::from_value(answers)
+            .expect("every remedy names a mapping option and values that are valid for it");
         true
     }
 
@@ -148,11 +148,11 @@ impl Questions {
         }
         for _ in 0..MAX_TRIALS {
             let mapping = self.answers.clone();
-            let mut has_new = false;
+            let mut has_new_question = false;
             let mut visit =
-                |error| has_new |= Question::of_row(error).is_some_and(|it| self.add(it));
+                |error| has_new_question |= Question::of_row(error).is_some_and(|it| self.add(it));
             match target.try_reading(input, &mapping, &mut visit) {
-                Ok(notices) if !has_new => return notices,
+                Ok(notices) if !has_new_question => return notices,
                 Ok(_) => {}
                 Err(error) => {
                     if !Question::of_file(&error).is_some_and(|it| self.add(it)) {

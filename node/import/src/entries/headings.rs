@@ -87,9 +87,9 @@ pub(crate) fn content(heading: &str) -> Option<Content> {
 /// they describe the goods.
 pub(super) fn is_country(heading: &str) -> bool {
     let words = words(heading);
-    let is_known = |it: &String| {
-        party_of(it).is_some()
-            || [COUNTRIES, CODES, NAMES, FILLERS, "iso"].iter().any(|list| is_in(list, it))
+    let is_known = |word: &String| {
+        party_of(word).is_some()
+            || [COUNTRIES, CODES, NAMES, FILLERS, "iso"].iter().any(|list| is_in(list, word))
     };
     words.iter().all(is_known) && words.iter().any(|it| is_in(COUNTRIES, it))
 }
@@ -101,12 +101,12 @@ pub(super) fn party(heading: &str) -> Option<&'static str> {
 
 /// Returns the role of a [`party`].
 pub(super) fn role(party: &str) -> Option<SupplyChainRole> {
-    PARTIES.iter().find(|it| is_in(it.1, party))?.0
+    PARTIES.iter().find(|(_, words)| is_in(words, party)).and_then(|(role, _)| *role)
 }
 
 fn party_of(word: &str) -> Option<&'static str> {
     let forms = [Some(word), word.strip_suffix('s'), word.strip_suffix("es")];
-    PARTIES.iter().flat_map(|it| it.1.split(' ')).find(|it| forms.contains(&Some(it)))
+    PARTIES.iter().flat_map(|(_, words)| words.split(' ')).find(|it| forms.contains(&Some(it)))
 }
 
 fn words(heading: &str) -> Vec<String> {

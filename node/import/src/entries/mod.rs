@@ -123,9 +123,9 @@ pub struct Sheet {
     pub head: Head,
     lines: Vec<Line>,
     /// Index of the line with the headings.
-    heading: Option<usize>,
+    heading_index: Option<usize>,
     /// The column that the user named.
-    named: Option<String>,
+    requested_column: Option<String>,
 }
 
 impl Sheet {
@@ -147,16 +147,17 @@ impl Sheet {
         for separator in b";|,".iter().filter(|_| may_be_delimited) {
             let options = Options { separator: Some(*separator), ..options.clone() };
             if let Some(split) = Sheet::load(file, column, &options).ok().filter(Sheet::is_table) {
-                return split.checked();
+                return split.validate();
             }
         }
-        first_attempt?.checked()
+        first_attempt?.validate()
     }
 
     fn load(file: &[u8], column: Option<&str>, options: &Options) -> Result<Sheet, Error> {
         let mut lines = Vec::new();
-        let is_known =
-            |it: &str| content(it).is_some() || column.is_some_and(|named| is_same(named, it));
+        let is_known = |it: &str| {
+            content(it).is_some() || column.is_some_and(|requested| is_same(requested, it))
+        };
         let add = |number: u64, cells: Vec<Cell>| {
             let filled = cells.iter().rposition(|it| !it.is_empty()).map_or(0, |it| it + 1);
             if lines.len() > MAX_ENTRIES + MAX_TITLES {
@@ -173,29 +174,30 @@ impl Sheet {
             Ok(())
         };
         let mut head = precinto_tabular::read_lines(Cursor::new(file), options, is_known, add)?;
-        let heading = heading_row(&lines, column);
-        let row = heading.map(|index| &lines[index]);
+        let heading_index = heading_row(&lines, column);
+        let row = heading_index.map(|index| &lines[index]);
         let columns = lines.iter().map(|it| it.cells.len()).max().unwrap_or(0);
         head.headings =
             (0..columns).map(|index| label(index, row.map_or("", |it| it.cell(index)))).collect();
         head.line = row.map_or(0, |it| it.number);
-        Ok(Sheet { head, lines, heading, named: column.map(str::to_owned) })
+        Ok(Sheet { head, lines, heading_index, requested_column: column.map(str::to_owned) })
     }
 
     fn rows(&self) -> &[Line] {
-        &self.lines[self.heading.map_or(0, |index| index + 1)..]
+        &self.lines[self.heading_index.map_or(0, |index| index + 1)..]
     }
 
     /// Whether the separator really divides columns, instead of occurring inside names.
     fn is_table(&self) -> bool {
-        let (rows, Some(first)) = (self.rows(), self.lines.get(self.heading.unwrap_or(0))) else {
+        let (rows, Some(first)) = (self.rows(), self.lines.get(self.heading_index.unwrap_or(0)))
+        else {
             return false;
         };
         let same_width_count = rows.iter().filter(|it| it.width == first.width).count();
         if first.width < 2 {
             return false;
         }
-        if self.heading.is_some() {
+        if self.heading_index.is_some() {
             let known_heading_count = first.values().filter(|it| content(it).is_some()).count();
             return known_heading_count > 1 || same_width_count * 2 > rows.len();
         }
@@ -204,26 +206,32 @@ impl Sheet {
         let has_codes = |column_index: usize| {
             below.iter().filter(|it| is_code(it.cell(column_index))).count() * 2 > below.len()
         };
-        let requests_later_column =
-            self.named.as_deref().and_then(position).is_some_and(|column_index| column_index > 0);
+        let requests_later_column = self
+            .requested_column
+            .as_deref()
+            .and_then(position)
+            .is_some_and(|column_index| column_index > 0);
         same_width_count * 2 > rows.len()
             && (requests_later_column || (0..self.head.headings.len()).any(has_codes))
     }
 
-    fn checked(self) -> Result<Sheet, Error> {
-        let (Some(first), rows) = (self.lines.get(self.heading.unwrap_or(0)), self.rows()) else {
+    fn validate(self) -> Result<Sheet, Error> {
+        let (Some(first), rows) = (self.lines.get(self.heading_index.unwrap_or(0)), self.rows())
+        else {
             return Err(no_rows());
         };
         // Reject rows with extra cells. An unquoted separator inside a name shifts the later values
         // into the wrong columns.
         let cells_may_shift = matches!(self.head.format, Format::Delimited(it) if it != b'\t');
-        if let Some(wide) = rows.iter().find(|it| cells_may_shift && it.cells.len() > first.width) {
-            let count = wide.cells.len();
+        if let Some(wide_row) =
+            rows.iter().find(|it| cells_may_shift && it.cells.len() > first.width)
+        {
+            let count = wide_row.cells.len();
             let expected = first.width;
             let message =
                 format!("the row has {count} cells, but line {} has {expected}", first.number);
             let hint = "put quotes around a cell that contains the separator";
-            return Err(Error::new("bad-rows", message, hint).at(wide.number));
+            return Err(Error::new("bad-rows", message, hint).at(wide_row.number));
         }
         match rows.len() {
             0 => Err(no_rows()),
@@ -251,16 +259,18 @@ impl Sheet {
         parts: &BTreeMap<String, String>,
         role: Option<SupplyChainRole>,
     ) -> Result<Entries, Error> {
-        let named = PARTS[..3].iter().filter_map(|it| parts.get(*it)).find(|it| !it.is_empty());
-        let named = self.named.as_ref().or(named).map(String::as_str);
-        let owners = self.owners();
-        let chosen_party = if named.is_some() { None } else { self.choose_party(role)? };
-        let column = self
-            .choose(named, |index| chosen_party.is_none_or(|it| owners[index] == Some(it.word)))?;
-        let (columns, unclear) = self.assign_parts(column, parts)?;
-        let owner = owners[column].or_else(|| columns.iter().find_map(|it| owners[it.1]));
-        let party = self.parties().into_iter().find(|it| Some(it.word) == owner);
-        let party_role = owner.and_then(headings::role);
+        let requested = PARTS[..3].iter().filter_map(|it| parts.get(*it)).find(|it| !it.is_empty());
+        let requested = self.requested_column.as_ref().or(requested).map(String::as_str);
+        let column_parties = self.owners();
+        let chosen_party = if requested.is_some() { None } else { self.choose_party(role)? };
+        let column = self.choose_column(requested, |index| {
+            chosen_party.is_none_or(|it| column_parties[index] == Some(it.word))
+        })?;
+        let (columns, ambiguous_headings) = self.assign_parts(column, parts)?;
+        let party_word = column_parties[column]
+            .or_else(|| columns.iter().find_map(|(_, index)| column_parties[*index]));
+        let party = self.parties().into_iter().find(|it| Some(it.word) == party_word);
+        let party_role = party_word.and_then(headings::role);
         let mut other_role = Examples::default();
         if let Some(heading_role) =
             party_role.filter(|heading_role| role.is_some_and(|it| it != *heading_role))
@@ -268,8 +278,9 @@ impl Sheet {
             other_role.add(format_args!("{heading_role}"));
         }
         let headings =
-            self.heading.map(|index| self.lines[index].cells.clone()).unwrap_or_default();
-        let identifiers = columns.iter().find(|it| it.0 == PARTS[0]).map(|it| it.1);
+            self.heading_index.map(|index| self.lines[index].cells.clone()).unwrap_or_default();
+        let identifiers =
+            columns.iter().find(|(part, _)| *part == PARTS[0]).map(|(_, index)| *index);
         let check_digit_columns = identifiers
             .filter(|index| self.values(*index).any(is_code))
             .and_then(|index| Some((index, self.check_digits(index)?)));
@@ -280,8 +291,8 @@ impl Sheet {
             };
             let parts = columns
                 .iter()
-                .map(|it| (it.0.to_owned(), value(it.1)))
-                .filter(|it| !it.1.is_empty());
+                .map(|&(part, index)| (part.to_owned(), value(index)))
+                .filter(|(_, text)| !text.is_empty());
             Entry {
                 line: row.number,
                 text: value(column),
@@ -291,15 +302,15 @@ impl Sheet {
         };
         let entries: Vec<Entry> = self.rows().iter().map(entry).collect();
         let mut titles = Examples::default();
-        for title in &self.lines[..self.heading.unwrap_or(0)] {
+        for title in &self.lines[..self.heading_index.unwrap_or(0)] {
             let text = shortened(&title.values().collect::<Vec<_>>().join(" "));
             titles.add(format_args!("line {} {text:?}", title.number));
         }
-        let mut decoded = Examples::default();
+        let mut encoding_samples = Examples::default();
         if let Some(sample) =
             self.values(column).find(|it| self.head.encoding_guessed && !it.is_ascii())
         {
-            decoded.add(format_args!("{:?}", shortened(sample)));
+            encoding_samples.add(format_args!("{:?}", shortened(sample)));
         }
         let encoding = self.head.encoding.unwrap_or_default();
         let guess = format!(
@@ -308,9 +319,9 @@ impl Sheet {
         let notices = [
             sheets::notice(&self.head),
             titles.notice("titles", "skipped the lines above the headings"),
-            decoded.notice("guessed-encoding", &guess),
+            encoding_samples.notice("guessed-encoding", &guess),
             other_role.notice("other-role", "the requested role is not that of the headings"),
-            unclear
+            ambiguous_headings
                 .notice(
                     "unclear-columns",
                     "did not compare columns that may describe another party",
@@ -333,18 +344,18 @@ impl Sheet {
     fn assign_parts(
         &self,
         column: usize,
-        named: &BTreeMap<String, String>,
+        requested_columns: &BTreeMap<String, String>,
     ) -> Result<(Columns, Examples), Error> {
         let headings = &self.head.headings;
-        let mut unclear = Examples::default();
-        if let Some(other) = named.keys().find(|it| !PARTS.contains(&it.as_str())) {
+        let mut ambiguous_headings = Examples::default();
+        if let Some(other) = requested_columns.keys().find(|it| !PARTS.contains(&it.as_str())) {
             let message = format!("{:?} is not one of {}", shortened(other), PARTS.join(", "));
             return Err(Error::new("bad-columns", message, "name a part of an entry"));
         }
         let part_of = |column_index: usize| self.part_of(column_index);
         let mut columns = BTreeMap::new();
-        for (part, name) in named.iter().filter(|it| !it.1.is_empty()) {
-            columns.insert(part.as_str(), self.choose(Some(name), |_| true)?);
+        for (part, name) in requested_columns.iter().filter(|it| !it.1.is_empty()) {
+            columns.insert(part.as_str(), self.choose_column(Some(name), |_| true)?);
         }
         if !columns.values().any(|column_index| *column_index == column) {
             // Guess which part `column` holds. The guess matters only if other columns are read
@@ -360,11 +371,14 @@ impl Sheet {
         }
         let recognized_columns: Vec<usize> =
             (0..headings.len()).filter(|column_index| part_of(*column_index).is_some()).collect();
-        let owners = self.owners();
-        let parties: BTreeSet<&str> =
-            recognized_columns.iter().filter_map(|column_index| owners[*column_index]).collect();
-        let owner = owners[column].or(parties.first().copied().filter(|_| parties.len() == 1));
-        for part in PARTS.into_iter().filter(|it| !named.contains_key(*it)) {
+        let column_parties = self.owners();
+        let parties: BTreeSet<&str> = recognized_columns
+            .iter()
+            .filter_map(|column_index| column_parties[*column_index])
+            .collect();
+        let party_word =
+            column_parties[column].or(parties.first().copied().filter(|_| parties.len() == 1));
+        for part in PARTS.into_iter().filter(|it| !requested_columns.contains_key(*it)) {
             let is_free = |column_index: &usize| {
                 part_of(*column_index) == Some(part)
                     && !columns.values().any(|it| it == column_index)
@@ -375,26 +389,27 @@ impl Sheet {
                         .iter()
                         .copied()
                         .filter(is_free)
-                        .filter(|column_index| owners[*column_index] == party),
+                        .filter(|column_index| column_parties[*column_index] == party),
                 )
             };
-            let mut found = columns_of(owner);
-            let is_party_clear = owner.is_some() || parties.is_empty();
-            let party_has_column = !found.is_empty();
+            let mut candidates = columns_of(party_word);
+            let is_party_clear = party_word.is_some() || parties.is_empty();
+            let party_has_column = !candidates.is_empty();
             if !party_has_column {
-                found = if is_party_clear {
+                candidates = if is_party_clear {
                     columns_of(None)
                 } else {
                     recognized_columns.iter().copied().filter(is_free).collect()
                 };
             }
-            match found[..] {
+            match candidates[..] {
                 _ if columns.contains_key(part) => {}
                 [only] if parties.len() <= 1 || (party_has_column && is_party_clear) => {
                     columns.extend([(part, only)]);
                 }
-                _ => found.iter().for_each(|column_index| {
-                    unclear.add(format_args!("{:?}", shortened(&headings[*column_index])))
+                _ => candidates.iter().for_each(|column_index| {
+                    ambiguous_headings
+                        .add(format_args!("{:?}", shortened(&headings[*column_index])))
                 }),
             }
         }
@@ -405,7 +420,7 @@ impl Sheet {
         if let [only] = &mut columns[..] {
             only.0 = PARTS[0];
         }
-        Ok((columns, unclear))
+        Ok((columns, ambiguous_headings))
     }
 
     /// Returns the part that a column holds, judged by its heading.
@@ -422,25 +437,27 @@ impl Sheet {
 
     /// Whether a column is a row counter (1, 2, 3 and so on), or is empty.
     fn counts_rows(&self, column_index: usize) -> bool {
-        self.values(column_index).zip(1_u64..).all(|it| it.0 == it.1.to_string())
+        self.values(column_index)
+            .zip(1_u64..)
+            .all(|(text, row_number)| text == row_number.to_string())
     }
 
-    /// Returns the column that the user specified in `named`. Without one, returns the `eligible`
-    /// column that best identifies an operator.
-    fn choose(
+    /// Returns the column that the user requested. If the user requested none, returns the
+    /// `eligible` column that best identifies an operator.
+    fn choose_column(
         &self,
-        named: Option<&str>,
+        requested: Option<&str>,
         eligible: impl Fn(usize) -> bool,
     ) -> Result<usize, Error> {
         let headings = &self.head.headings;
-        let used = used_columns(&self.lines[self.heading.unwrap_or(0)..]);
-        let (found, cause): (Vec<usize>, String) = match named {
-            Some(named) => {
-                let is_match = |column_index: &usize| match position(named) {
+        let used = used_columns(&self.lines[self.heading_index.unwrap_or(0)..]);
+        let (candidates, cause): (Vec<usize>, String) = match requested {
+            Some(requested) => {
+                let is_match = |column_index: &usize| match position(requested) {
                     Some(index) => index == *column_index,
-                    None => is_same(named, &headings[*column_index]),
+                    None => is_same(requested, &headings[*column_index]),
                 };
-                let cause = format!("{:?} does not name exactly one column", shortened(named));
+                let cause = format!("{:?} does not name exactly one column", shortened(requested));
                 (used.iter().copied().filter(is_match).collect(), cause)
             }
             None if used.len() == 1 => return Ok(used[0]),
@@ -453,18 +470,18 @@ impl Sheet {
                     })
                 };
                 let best = used.iter().filter_map(|column_index| rank(*column_index)).min();
-                let found = used
+                let candidates = used
                     .iter()
                     .copied()
                     .filter(|column_index| best.is_some() && rank(*column_index) == best);
-                (found.collect(), "several columns could hold the entries".to_owned())
+                (candidates.collect(), "several columns could hold the entries".to_owned())
             }
         };
-        if let [only] = found[..] {
+        if let [only] = candidates[..] {
             return Ok(only);
         }
         let choice = |&column_index: &usize| {
-            let text = if self.heading.is_some() {
+            let text = if self.heading_index.is_some() {
                 Some(&*headings[column_index])
             } else {
                 self.values(column_index).next()
@@ -486,10 +503,10 @@ fn used_columns(lines: &[Line]) -> Vec<usize> {
         .collect()
 }
 
-/// Finds the heading row: the line that contains a known heading, or the heading `named`. Any lines
-/// above it must have fewer values, as titles do.
-fn heading_row(lines: &[Line], named: Option<&str>) -> Option<usize> {
-    let named = named.filter(|it| position(it).is_none());
+/// Finds the heading row: the line that contains a known heading, or the `requested` heading. Any
+/// lines above it must have fewer values, as titles do.
+fn heading_row(lines: &[Line], requested: Option<&str>) -> Option<usize> {
+    let requested = requested.filter(|it| position(it).is_none());
     let has_headings = |index: usize| {
         let line = &lines[index];
         let next = lines.get(index + 1);
@@ -499,17 +516,17 @@ fn heading_row(lines: &[Line], named: Option<&str>) -> Option<usize> {
             content(line.cell(column_index)).is_some()
                 && next.is_none_or(|it| content(it.cell(column_index)).is_none())
         };
-        line.values().any(|it| named.is_some_and(|named| is_same(named, it)))
+        line.values().any(|it| requested.is_some_and(|requested| is_same(requested, it)))
             || (!line.values().any(is_code) && (0..line.cells.len()).any(is_known))
     };
-    let filled = |line: &Line| line.values().count();
+    let value_count = |line: &Line| line.values().count();
     let is_below_titles = |index: &usize| {
-        let count = filled(&lines[*index]);
+        let count = value_count(&lines[*index]);
         count > 1
-            && lines[..*index].iter().all(|it| filled(it) < count && !it.values().any(is_code))
+            && lines[..*index].iter().all(|it| value_count(it) < count && !it.values().any(is_code))
     };
-    let wide = (0..lines.len().min(MAX_TITLES + 1)).filter(is_below_titles);
-    wide.chain((!lines.is_empty()).then_some(0)).find(|index| has_headings(*index))
+    let candidate_lines = (0..lines.len().min(MAX_TITLES + 1)).filter(is_below_titles);
+    candidate_lines.chain((!lines.is_empty()).then_some(0)).find(|index| has_headings(*index))
 }
 
 fn too_many() -> Error {

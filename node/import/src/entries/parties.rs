@@ -12,11 +12,11 @@ use crate::{aeo, problem::shortened};
 
 /// A stand-in party for columns whose headings mention no party. It is used when a file has, for
 /// example, both `Name` and `Shipper name`.
-const UNNAMED: &str = "operator";
+const UNNAMED_PARTY: &str = "operator";
 
 /// A number with up to this many digits can be a valid identifier both with and without its check
 /// digit.
-const MAX_UNCLEAR_DIGITS: usize = 10;
+const MAX_AMBIGUOUS_DIGITS: usize = 10;
 
 /// A party of the consignments.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,6 +25,7 @@ pub struct Party {
     pub column: usize,
     /// The party's role, according to its headings.
     pub role: Option<SupplyChainRole>,
+    /// The word for the party in its headings, such as `shipper`.
     pub(super) word: &'static str,
 }
 
@@ -32,8 +33,9 @@ impl Sheet {
     /// Returns the parties that have a column for an identifier, an authorization number or a name.
     pub fn parties(&self) -> Vec<Party> {
         let mut parties: Vec<Party> = Vec::new();
-        for (column, owner) in self.owners().into_iter().enumerate() {
-            if let Some(word) = owner.filter(|it| parties.iter().all(|known| known.word != *it))
+        for (column, party_word) in self.owners().into_iter().enumerate() {
+            if let Some(word) =
+                party_word.filter(|it| parties.iter().all(|party| party.word != *it))
                 && self.part_of(column).is_some_and(|it| it != "country")
             {
                 parties.push(Party { column, role: role(word), word });
@@ -44,32 +46,40 @@ impl Sheet {
 
     /// Returns the party that each column describes, where the headings show it.
     pub(super) fn owners(&self) -> Vec<Option<&'static str>> {
-        let mut owners: Vec<_> = self.head.headings.iter().map(|it| party(it)).collect();
-        let parts: Vec<_> = (0..owners.len()).map(|index| self.part_of(index)).collect();
-        let known = (0..owners.len()).filter(|index| parts[*index].is_some());
-        let (named, unnamed): (Vec<usize>, Vec<usize>) =
-            known.partition(|index| owners[*index].is_some());
-        let previous_named = |index: usize| named.iter().copied().rfind(|it| *it < index);
-        let is_between = |index: &usize| {
-            let after = named.iter().find(|it| *it > index);
-            previous_named(*index).zip(after).is_some_and(|it| owners[it.0] != owners[*it.1])
+        let mut column_parties: Vec<_> = self.head.headings.iter().map(|it| party(it)).collect();
+        let parts: Vec<_> = (0..column_parties.len()).map(|index| self.part_of(index)).collect();
+        let recognized = (0..column_parties.len()).filter(|index| parts[*index].is_some());
+        let (with_party, without_party): (Vec<usize>, Vec<usize>) =
+            recognized.partition(|index| column_parties[*index].is_some());
+        let previous_with_party = |index: usize| with_party.iter().copied().rfind(|it| *it < index);
+        let is_between_parties = |index: &usize| {
+            let after = with_party.iter().find(|it| *it > index);
+            previous_with_party(*index)
+                .zip(after)
+                .is_some_and(|(left, right)| column_parties[left] != column_parties[*right])
         };
-        if unnamed.iter().any(is_between) {
+        if without_party.iter().any(is_between_parties) {
             // The columns are grouped by party. Assign each unlabelled column to the nearest party
             // on its left.
-            for index in 0..owners.len() {
-                owners[index] = owners[index].or_else(|| owners[previous_named(index)?]);
+            for index in 0..column_parties.len() {
+                column_parties[index] =
+                    column_parties[index].or_else(|| column_parties[previous_with_party(index)?]);
             }
-        } else if let Some(only_party) = named.first().map(|index| owners[*index])
-            && named.iter().all(|index| owners[*index] == only_party)
+        } else if let Some(only_party) = with_party.first().map(|index| column_parties[*index])
+            && with_party.iter().all(|index| column_parties[*index] == only_party)
         {
             let is_repeated = |index: &usize| {
-                parts[*index] == Some("name") && named.iter().any(|it| parts[*it] == parts[*index])
+                parts[*index] == Some("name")
+                    && with_party.iter().any(|it| parts[*it] == parts[*index])
             };
-            let owner = if unnamed.iter().any(is_repeated) { Some(UNNAMED) } else { only_party };
-            unnamed.iter().for_each(|index| owners[*index] = owner);
+            let party_word = if without_party.iter().any(is_repeated) {
+                Some(UNNAMED_PARTY)
+            } else {
+                only_party
+            };
+            without_party.iter().for_each(|index| column_parties[*index] = party_word);
         }
-        owners
+        column_parties
     }
 
     /// Returns the party that has `role`; `None` if the file has fewer than two parties.
@@ -89,13 +99,13 @@ impl Sheet {
             _ => {}
         }
         let heading = |it: &Party| &self.head.headings[it.column];
-        let describe = |it: &Party| {
-            let role = it.role.map(|role| format!(" ({role})")).unwrap_or_default();
-            format!("{:?}{role}", shortened(heading(it)))
+        let describe = |party: &Party| {
+            let role = party.role.map(|role| format!(" ({role})")).unwrap_or_default();
+            format!("{:?}{role}", shortened(heading(party)))
         };
         let names = Vec::from_iter(parties.iter().map(describe)).join(", ");
         let unique_role =
-            |it: &Party| Some(it.role.filter(|it| parties_with_role(*it).len() == 1)?.name());
+            |party: &Party| Some(party.role.filter(|it| parties_with_role(*it).len() == 1)?.name());
         let remedy = match parties.iter().map(unique_role).collect::<Option<Vec<_>>>() {
             Some(roles) if role.is_none() => Remedy::new("role", &roles),
             _ => Remedy::new("column", &Vec::from_iter(parties.iter().map(heading))),
@@ -109,11 +119,12 @@ impl Sheet {
     /// the same party.
     pub(super) fn check_digits(&self, column: usize) -> Option<usize> {
         let headings = &self.head.headings;
-        let owners = self.owners();
+        let column_parties = self.owners();
         let is_check_digit_column =
             |index: &usize| aeo::likely_field(&headings[*index]).as_deref() == Some("check_digit");
-        let may_be_same_party =
-            |index: &usize| owners[*index].is_none() || owners[*index] == owners[column];
+        let may_be_same_party = |index: &usize| {
+            column_parties[*index].is_none() || column_parties[*index] == column_parties[column]
+        };
         let is_other_identifier =
             |index: &usize| *index != column && self.part_of(*index) == Some("identifier");
         let following = column + 1..headings.len();
@@ -121,7 +132,8 @@ impl Sheet {
             .take_while(|index| may_be_same_party(index) && !is_other_identifier(index))
             .find(is_check_digit_column);
         let party_columns = || {
-            (0..headings.len()).filter(|index| owners[*index].is_some() && may_be_same_party(index))
+            (0..headings.len())
+                .filter(|index| column_parties[*index].is_some() && may_be_same_party(index))
         };
         let find_by_heading = || {
             party_columns()
@@ -142,9 +154,9 @@ pub(super) fn with_check_digit(text: &str, digit: &str) -> String {
     let has_digit = text.rsplit_once('-').is_some_and(|it| matches!(it.1.trim().len(), 1 | 2));
     let is_number = text.starts_with(|it: char| it.is_ascii_digit())
         && text.bytes().all(|it| it.is_ascii_digit() || b"., ".contains(&it));
-    let is_unclear =
-        is_number && text.bytes().filter(u8::is_ascii_digit).count() <= MAX_UNCLEAR_DIGITS;
-    if has_digit || !text.contains(char::is_numeric) || (digit.is_empty() && !is_unclear) {
+    let is_ambiguous =
+        is_number && text.bytes().filter(u8::is_ascii_digit).count() <= MAX_AMBIGUOUS_DIGITS;
+    if has_digit || !text.contains(char::is_numeric) || (digit.is_empty() && !is_ambiguous) {
         return text.to_owned();
     }
     format!("{}-{digit}", text.trim_end_matches('-'))

@@ -8,14 +8,14 @@ use precinto_tabular::{Cell, Row};
 use crate::{Binding, Notice, mapping::label, problem::Examples};
 
 /// Number of hexadecimal digits in a reference. With 80 bits, collisions do not occur in practice.
-const DIGITS: usize = 20;
+const HEX_DIGITS: usize = 20;
 
 /// Generates each row's reference by hashing its values. The reference stays the same if the table
 /// is sorted, extended or saved in another format. Identical rows get a numeric suffix, so that
 /// each becomes a separate record.
 pub(super) struct ReferenceGenerator {
     columns: Vec<usize>,
-    counts: BTreeMap<[u8; DIGITS / 2], u32>,
+    rows_per_digest: BTreeMap<[u8; HEX_DIGITS / 2], u32>,
 }
 
 /// Whether a field may be withheld from partners. Such a field must stay out of the digest:
@@ -27,11 +27,11 @@ pub(super) fn is_private(field: &str) -> bool {
 /// Returns a problem if the digest omits an imported column. Two different rows could then get the
 /// same reference, and the second would replace the first.
 pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
-    let digested = binding.fields.iter().find_map(|it| it.hashed_columns())?;
+    let hashed_columns = binding.fields.iter().find_map(|it| it.hashed_columns())?;
     let imported_columns =
         binding.fields.iter().filter(|it| !is_private(&it.name)).flat_map(|it| it.columns());
     let omitted_columns: BTreeSet<String> = imported_columns
-        .filter(|index| !digested.contains(index))
+        .filter(|index| !hashed_columns.contains(index))
         .map(|index| label(*index, &headings[*index]))
         .collect();
     let problem = format!(
@@ -44,9 +44,9 @@ pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
 /// Warns about digest columns that are not imported. This is not an error, because removing them
 /// from an existing mapping would change its references.
 pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
-    let digested = binding.fields.iter().find_map(|it| it.hashed_columns())?;
+    let hashed_columns = binding.fields.iter().find_map(|it| it.hashed_columns())?;
     let mut unread = Examples::default();
-    for index in digested
+    for index in hashed_columns
         .iter()
         .filter(|index| binding.fields.iter().all(|it| !it.columns().contains(index)))
     {
@@ -59,7 +59,7 @@ pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
 
 impl ReferenceGenerator {
     pub(super) fn new(columns: &[usize]) -> ReferenceGenerator {
-        ReferenceGenerator { columns: columns.to_vec(), counts: BTreeMap::new() }
+        ReferenceGenerator { columns: columns.to_vec(), rows_per_digest: BTreeMap::new() }
     }
 
     /// Appends the reference to a row, as its last cell.
@@ -68,11 +68,11 @@ impl ReferenceGenerator {
             self.columns.iter().map(|index| binding.canonical(row, *index)).collect();
         let digest = sha256(&[serde_json::json!(values).to_string().as_bytes()]);
         let count = self
-            .counts
+            .rows_per_digest
             .entry(*digest.as_bytes().first_chunk().expect("a hash has 32 bytes"))
             .or_insert(0);
         *count += 1;
-        let hash_prefix = &digest.to_hex()[..DIGITS];
+        let hash_prefix = &digest.to_hex()[..HEX_DIGITS];
         // The prefix `d` stops a spreadsheet from treating an exported reference as a number.
         row.cells.push(Cell::Text(if *count == 1 {
             format!("d{hash_prefix}")

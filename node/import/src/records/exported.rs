@@ -68,11 +68,11 @@ impl Export {
 
     fn row(&mut self, fields: &Value) -> ExportedRow {
         let mut row = ExportedRow::new();
-        let mut empty = BTreeMap::new();
-        each_value("", fields, &mut |name, value| {
+        let mut empty_containers = BTreeMap::new();
+        for_each_leaf("", fields, &mut |name, value| {
             let text = match value {
                 Value::Array(_) | Value::Object(_) => {
-                    return drop(empty.insert(name.to_owned(), value.clone()));
+                    return drop(empty_containers.insert(name.to_owned(), value.clone()));
                 }
                 Value::String(text) => cell(text),
                 other => other.to_string(),
@@ -86,23 +86,23 @@ impl Export {
                 && !(text.contains('.') && text.ends_with('0'));
             row.insert(name.into(), text);
         });
-        row.insert(MARKER.into(), json!(empty).to_string());
+        row.insert(MARKER.into(), json!(empty_containers).to_string());
         row
     }
 }
 
-fn each_value(pointer: &str, value: &Value, visit: &mut impl FnMut(&str, &Value)) {
+fn for_each_leaf(pointer: &str, value: &Value, visit: &mut impl FnMut(&str, &Value)) {
     match value {
         Value::Array(children) if !children.is_empty() => {
             children
                 .iter()
                 .enumerate()
-                .for_each(|(index, it)| each_value(&format!("{pointer}/{index}"), it, visit));
+                .for_each(|(index, it)| for_each_leaf(&format!("{pointer}/{index}"), it, visit));
         }
         Value::Object(children) if !children.is_empty() => {
             children
                 .iter()
-                .for_each(|(name, it)| each_value(&format!("{pointer}/{name}"), it, visit));
+                .for_each(|(name, it)| for_each_leaf(&format!("{pointer}/{name}"), it, visit));
         }
         _ => visit(pointer.trim_start_matches('/'), value),
     }
@@ -161,12 +161,12 @@ pub(super) fn empty_fields(cell: &Cell, names: &[String]) -> Option<Vec<(Vec<Ste
     let is_empty = |it: &Value| *it == json!([]) || *it == json!({});
     let is_known = |name: &str| {
         let steps = name.split('/').map(|it| if it.parse::<u16>().is_ok() { "0" } else { it });
-        let start: String = steps.flat_map(|it| [it, "/"]).collect();
-        names.iter().any(|it| it.starts_with(&start))
+        let prefix: String = steps.flat_map(|it| [it, "/"]).collect();
+        names.iter().any(|it| it.starts_with(&prefix))
     };
     fields
         .into_iter()
-        .map(|(name, it)| (is_empty(&it) && is_known(&name)).then(|| (path(&name), it)))
+        .map(|(name, value)| (is_empty(&value) && is_known(&name)).then(|| (path(&name), value)))
         .collect()
 }
 

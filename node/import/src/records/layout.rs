@@ -20,17 +20,25 @@ use crate::{
 /// Maximum number of unknown columns that an error lists.
 const MAX_LISTED_COLUMNS: usize = 30;
 
+/// The columns of one table, bound to the fields of a record.
 pub(super) struct Layout {
     pub binding: Binding,
     /// Path and type of each bound field.
     fields: Vec<(Vec<Step>, Kind)>,
     /// Index of the field that identifies a record.
     pub key: usize,
-    /// Set only if the table is an export: the index of the `MARKER` column, and the names of all
-    /// fields.
-    export: Option<(usize, Vec<String>)>,
+    /// Set only if the table is an export.
+    export: Option<ExportLayout>,
     /// Whether the rows are declarations for scoring, as opposed to records that will be stored.
     pub has_declarations: bool,
+}
+
+/// The additional information that is needed to read an exported table.
+struct ExportLayout {
+    /// Index of the [`MARKER`] column.
+    marker_index: usize,
+    /// The names of all fields of the record type.
+    field_names: Vec<String>,
 }
 
 impl AsMut<Binding> for Layout {
@@ -54,15 +62,16 @@ pub(super) fn missing(record_type: RecordType, shape: &Shape, present: &[&[Step]
     let mut missing = Vec::new();
     shape.missing(&[], present, &mut missing);
     let has_hs = present.iter().any(|path| path.contains(&Step::Name("hs".into())));
-    let is_filled = |name: &str| match name {
+    let may_be_absent = |name: &str| match name {
         "entered" | "author/pseudonym" => true,
         "hs_edition" => !has_hs,
-        // Do not demand this column from an actual table: a control result of the kind `dismissal`
-        // has no controls.
+        // Do not require this column of a table: a control result of the kind `dismissal` has no
+        // controls. The field is reported only if `present` is empty, as when the caller lists the
+        // required fields of the record type.
         "controls/0" => !present.is_empty(),
         _ => name.starts_with("lines/") && name.ends_with("/line"),
     };
-    missing.retain(|name| record_type != RecordType::ControlResult || !is_filled(name));
+    missing.retain(|name| record_type != RecordType::ControlResult || !may_be_absent(name));
     missing
 }
 
@@ -82,8 +91,8 @@ pub(super) fn required_field_of(name: &str) -> Option<String> {
 }
 
 fn paths(shape: &Shape, binding: &Binding) -> Vec<(Vec<Step>, Kind)> {
-    let found = binding.fields.iter().filter_map(|it| shape.find(&it.name));
-    found.map(|(path, kind)| (path, kind.clone())).collect()
+    let resolved = binding.fields.iter().filter_map(|it| shape.find(&it.name));
+    resolved.map(|(path, kind)| (path, kind.clone())).collect()
 }
 
 impl Layout {
@@ -138,7 +147,8 @@ impl Layout {
         }
         match binding.fields.iter().position(|it| it.name == key) {
             Some(key) if problems.is_empty() => {
-                let export = marker.map(|index| (index, names));
+                let export =
+                    marker.map(|marker_index| ExportLayout { marker_index, field_names: names });
                 Ok(Layout { binding, fields, key, export, has_declarations: false })
             }
             _ if exported::is_for_analysis(head) => {
@@ -201,22 +211,27 @@ impl Layout {
                 }
             }
         }
-        if let Some((index, names)) = &self.export {
+        if let Some(ExportLayout { marker_index, field_names }) = &self.export {
             let origin =
                 Origin { place, field: self.key, source: Source::Constant, is_amount: false };
-            match exported::empty_fields(&row.cells[*index], names) {
+            match exported::empty_fields(&row.cells[*marker_index], field_names) {
                 Some(empty_values) => {
                     empty_values.into_iter().for_each(|(path, it)| tree.insert(&path, it, origin))
                 }
                 None => {
                     let error =
                         misread("is not what an export writes", "restore or clear the cell");
-                    errors.push(RowError::of_cell(place, MARKER, row.cells[*index].text(), error));
+                    errors.push(RowError::of_cell(
+                        place,
+                        MARKER,
+                        row.cells[*marker_index].text(),
+                        error,
+                    ));
                 }
             }
         }
-        let nameless = self.binding.unread.iter().filter(|(_, heading)| heading.is_empty());
-        for (index, _) in nameless.filter(|(index, _)| !row.cells[*index].is_empty()) {
+        let without_heading = self.binding.unread.iter().filter(|(_, heading)| heading.is_empty());
+        for (index, _) in without_heading.filter(|(index, _)| !row.cells[*index].is_empty()) {
             let reason = format!("column {} has a value but no heading", index + 1);
             let error = RowError::of_row(place, reason, "give the column a heading, or ignore it")
                 .coded("no-heading");

@@ -92,7 +92,7 @@ pub(super) fn documents(
     // Read only the start of the file. Its last line may be incomplete, but only the first document
     // matters here.
     let first_documents = json_documents(&read(2 * MAX_ROW_BYTES as u64)?).unwrap_or_default();
-    if first_documents.first().and_then(|it| ExportLine::read(&it.1)).is_none() {
+    if first_documents.first().and_then(|(_, text)| ExportLine::read(text)).is_none() {
         return Ok(None);
     }
     json_documents(&read(MAX_FILE_BYTES + 1)?).map(Some)
@@ -106,16 +106,17 @@ pub(super) fn read<E>(
 ) -> Result<Summary, E> {
     let parsed_lines: Vec<_> =
         lines.iter().map(|(line, text)| (Place::from(*line), ExportLine::read(text))).collect();
-    // Check each owner separately, because two members may use the same reference.
+    // Find different documents with the same reference. Check each owner separately, because two
+    // members may use the same reference.
     let owners: BTreeSet<&str> =
-        parsed_lines.iter().filter_map(|it| Some(it.1.as_ref()?.member.as_str())).collect();
+        parsed_lines.iter().filter_map(|(_, line)| Some(line.as_ref()?.member.as_str())).collect();
     let conflicts_for_owner = |owner: &str| {
-        let owned_documents = parsed_lines.iter().filter_map(|(place, it)| {
-            Some((*place, it.as_ref()?.document(*place, Some(owner)).ok()?))
+        let owned_documents = parsed_lines.iter().filter_map(|(place, line)| {
+            Some((*place, line.as_ref()?.document(*place, Some(owner)).ok()?))
         });
         rivals(record_type, owned_documents)
     };
-    let rivals: std::collections::BTreeMap<Place, Place> =
+    let conflicts: std::collections::BTreeMap<Place, Place> =
         owners.into_iter().flat_map(conflicts_for_owner).collect();
     for (place, line) in &parsed_lines {
         let record = || {
@@ -126,7 +127,7 @@ pub(super) fn read<E>(
                     "export the records again",
                 )
             };
-            if let Some(other) = rivals.get(place) {
+            if let Some(other) = conflicts.get(place) {
                 let reason =
                     format!("the different document on line {other} has the same reference");
                 return Err(RowError::of_row(*place, reason, "keep only one of the lines")

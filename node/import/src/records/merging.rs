@@ -35,6 +35,13 @@ pub(super) struct Group {
     trees: Vec<Tree>,
 }
 
+/// A declaration line, with its line number.
+struct NumberedLine {
+    /// The line as the file states it, before a number is assigned.
+    original: Value,
+    number: Value,
+}
+
 impl Group {
     pub(super) fn new(reference: Option<String>, place: Place) -> Group {
         Group { reference, place, lines: Vec::new(), errors: Vec::new(), trees: Vec::new() }
@@ -64,10 +71,10 @@ impl Group {
         mut self,
         columns: &Arc<[String]>,
         equal_rows: Option<Decision>,
-        repeated: &mut Repeats,
+        repeats: &mut Repeats,
     ) -> Result<Record, RefusedRecord> {
         self.remove_copies(columns);
-        self.number_lines(equal_rows, &mut repeated.further);
+        self.number_lines(equal_rows, &mut repeats.further);
         let mut rows = std::mem::take(&mut self.trees).into_iter();
         let mut tree = rows.next().unwrap_or_else(Tree::new);
         let mut conflicts = Vec::new();
@@ -89,7 +96,7 @@ impl Group {
                         .with(Decision::remedy("equal_rows")),
                 );
             } else if is_duplicate || merge.has_dropped {
-                repeated.once.add(place);
+                repeats.once.add(place);
             }
         }
         for [(first, earlier), (second, Origin { place, field, .. })] in conflicts {
@@ -131,18 +138,18 @@ impl Group {
     /// rows.
     fn remove_copies(&mut self, columns: &[String]) {
         let mut rows = &mut self.trees[..];
-        let mut shared = Vec::new();
+        let mut shared_amounts = Vec::new();
         while let Some((row, earlier)) = rows.split_last_mut() {
             if let Some(previous) = earlier.last() {
-                row.remove_copies(previous, false, &mut shared);
+                row.remove_copies(previous, false, &mut shared_amounts);
             } else {
                 // This is the record's first row, so a merged amount that continues here is shared
                 // with the previous record.
-                shared.extend(row.find(&|it| it.is_amount && it.source == Source::Copy));
+                shared_amounts.extend(row.find(&|it| it.is_amount && it.source == Source::Copy));
             }
             rows = earlier;
         }
-        for Origin { place, field, .. } in shared {
+        for Origin { place, field, .. } in shared_amounts {
             let reason = "is one merged amount for rows that differ";
             let error = misread(reason, "unmerge the cell, and write the amount of each row");
             self.errors.push(RowError::of_cell(place, &columns[field], "", error));
@@ -154,33 +161,33 @@ impl Group {
     fn number_lines(&mut self, equal_rows: Option<Decision>, additional_lines: &mut Examples) {
         let path = [Step::Name("line".into())];
         let has_several_rows = self.trees.len() > 1;
-        let mut seen: BTreeMap<String, (Value, Place)> = BTreeMap::new();
-        // The declaration lines of the previous row: each line's original value, and its line
-        // number.
-        let mut written: Vec<(Value, Value)> = Vec::new();
+        let mut lines_by_number: BTreeMap<String, (Value, Place)> = BTreeMap::new();
+        // The declaration lines of the most recent row.
+        let mut row_lines: Vec<NumberedLine> = Vec::new();
         // For each distinct line that has no number in the file: its assigned number and its first
         // row.
         let mut first_occurrences: BTreeMap<String, (Value, Place)> = BTreeMap::new();
         for tree in &mut self.trees {
             let has_finding = tree.entries("irregularities").next().is_some();
             let mut numbers = Vec::new();
-            let previous = std::mem::take(&mut written);
+            let previous_row_lines = std::mem::take(&mut row_lines);
             for entry in tree.entries(LINES) {
                 let Some(origin) = entry.origin() else { continue };
                 let origin = Origin { is_amount: false, ..origin };
                 let unnumbered = entry.value();
-                let continued = previous
-                    .get(written.len())
-                    .filter(|it| it.0 == unnumbered && entry.is_continued());
-                let mut number = continued.map_or((seen.len() + 1).into(), |it| it.1.clone());
+                let continued = previous_row_lines
+                    .get(row_lines.len())
+                    .filter(|line| line.original == unnumbered && entry.is_continued());
+                let mut number = continued
+                    .map_or((lines_by_number.len() + 1).into(), |line| line.number.clone());
                 if has_several_rows && continued.is_none() && unnumbered.get("line").is_none() {
-                    let (first, place) = first_occurrences
+                    let (first_number, place) = first_occurrences
                         .entry(unnumbered.to_string())
                         .or_insert((number.clone(), origin.place));
                     match equal_rows {
                         _ if *place == origin.place => {}
                         Some(Decision::Read) => {}
-                        Some(Decision::Skip) => number = first.clone(),
+                        Some(Decision::Skip) => number = first_number.clone(),
                         // Let the user decide: a database export repeats a line once per finding,
                         // so this may be the same line again.
                         None if has_finding && entry.find(&|it| it.is_amount).is_some() => {
@@ -200,11 +207,12 @@ impl Group {
                 entry.insert(&path, number, origin);
                 let value = entry.value();
                 let number = value["line"].clone();
-                let (first, line) =
-                    seen.entry(number.to_string()).or_insert((value.clone(), origin.place));
-                if *first != value {
+                let (first_value, first_place) = lines_by_number
+                    .entry(number.to_string())
+                    .or_insert((value.clone(), origin.place));
+                if *first_value != value {
                     let reason = format!(
-                        "declaration line {number} is also on line {line}, with other values"
+                        "declaration line {number} is also on line {first_place}, with other values"
                     );
                     self.errors.push(RowError::of_row(
                         origin.place,
@@ -212,7 +220,7 @@ impl Group {
                         "give each declaration line its own number",
                     ));
                 }
-                written.push((unnumbered, number.clone()));
+                row_lines.push(NumberedLine { original: unnumbered, number: number.clone() });
                 numbers.push((number, origin));
             }
             if let ([(number, origin)], true) = (&numbers[..], has_several_rows) {

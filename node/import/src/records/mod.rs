@@ -108,19 +108,18 @@ impl Origins {
         let common_prefix_len = |other: &str| {
             other.split('/').zip(pointer.split('/')).take_while(|(a, b)| a == b).count()
         };
-        match self
-            .cells
-            .iter()
-            .min_by_key(|(cell_pointer, line, _)| (Reverse(common_prefix_len(cell_pointer)), *line))
-        {
-            Some((cell_pointer, line, column))
+        match self.cells.iter().min_by_key(|(cell_pointer, place, _)| {
+            (Reverse(common_prefix_len(cell_pointer)), *place)
+        }) {
+            Some((cell_pointer, place, column))
                 if common_prefix_len(cell_pointer) == cell_pointer.split('/').count() =>
             {
-                (*line, column.clone())
+                (*place, column.clone())
             }
-            nearest => {
-                (nearest.map_or(self.first, |it| it.1), pointer.trim_start_matches('/').into())
-            }
+            nearest => (
+                nearest.map_or(self.first, |(_, place, _)| *place),
+                pointer.trim_start_matches('/').into(),
+            ),
         }
     }
 }
@@ -222,10 +221,10 @@ fn read_rows<E: From<Error>>(
     assembler
         .summary
         .notices
-        .extend(assembler.repeated.once.notice("equal-rows", repeated_message).map(with_remedy));
+        .extend(assembler.repeats.once.notice("equal-rows", repeated_message).map(with_remedy));
     let extra_line_message = "these lines repeat a declaration line, and count as a further one ";
     assembler.summary.notices.extend(
-        assembler.repeated.further.notice("equal-lines", extra_line_message).map(with_remedy),
+        assembler.repeats.further.notice("equal-lines", extra_line_message).map(with_remedy),
     );
     let formatted_message = "references are read as shown; a record that an earlier release filed under the stored number \
                      would be filed a second time";
@@ -233,7 +232,7 @@ fn read_rows<E: From<Error>>(
         assembler
             .summary
             .notices
-            .extend(assembler.formatted.notice("shown-references", formatted_message));
+            .extend(assembler.formatted_references.notice("shown-references", formatted_message));
     }
     Ok(assembler.summary)
 }
@@ -245,12 +244,12 @@ struct RecordAssembler {
     group: Option<Group>,
     /// The first row of each reference. The key is the reference's digest, so that memory use does
     /// not depend on its length.
-    first_lines: BTreeMap<[u8; 16], Place>,
-    repeated: Repeats,
+    first_places: BTreeMap<[u8; 16], Place>,
+    repeats: Repeats,
     /// References that a spreadsheet displays differently from their stored number.
-    formatted: Examples,
-    strays: Option<StrayRowDetector>,
-    derived: Option<ReferenceGenerator>,
+    formatted_references: Examples,
+    stray_detector: Option<StrayRowDetector>,
+    reference_generator: Option<ReferenceGenerator>,
     summary: Summary,
 }
 
@@ -269,14 +268,14 @@ impl RecordAssembler {
         };
         let columns = fields.iter().map(|it| it.column.clone()).collect();
         RecordAssembler {
-            derived: fields[layout.key].hashed_columns().map(ReferenceGenerator::new),
-            strays: layout.has_declarations.then(|| StrayRowDetector::new(&layout)),
+            reference_generator: fields[layout.key].hashed_columns().map(ReferenceGenerator::new),
+            stray_detector: layout.has_declarations.then(|| StrayRowDetector::new(&layout)),
             layout,
             columns,
             group: None,
-            first_lines: BTreeMap::new(),
-            repeated: Repeats::default(),
-            formatted: Examples::default(),
+            first_places: BTreeMap::new(),
+            repeats: Repeats::default(),
+            formatted_references: Examples::default(),
             summary,
         }
     }
@@ -286,26 +285,27 @@ impl RecordAssembler {
         if row.kind == RowKind::Note || self.layout.binding.skips(&row) {
             return None;
         }
-        if let Some(derived) = self.derived.as_mut() {
-            derived.append(&self.layout.binding, &mut row);
+        if let Some(reference_generator) = self.reference_generator.as_mut() {
+            reference_generator.append(&self.layout.binding, &mut row);
         }
         let row = &row;
         self.summary.rows += 1;
         let place = self.layout.binding.place(row);
         for index in self.layout.binding.fields[self.layout.key].columns() {
             if let Cell::Shown(it) = &row.cells[*index] {
-                self.formatted.add(format_args!("{:?} (stored as {})", it.text, it.value));
+                self.formatted_references
+                    .add(format_args!("{:?} (stored as {})", it.text, it.value));
             }
         }
         let reference = self.layout.reference(row);
         let stray_errors =
-            self.strays.as_mut().map(|it| it.add(&self.layout, row, reference.as_deref()));
+            self.stray_detector.as_mut().map(|it| it.add(&self.layout, row, reference.as_deref()));
         let [previous_error, current_error] = stray_errors.unwrap_or_default();
         if let Some(group) = &mut self.group {
             group.errors.extend(previous_error);
         }
         let finished = self.group.take_if(|it| reference.is_none() || it.reference != reference);
-        let mut group = self.group.take().unwrap_or_else(|| self.begin(reference, place));
+        let mut group = self.group.take().unwrap_or_else(|| self.start_group(reference, place));
         group.errors.extend(current_error);
         group.add(place, self.layout.tree(row));
         self.group = Some(group);
@@ -313,15 +313,15 @@ impl RecordAssembler {
     }
 
     fn finish(&mut self, group: Group) -> Result<Record, RefusedRecord> {
-        group.finish(&self.columns, self.layout.binding.mapping.equal_rows, &mut self.repeated)
+        group.finish(&self.columns, self.layout.binding.mapping.equal_rows, &mut self.repeats)
     }
 
-    fn begin(&mut self, reference: Option<String>, place: Place) -> Group {
+    fn start_group(&mut self, reference: Option<String>, place: Place) -> Group {
         let mut group = Group::new(reference, place);
         let Some(reference) = &group.reference else { return group };
         let digest =
             *sha256(&[reference.as_bytes()]).as_bytes().first_chunk().expect("a hash has 32 bytes");
-        let first = *self.first_lines.entry(digest).or_insert(place);
+        let first = *self.first_places.entry(digest).or_insert(place);
         if first != place {
             self.summary.incomplete.insert(first);
             let reason = format!("is also on line {first}, so neither row is used");

@@ -140,7 +140,7 @@ impl RecordTarget {
     /// Returns the candidate fields for a heading. The heading is compared with the headings of
     /// declaration tables, and with the explorer's labels.
     fn candidate_fields(&self, heading: &str, fields: &[String]) -> Vec<String> {
-        let declared = declarations::field(heading)
+        let declaration_field = declarations::field(heading)
             .map(|it| if it == "accepted" { "controlled".into() } else { it });
         let keys = Labels::named("field").map_or(&[][..], |it| it.all(heading));
         let has_label = |field: &&String| {
@@ -148,7 +148,7 @@ impl RecordTarget {
             let path = format!(".{}", steps.join("."));
             keys.iter().any(|key| path.ends_with(&format!(".{key}")))
         };
-        declared
+        declaration_field
             .into_iter()
             .filter(|it| fields.contains(it))
             .chain(fields.iter().filter(has_label).cloned())
@@ -172,27 +172,29 @@ impl RecordTarget {
                 let is_name = |it: &str| it.contains(char::is_alphabetic) && fold(it) != "other";
                 column.is_mostly(|it| is_name(it) && self.translation(field, it).is_some())
             };
-            candidates.retain(|it| {
-                !sources.has(it) && self.fits(it, column) && (!is_vague || has_code_labels(it))
+            candidates.retain(|field| {
+                !sources.has(field)
+                    && self.fits(field, column)
+                    && (!is_vague || has_code_labels(field))
             });
-            let finding_field = candidates.iter().find(|it| {
-                it.starts_with("irregularities/") && (sources.has(DRUG) || !sources.has(HS))
+            let finding_field = candidates.iter().find(|field| {
+                field.starts_with("irregularities/") && (sources.has(DRUG) || !sources.has(HS))
             });
             let line_field = candidates.iter().find(|it| it.starts_with("lines/"));
             if let Some(field) = finding_field.or(line_field).or(candidates.first())
                 && let Some(rule) = sources.assign(field, column)
             {
-                rule.scale = mass.map(|it| it.1).filter(|it| *it != 0);
+                rule.scale = mass.map(|(_, scale)| scale).filter(|it| *it != 0);
             }
         }
     }
 
     /// Returns the code that a value of a coded field stands for.
     fn translation(&self, field: &str, value: &str) -> Option<String> {
-        let labelled = || self.labels(field)?.code(value);
+        let code_by_label = || self.labels(field)?.code(value);
         let code = match self.kind(field)? {
             Kind::Choice(codes) => {
-                codes.get(&code_key(value)).map(String::as_str).or_else(labelled)
+                codes.get(&code_key(value)).map(String::as_str).or_else(code_by_label)
             }
             Kind::Capitals(list) if list == "countries" => country(value),
             Kind::Capitals(list) if list == "currencies" => {
@@ -203,7 +205,7 @@ impl RecordTarget {
                     || self.labels(field)?.codes.iter().map(|it| it.0).find(|it| *it == value);
                 let symbol = units::code(value.trim_end_matches('.'))
                     .filter(|it| currency::named(it).is_none());
-                symbol.or_else(labelled).or_else(known)
+                symbol.or_else(code_by_label).or_else(known)
             }
             _ => None,
         };
@@ -212,29 +214,30 @@ impl RecordTarget {
 
     /// Returns the possible sources of a reference: the unique columns, and then a digest of the
     /// imported columns.
-    fn references(&self, sources: &Sources<'_>) -> Vec<Rule> {
-        let is_key = |it: &&&Column| {
-            it.is_unique()
-                && self.fits("reference", it)
-                && !it.has_dates()
-                && it.is_mostly(|it| it.contains(char::is_numeric))
+    fn reference_rules(&self, sources: &Sources<'_>) -> Vec<Rule> {
+        let is_key = |column: &&&Column| {
+            column.is_unique()
+                && self.fits("reference", column)
+                && !column.has_dates()
+                && column.is_mostly(|it| it.contains(char::is_numeric))
         };
         let unique = sources.free.iter().filter(is_key).map(|it| rule_of(it));
-        let public = sources.fields.iter().filter(|it| !derived::is_private(it.0));
+        let public = sources.fields.iter().filter(|(name, _)| !derived::is_private(name));
         let imported_indexes: Vec<usize> =
-            public.flat_map(|it| it.1.positions.iter().copied()).collect();
+            public.flat_map(|(_, source)| source.positions.iter().copied()).collect();
         let imported = sources.columns.iter().filter(|it| imported_indexes.contains(&it.index));
         let digest: Vec<String> = imported.map(|it| it.name.clone()).collect();
         unique.chain((!digest.is_empty()).then(|| Rule { digest, ..Rule::default() })).collect()
     }
 
-    fn propose_results(&self, sources: &mut Sources<'_>) {
+    fn propose_control_result_fields(&self, sources: &mut Sources<'_>) {
         let mut fields: Vec<String> =
             self.shape.names().into_iter().filter(|it| !is_specialized(it)).collect();
         self.propose_by_headings(sources, &[HS.to_owned()]);
-        if let Some(it) = sources.fields.get_mut(HS).filter(|it| it.is_proposed()) {
+        if let Some(source) = sources.fields.get_mut(HS).filter(|it| it.is_proposed()) {
             let is_long = |text: &str| text.bytes().filter(u8::is_ascii_digit).count() > 6;
-            it.rule.take = it.column.is_some_and(|column| column.is_mostly(is_long)).then_some(6);
+            source.rule.take =
+                source.column.is_some_and(|column| column.is_mostly(is_long)).then_some(6);
         }
         // Without an HS code column, propose no `lines/` fields: every declaration line needs that
         // code.
@@ -251,11 +254,11 @@ impl RecordTarget {
                 },
             );
         }
-        for (column, role) in sources.free.clone().into_iter().filter_map(|it| {
-            Some((it, declarations::field(&it.heading)?.strip_suffix("/value")?.to_owned()))
+        for (column, role) in sources.free.clone().into_iter().filter_map(|column| {
+            Some((column, declarations::field(&column.heading)?.strip_suffix("/value")?.to_owned()))
         }) {
             let entry = (0..)
-                .map(|at| format!("operators/{at}"))
+                .map(|index| format!("operators/{index}"))
                 .find(|it| !sources.has(&format!("{it}/value")))
                 .unwrap_or_default();
             // Accept the column only if most values contain digits. Otherwise it holds company
@@ -289,12 +292,19 @@ fn when_condition(sources: &Sources<'_>, field: &str) -> Option<String> {
         let mut siblings: Vec<_> = sources
             .fields
             .iter()
-            .filter(|it| it.0.starts_with(&format!("{parent}/")) && it.1.column.is_some())
+            .filter(|(name, source)| {
+                name.starts_with(&format!("{parent}/")) && source.column.is_some()
+            })
             .collect();
         // Prefer a column without empty cells: it shows that the entry exists in every row.
-        siblings.sort_by_key(|it| (it.1.column.is_some_and(|it| it.has_gaps), it.0 != DRUG));
-        siblings.first().map(|(name, it)| {
-            ((*name).clone(), it.column.is_some_and(|it| it.has_gaps) && it.rule.when.is_none())
+        siblings.sort_by_key(|(name, source)| {
+            (source.column.is_some_and(|it| it.has_gaps), *name != DRUG)
+        });
+        siblings.first().map(|(name, source)| {
+            (
+                (*name).clone(),
+                source.column.is_some_and(|it| it.has_gaps) && source.rule.when.is_none(),
+            )
         })
     };
     parents.into_iter().find_map(best_sibling).and_then(|(name, has_gaps)| has_gaps.then_some(name))
@@ -307,14 +317,14 @@ impl ImportTarget for RecordTarget {
 
     fn propose(&self, sources: &mut Sources<'_>) {
         if self.record_type == RecordType::ControlResult {
-            self.propose_results(sources);
+            self.propose_control_result_fields(sources);
         }
-        let mut offers = self.references(sources);
-        let Some(derived) = offers.pop().filter(|it| !it.digest.is_empty()) else { return };
-        if let Some(given) = sources.fields.get_mut("reference") {
-            given.extend_digest(derived.digest);
-        } else if key_of(self.record_type) == "reference" && offers.is_empty() {
-            sources.set("reference", derived);
+        let mut candidates = self.reference_rules(sources);
+        let Some(digest_rule) = candidates.pop().filter(|it| !it.digest.is_empty()) else { return };
+        if let Some(existing) = sources.fields.get_mut("reference") {
+            existing.extend_digest(digest_rule.digest);
+        } else if key_of(self.record_type) == "reference" && candidates.is_empty() {
+            sources.set("reference", digest_rule);
         }
     }
 
@@ -330,10 +340,10 @@ impl ImportTarget for RecordTarget {
             &self.shape,
             &paths.iter().map(Vec::as_slice).collect::<Vec<_>>(),
         );
-        let is_result = self.record_type == RecordType::ControlResult;
+        let is_control_result = self.record_type == RecordType::ControlResult;
         let is_dismissal = values("kind")
             .is_some_and(|field_values| field_values.iter().all(|it| it == "dismissal"));
-        if is_result
+        if is_control_result
             && !is_dismissal
             && !sources.has("controls/0")
             && !missing.iter().any(|it| it == "controls/0")
@@ -342,12 +352,13 @@ impl ImportTarget for RecordTarget {
         }
         let field = |name: String| DraftField {
             when: when_condition(sources, &name),
-            offers: if name == "reference" { self.references(sources) } else { Vec::new() },
+            offers: if name == "reference" { self.reference_rules(sources) } else { Vec::new() },
             name,
             ..DraftField::default()
         };
         let mut required_fields: Vec<DraftField> = missing.into_iter().map(field).collect();
-        for (trigger_field, codes, required) in CONDITIONS.into_iter().filter(|_| is_result) {
+        for (trigger_field, codes, required) in CONDITIONS.into_iter().filter(|_| is_control_result)
+        {
             let state = match values(trigger_field) {
                 Some(field_values)
                     if field_values.iter().any(|it| codes.contains(&it.as_str())) =>

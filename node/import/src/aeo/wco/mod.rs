@@ -3,7 +3,7 @@
 //! This module is untested against messages from other systems, so it claims no conformance.
 //! docs/using/IMPORT.md describes the elements and the codes, which are those of UN/EDIFACT D.24A.
 //! A party has one role, and one `AdditionalDocument` is one authorization. The message has no
-//! place for consent and publication.
+//! elements for consent and publication.
 
 mod read;
 mod write;
@@ -47,8 +47,8 @@ pub(super) const MAX_NAME: usize = 70;
 /// Whether `sender` identifies the member: by its id, by its country, or by the country and an
 /// agency, as in `UY-DNA`.
 pub fn is_sent_by(sender: &str, member: &str, country: &str) -> bool {
-    let first = sender.split(|it: char| !it.is_alphabetic()).next().unwrap_or_default();
-    sender.eq_ignore_ascii_case(member) || crate::country(first) == Some(country)
+    let first_word = sender.split(|it: char| !it.is_alphabetic()).next().unwrap_or_default();
+    sender.eq_ignore_ascii_case(member) || crate::country(first_word) == Some(country)
 }
 
 /// Returns the country code of a national tax identifier scheme.

@@ -75,7 +75,7 @@ pub struct Message {
     pub sender: Option<String>,
     /// Whether the message has only additions or changes.
     pub is_partial: bool,
-    /// The errors of the other rows.
+    /// The errors of the invalid rows.
     pub(in crate::aeo) errors: Vec<RowError>,
     pub(in crate::aeo) notices: Vec<Notice>,
     /// The user's mapping, without the code translations that were already applied to the rows.
@@ -106,9 +106,9 @@ struct MessageParser<'a> {
     sender: String,
     pending_rows: Vec<PendingRow>,
     /// Index of each pending row, by its scheme, identifier and number.
-    indexes: HashMap<[String; 3], usize>,
+    row_indexes: HashMap<[String; 3], usize>,
     ignored: BTreeSet<String>,
-    bytes: usize,
+    used_bytes: usize,
 }
 
 impl Message {
@@ -123,9 +123,9 @@ impl Message {
             function: None,
             sender: String::new(),
             pending_rows: Vec::new(),
-            indexes: HashMap::new(),
+            row_indexes: HashMap::new(),
             ignored: BTreeSet::new(),
-            bytes: 0,
+            used_bytes: 0,
         };
         let Some(encoding) = xml_elements(input, &mapping.options()?, "AIP", |it| parser.add(&it))?
         else {
@@ -154,7 +154,7 @@ impl MessageParser<'_> {
                     "import only the functions 2, 4, 5 and 9; a status ends an authorization";
                 return Err(bad_message(message, hint).at(element.line));
             }
-            "MasterDataSender" => self.sender = text(element, "ID")?.to_ascii_uppercase(),
+            "MasterDataSender" => self.sender = child_text(element, "ID")?.to_ascii_uppercase(),
             "MasterDataParty" => self.add_party(element)?,
             name if HEADER_ELEMENTS.contains(&name) => {}
             name => self.ignore("AIP", name),
@@ -168,28 +168,32 @@ impl MessageParser<'_> {
         }
     }
 
-    fn ignore_others(&mut self, parent: &Element, known_names: &[&str]) {
+    fn ignore_unknown_children(&mut self, parent: &Element, known_names: &[&str]) {
         for child in parent.children.iter().filter(|it| !known_names.contains(&it.name.as_str())) {
             self.ignore(&parent.name, &child.name);
         }
     }
 
     fn add_party(&mut self, party: &Element) -> Result<(), Error> {
-        self.ignore_others(party, &PARTY_ELEMENTS);
+        self.ignore_unknown_children(party, &PARTY_ELEMENTS);
         let (scheme, identifier) = self.identifier(party)?;
         let empty_element = Element { line: party.line, ..Element::default() };
         let mut registered = None;
         for address in party.children.iter().filter(|it| it.name == "Address") {
-            if registered.is_none() && ["", REGISTERED].contains(&text(address, "TypeCode")?) {
-                self.ignore_others(address, &ADDRESS_ELEMENTS);
+            if registered.is_none() && ["", REGISTERED].contains(&child_text(address, "TypeCode")?)
+            {
+                self.ignore_unknown_children(address, &ADDRESS_ELEMENTS);
                 registered = Some(address);
             } else {
                 self.ignore(&party.name, "Address other than the registered one");
             }
         }
         let address = registered.unwrap_or(&empty_element);
-        let details =
-            [text(party, "Name")?, text(address, "CityName")?, text(address, "CountryCode")?];
+        let details = [
+            child_text(party, "Name")?,
+            child_text(address, "CityName")?,
+            child_text(address, "CountryCode")?,
+        ];
         let role = child(party, "RoleCode")?.unwrap_or(&empty_element);
         let role_by_name = role.attribute("name").filter(|_| role.text == ANY_ROLE);
         let role_by_name = role_by_name.and_then(|it| it.parse::<SupplyChainRole>().ok());
@@ -222,20 +226,20 @@ impl MessageParser<'_> {
                     role_by_code.map(SupplyChainRole::name),
                 ),
             };
-            let code = text(document, "TypeCode")?;
+            let code = child_text(document, "TypeCode")?;
             let types = translate_code(
                 TYPES_COLUMN,
                 code,
                 TYPES.iter().find(|it| it.0 == code).map(|it| it.1),
             );
-            let code = text(document, "StatusCode")?;
+            let code = child_text(document, "StatusCode")?;
             let statuses = [(VALID, "valid"), (SUSPENDED, "suspended"), (REVOKED, "revoked")];
             let status = translate_code(
                 STATUS_COLUMN,
                 code,
                 statuses.iter().find(|it| it.0 == code).map(|it| it.1),
             );
-            let number = text(document, "ID")?;
+            let number = child_text(document, "ID")?;
             let mut cells = vec![
                 cell(scheme.map_or("", Scheme::name)),
                 cell(&identifier),
@@ -265,18 +269,19 @@ impl MessageParser<'_> {
     /// Refuses an unknown element that may be a misspelt end date or status, which the import would
     /// lose.
     fn check_document(&mut self, document: &Element) -> Result<(), Error> {
-        self.ignore_others(document, &DOCUMENT_ELEMENTS);
-        let is_unknown = |it: &&Element| {
-            !DOCUMENT_ELEMENTS.contains(&it.name.as_str())
-                && it.name != "CategoryCode"
-                && !self.mapping.ignore.contains(&it.name)
+        self.ignore_unknown_children(document, &DOCUMENT_ELEMENTS);
+        let is_unknown = |element: &&Element| {
+            !DOCUMENT_ELEMENTS.contains(&element.name.as_str())
+                && element.name != "CategoryCode"
+                && !self.mapping.ignore.contains(&element.name)
         };
         let Some(unknown) = document.children.iter().find(is_unknown) else { return Ok(()) };
-        for needed in ["ExpirationDateTime", "StatusCode"] {
-            if child(document, needed)?.is_none() {
+        for critical_name in ["ExpirationDateTime", "StatusCode"] {
+            if child(document, critical_name)?.is_none() {
                 let name = shortened(&unknown.name);
-                let message =
-                    format!("the authorization has no {needed}, but the unknown element {name:?}");
+                let message = format!(
+                    "the authorization has no {critical_name}, but the unknown element {name:?}"
+                );
                 let hint = "correct the element's name, or ignore the element";
                 return Err(bad_message(message, hint)
                     .with(crate::Remedy::new("ignore", &[&unknown.name]))
@@ -297,7 +302,8 @@ impl MessageParser<'_> {
             let (prefix, rest) = written.split_at_checked(2)?;
             prefix.eq_ignore_ascii_case(country).then(|| rest.trim_start_matches([' ', '-']))
         };
-        let mut country = text(party, "IdentificationIssuingCountryCode")?.to_ascii_uppercase();
+        let mut country =
+            child_text(party, "IdentificationIssuingCountryCode")?.to_ascii_uppercase();
         if country.is_empty() && strip_country(&self.sender).is_some() {
             country.clone_from(&self.sender);
         }
@@ -322,7 +328,8 @@ impl MessageParser<'_> {
     /// Returns the value for a code: the mapping's translation, or else its `standard` meaning.
     fn translate(&self, name: &str, code: &str, standard: Option<&str>) -> Result<Cell, Misread> {
         let mut rules = self.mapping.fields.iter();
-        let rule = rules.find(|it| field(it.0).as_deref() == Some(name)).map(|it| &it.1.0);
+        let rule =
+            rules.find(|(key, _)| field(key).as_deref() == Some(name)).map(|(_, source)| &source.0);
         let mapped = |key: &str| rule.and_then(|it| it.codes.get(key)).map(String::as_str);
         let is_replaced = rule.is_some_and(|it| it.value.is_some());
         match mapped(code).or(standard).or(mapped("*").filter(|_| !code.is_empty())) {
@@ -347,28 +354,31 @@ impl MessageParser<'_> {
         pending: PendingRow,
     ) -> Result<(), Error> {
         let PendingRow { line, cells, mut errors } = pending;
-        self.bytes += errors.iter().map(|error| OVERHEAD_BYTES + error.value.len()).sum::<usize>();
-        match key.as_ref().and_then(|it| self.indexes.get(it)) {
+        self.used_bytes +=
+            errors.iter().map(|error| OVERHEAD_BYTES + error.value.len()).sum::<usize>();
+        match key.as_ref().and_then(|it| self.row_indexes.get(it)) {
             Some(&index) => {
-                let first = &mut self.pending_rows[index];
-                for (column_index, new) in cells.into_iter().enumerate().skip(ROLES_COLUMN) {
-                    let existing = &mut first.cells[column_index];
+                let existing_row = &mut self.pending_rows[index];
+                for (column_index, new_cell) in cells.into_iter().enumerate().skip(ROLES_COLUMN) {
+                    let existing = &mut existing_row.cells[column_index];
                     let is_detail = DETAIL_COLUMNS.contains(&HEADINGS[column_index]);
-                    if *existing == new
-                        || (new.is_empty() && (is_detail || column_index == ROLES_COLUMN))
+                    if *existing == new_cell
+                        || (new_cell.is_empty() && (is_detail || column_index == ROLES_COLUMN))
                     {
                         continue;
                     }
                     if column_index == ROLES_COLUMN {
-                        if existing.text().split('+').all(|it| it != new.text()) {
+                        if existing.text().split('+').all(|it| it != new_cell.text()) {
                             *existing = cell(
-                                [existing.text(), new.text()].join("+").trim_start_matches('+'),
+                                [existing.text(), new_cell.text()]
+                                    .join("+")
+                                    .trim_start_matches('+'),
                             );
                         }
                     } else if is_detail && existing.is_empty() {
-                        self.bytes += new.text().len();
-                        *existing = new;
-                    } else if first.errors.is_empty() && errors.is_empty() {
+                        self.used_bytes += new_cell.text().len();
+                        *existing = new_cell;
+                    } else if existing_row.errors.is_empty() && errors.is_empty() {
                         let reason = format!(
                             "differs in the party on line {line}, which has the same authorization"
                         );
@@ -380,16 +390,16 @@ impl MessageParser<'_> {
                         });
                     }
                 }
-                first.errors.append(&mut errors);
+                existing_row.errors.append(&mut errors);
             }
             None => {
-                self.bytes +=
+                self.used_bytes +=
                     OVERHEAD_BYTES + cells.iter().map(|it| it.text().len()).sum::<usize>();
-                self.indexes.extend(key.map(|it| (it, self.pending_rows.len())));
+                self.row_indexes.extend(key.map(|it| (it, self.pending_rows.len())));
                 self.pending_rows.push(PendingRow { line, cells, errors });
             }
         }
-        if self.bytes > MAX_BYTES {
+        if self.used_bytes > MAX_BYTES {
             let message = format!("the authorizations take more than {} MiB", MAX_BYTES >> 20);
             return Err(Error::new("too-large", message, "split the message").at(line));
         }
@@ -398,9 +408,9 @@ impl MessageParser<'_> {
 
     fn finish(self, encoding: &'static str) -> Message {
         let MessageParser { mapping, pending_rows, ignored, sender, function, .. } = self;
-        let has_status = pending_rows.iter().any(|it| {
-            !it.cells[STATUS_COLUMN].is_empty()
-                || it.errors.iter().any(|error| error.column == STATUS_COLUMN)
+        let has_status = pending_rows.iter().any(|row| {
+            !row.cells[STATUS_COLUMN].is_empty()
+                || row.errors.iter().any(|error| error.column == STATUS_COLUMN)
         });
         let headings = &HEADINGS[..STATUS_COLUMN + usize::from(has_status)];
         let head = Head {
@@ -466,8 +476,8 @@ fn bad_message(message: impl Into<String>, hint: impl Into<String>) -> Error {
 
 /// Returns the only child with this name.
 fn child<'a>(parent: &'a Element, name: &str) -> Result<Option<&'a Element>, Error> {
-    let mut found = parent.children.iter().filter(|it| it.name == name);
-    match (found.next(), found.next()) {
+    let mut matches = parent.children.iter().filter(|it| it.name == name);
+    match (matches.next(), matches.next()) {
         (_, Some(second)) => {
             let message = format!("{} has more than one {name}", parent.name);
             let hint = "write one; a further role needs a further MasterDataParty";
@@ -478,7 +488,7 @@ fn child<'a>(parent: &'a Element, name: &str) -> Result<Option<&'a Element>, Err
 }
 
 /// Returns the text of an element that must have no children.
-fn leaf(element: &Element) -> Result<&str, Error> {
+fn leaf_text(element: &Element) -> Result<&str, Error> {
     if element.children.is_empty() {
         return Ok(&element.text);
     }
@@ -487,8 +497,8 @@ fn leaf(element: &Element) -> Result<&str, Error> {
 }
 
 /// Returns the text of a child, or an empty text.
-fn text<'a>(parent: &'a Element, name: &str) -> Result<&'a str, Error> {
-    child(parent, name)?.map_or(Ok(""), leaf)
+fn child_text<'a>(parent: &'a Element, name: &str) -> Result<&'a str, Error> {
+    child(parent, name)?.map_or(Ok(""), leaf_text)
 }
 
 fn cell(text: &str) -> Cell {
@@ -503,7 +513,7 @@ fn date(document: &Element, name: &str) -> Result<Cell, Error> {
         [inner] if outer.text.is_empty() => inner,
         _ => outer,
     };
-    let text = leaf(value)?;
+    let text = leaf_text(value)?;
     let digits = text.bytes().take_while(u8::is_ascii_digit).count();
     let day = || format!("{}-{}-{}", &text[..4], &text[4..6], &text[6..8]);
     Ok(match value.attribute("formatCode") {

@@ -14,9 +14,9 @@ use crate::{
 /// Builds a message piece by piece, and tracks the values that the format cannot represent.
 #[derive(Default)]
 pub struct Writer {
-    roles: Examples,
-    ended: Examples,
-    shortened: Examples,
+    roles_without_code: Examples,
+    statuses_without_code: Examples,
+    truncated_authorizations: Examples,
 }
 
 impl Writer {
@@ -55,9 +55,9 @@ impl Writer {
         holder: Option<&Holder>,
     ) -> Result<String, Error> {
         let mut is_truncated = false;
-        let mut truncated_element = |name: &str, text: &str, characters: usize| {
-            is_truncated |= cut(text, characters) != text;
-            element(name, cut(text, characters))
+        let mut truncated_element = |name: &str, text: &str, max_chars: usize| {
+            is_truncated |= cut(text, max_chars) != text;
+            element(name, cut(text, max_chars))
         };
         let name = truncated_element("Name", holder.map_or("", |it| it.name.as_str()), MAX_NAME)?;
         let (id, country) = identification(identifier)?;
@@ -73,10 +73,10 @@ impl Writer {
         }
         let other_identifiers =
             holder.iter().flat_map(|it| &it.identifiers).filter(|it| *it != identifier);
-        for (count, other) in (1_u32..).zip(other_identifiers) {
+        for (sequence, other) in (1_u32..).zip(other_identifiers) {
             let (id, country) = identification(other)?;
             trailing_elements.push(format!(
-                "<AdditionalIdentifier><SequenceNumeric>{count}</SequenceNumeric>{id}{country}</AdditionalIdentifier>"
+                "<AdditionalIdentifier><SequenceNumeric>{sequence}</SequenceNumeric>{id}{country}</AdditionalIdentifier>"
             ));
         }
         trailing_elements.push(document(number, recorded)?);
@@ -85,7 +85,7 @@ impl Writer {
             let role = match ROLES.iter().find(|it| it.1 == *role) {
                 Some((code, _)) => format!("<RoleCode>{code}</RoleCode>"),
                 None => {
-                    self.roles.add(format_args!("{number} ({role})"));
+                    self.roles_without_code.add(format_args!("{number} ({role})"));
                     format!("<RoleCode name=\"{role}\">{ANY_ROLE}</RoleCode>")
                 }
             };
@@ -100,25 +100,25 @@ impl Writer {
             parties += "  </MasterDataParty>\n";
         }
         if is_truncated {
-            self.shortened.add(number);
+            self.truncated_authorizations.add(number);
         }
         if matches!(recorded.standing, Standing::Withdrawn | Standing::Annulled) {
-            self.ended.add(format_args!("{number} ({})", recorded.standing));
+            self.statuses_without_code.add(format_args!("{number} ({})", recorded.standing));
         }
         Ok(parties)
     }
 
     /// Returns warnings about the information that the export lost.
     pub fn notices(&self) -> Vec<Notice> {
-        let roles =
+        let roles_message =
             "these roles have no code, and are written as DFW with their name in an attribute";
         let notices = [
-            self.roles.notice("roles-without-code", roles),
-            self.ended.notice(
+            self.roles_without_code.notice("roles-without-code", roles_message),
+            self.statuses_without_code.notice(
                 "statuses-without-code",
                 "these statuses have no code, and are written as revoked",
             ),
-            self.shortened.notice(
+            self.truncated_authorizations.notice(
                 "shortened-values",
                 "the name or address is shortened to the message's limit for",
             ),

@@ -119,7 +119,8 @@ const CODE_WORDS: [(&str, &str, &str); 8] = [
 /// The declaration schema, extended with one object per operator role, such as `importer`. All rows
 /// of a declaration must agree on these objects, whereas a list would collect the differing values.
 pub(super) static SHAPE: LazyLock<Shape> = LazyLock::new(|| {
-    let mut schema: Value = serde_json::from_str(DECLARATION_SCHEMA).expect("schemas are tested");
+    let mut schema: Value =
+        serde_json::from_str(DECLARATION_SCHEMA).expect("the built-in schema is valid JSON");
     let operator = &schema["properties"]["operators"]["items"]["properties"];
     let properties = json!({ "scheme": operator["scheme"], "value": operator["value"] });
     for (role, _) in ROLES {
@@ -127,7 +128,8 @@ pub(super) static SHAPE: LazyLock<Shape> = LazyLock::new(|| {
             json!({ "required": ["scheme", "value"], "properties": properties });
     }
     let mut shape = Shape::read(&schema, &schema);
-    *shape.kind_mut("lines/hs").expect("a line has an HS code") = Kind::LeadingHs;
+    *shape.kind_mut("lines/hs").expect("the declaration schema has the field lines/hs") =
+        Kind::LeadingHs;
     for (field, code, words) in CODE_WORDS {
         if let Some(Kind::Choice(codes)) = shape.kind_mut(field) {
             codes.extend(words.split(' ').map(|word| (word.into(), code.into())));
@@ -167,13 +169,13 @@ pub(super) fn find(heading: &str) -> Option<(String, bool)> {
     if let Some((path, _)) = SHAPE.find(heading) {
         return Some((name(&path), true));
     }
-    if let Some(found) = FIELDS.get(&fold(heading)) {
-        return Some(found.clone());
+    if let Some(entry) = FIELDS.get(&fold(heading)) {
+        return Some(entry.clone());
     }
     // The heading may end with a unit, as in `Net weight (kg)` and `Valor en USD`.
     let words = currency::words(heading);
     let (unit, words) = words.split_last()?;
-    let ending = match unit.as_str() {
+    let field_suffix = match unit.as_str() {
         "kg" | "kgs" | "kilos" => "_mass",
         _ => currency_of(heading).map(|_| "/amount")?,
     };
@@ -181,7 +183,7 @@ pub(super) fn find(heading: &str) -> Option<(String, bool)> {
         [words @ .., last] if ["in", "en", "em"].contains(&last.as_str()) => words,
         _ => words,
     };
-    FIELDS.get(&words.concat()).filter(|(field, _)| field.ends_with(ending)).cloned()
+    FIELDS.get(&words.concat()).filter(|(field, _)| field.ends_with(field_suffix)).cloned()
 }
 
 /// Returns the currency code at the end of a heading. The code `ALL` must be written as `(ALL)`, so

@@ -67,17 +67,19 @@ pub fn read(
             Ok(())
         },
     )?;
-    let plan = plan.expect("a table has headings");
+    let plan = plan.expect("read_rows succeeded, so it called the closure that sets the plan");
     for outcome in &mut declarations {
         match outcome {
-            Ok(it) if summary.incomplete.contains(&it.place) => {
+            Ok(declaration) if summary.incomplete.contains(&declaration.place) => {
                 let reason = "the declaration's reference appears again further down";
                 let hint = "sort the table by reference: only adjacent rows are one declaration";
-                let errors =
-                    vec![RowError::of_row(it.place, reason, hint).coded("repeated-reference")];
-                let reference = it.reference.take();
-                let lines = it.lines.clone();
-                *outcome = Err(RefusedRecord { reference, place: it.place, lines, errors });
+                let errors = vec![
+                    RowError::of_row(declaration.place, reason, hint).coded("repeated-reference"),
+                ];
+                let reference = declaration.reference.take();
+                let lines = declaration.lines.clone();
+                *outcome =
+                    Err(RefusedRecord { reference, place: declaration.place, lines, errors });
             }
             Ok(_) => {}
             Err(refused) => {
@@ -99,14 +101,14 @@ fn validate(mut record: Record) -> Result<Declaration, RefusedRecord> {
     let place = record.place;
     let text = document.to_string();
     let reference = record.document["reference"].as_str().map(String::from);
-    let Err(faults) = read_declaration(text.as_bytes()) else {
+    let Err(problems) = read_declaration(text.as_bytes()) else {
         return Ok(Declaration { reference, place, lines: record.lines, text });
     };
     let origins = record.origins();
-    let error = |fault: precinto_records::Problem| {
-        RowError::from_validation_error(origins.locate(&fault.pointer), fault, &document)
+    let error = |problem: precinto_records::Problem| {
+        RowError::from_validation_error(origins.locate(&problem.pointer), problem, &document)
     };
-    let mut errors: Vec<_> = faults.into_iter().map(error).collect();
+    let mut errors: Vec<_> = problems.into_iter().map(error).collect();
     errors.sort_by_key(RowError::place);
     Err(RefusedRecord { reference, place, lines: record.lines, errors })
 }

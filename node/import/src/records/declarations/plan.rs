@@ -15,7 +15,7 @@ use crate::{
     records::layout::{Layout, class, required_field_of},
 };
 
-const KEY: &str = "reference";
+const KEY_FIELD: &str = "reference";
 
 /// The field that a plain `Currency` column maps to.
 const CURRENCY: &str = "lines/0/value/currency";
@@ -32,7 +32,7 @@ pub struct Plan {
     pub missing: Vec<String>,
     pub(super) notices: Vec<Notice>,
     /// For each field that takes its value from a default, the key of that default.
-    defaulted: BTreeMap<String, String>,
+    default_keys: BTreeMap<String, String>,
 }
 
 impl Plan {
@@ -45,17 +45,18 @@ impl Plan {
             mapping: mapping.clone(),
             missing: Vec::new(),
             notices: Vec::new(),
-            defaulted: BTreeMap::new(),
+            default_keys: BTreeMap::new(),
         };
         plan.prefer_exact_headings(head)?;
-        let bound = plan.mapping.bind_partly(head, field)?;
-        let mut names: BTreeSet<String> = bound.fields.iter().map(|it| it.name.clone()).collect();
+        let binding = plan.mapping.bind_partly(head, field)?;
+        let mut supplied_fields: BTreeSet<String> =
+            binding.fields.iter().map(|it| it.name.clone()).collect();
         let mapped: BTreeSet<String> = mapping.fields.keys().filter_map(|it| field(it)).collect();
-        for amount in bound.fields.iter().filter(|it| it.columns().len() == 1) {
+        for amount in binding.fields.iter().filter(|it| it.columns().len() == 1) {
             let name = currency_field(&amount.name).filter(|it| !mapped.contains(it));
             if let Some((name, code)) = name.zip(currency_of(&amount.column)) {
                 plan.set(&name, constant(code));
-                names.insert(name);
+                supplied_fields.insert(name);
             }
         }
         let mut defaults = defaults.clone();
@@ -67,32 +68,33 @@ impl Plan {
                 let message = format!("the default {key:?} names no field of a declaration");
                 Error::new("bad-option", message, "docs/using/IMPORT.md lists the fields")
             })?;
-            if names.insert(name.clone()) {
+            if supplied_fields.insert(name.clone()) {
                 plan.set_default(name, key, value);
             }
         }
-        for name in plan.share_currency(&bound, &mut names) {
+        for name in plan.share_currency(&binding, &mut supplied_fields) {
             if let Some(value) = defaults.get(ANY_CURRENCY) {
-                names.insert(name.clone());
+                supplied_fields.insert(name.clone());
                 plan.set_default(name, ANY_CURRENCY, value);
             }
         }
         for (role, _) in ROLES {
             let name = format!("{role}/scheme");
             if let Some(value) = defaults.get(ANY_SCHEME)
-                && names.contains(&format!("{role}/value"))
-                && names.insert(name.clone())
+                && supplied_fields.contains(&format!("{role}/value"))
+                && supplied_fields.insert(name.clone())
             {
                 plan.set_default(name, ANY_SCHEME, value);
             }
         }
-        for key in defaults.keys().filter(|key| plan.defaulted.values().all(|it| it != *key)) {
+        for key in defaults.keys().filter(|key| plan.default_keys.values().all(|it| it != *key)) {
             let detail = format!("the default for {key} is not used: the table does not lack it");
             plan.notices
                 .push(Notice { value: Some(key.clone()), ..Notice::new("unused-default", detail) });
         }
-        let is_used = |name: &&String| required_field_of(name).is_none_or(|it| names.contains(&it));
-        plan.missing = missing(&names.iter().filter(is_used).collect::<Vec<_>>());
+        let is_used =
+            |name: &&String| required_field_of(name).is_none_or(|it| supplied_fields.contains(&it));
+        plan.missing = missing(&supplied_fields.iter().filter(is_used).collect::<Vec<_>>());
         Ok(plan)
     }
 
@@ -102,27 +104,27 @@ impl Plan {
 
     fn set_default(&mut self, name: String, key: &str, value: &str) {
         self.set(&name, constant(value.trim()));
-        self.defaulted.insert(name, key.into());
+        self.default_keys.insert(name, key.into());
     }
 
     /// Prefers a specific heading such as `Customs value` to a vague one such as `Value`. The vague
     /// column is then reported as unread.
     fn prefer_exact_headings(&mut self, head: &Head) -> Result<(), Error> {
-        let bound = self.mapping.bind_partly(head, field)?;
+        let binding = self.mapping.bind_partly(head, field)?;
         let (guessed, mapped): (Vec<_>, Vec<_>) =
-            bound.fields.iter().partition(|it| it.is_guessed());
+            binding.fields.iter().partition(|it| it.is_guessed());
         let used: BTreeSet<usize> = mapped.iter().flat_map(|it| it.columns()).copied().collect();
-        let mut exact: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+        let mut exact_columns: BTreeMap<String, Vec<usize>> = BTreeMap::new();
         for (index, heading) in head.headings.iter().enumerate() {
             if let Some((name, true)) = find(heading)
                 && !used.contains(&index)
                 && !self.mapping.ignores(&head.headings, index)
             {
-                exact.entry(name).or_default().push(index);
+                exact_columns.entry(name).or_default().push(index);
             }
         }
         for name in guessed.into_iter().map(|it| &it.name) {
-            if let Some(&[index]) = exact.get(name).map(Vec::as_slice) {
+            if let Some(&[index]) = exact_columns.get(name).map(Vec::as_slice) {
                 self.set(name, Rule { column: Some(label(index, "")), ..Rule::default() });
             }
         }
@@ -131,46 +133,54 @@ impl Plan {
 
     /// Applies the table's currency column to every amount that has no currency. If there is no
     /// such column, returns the currency fields that still need a source.
-    fn share_currency(&mut self, bound: &Binding, names: &mut BTreeSet<String>) -> Vec<String> {
-        let amounts = bound.fields.iter().filter_map(|it| Some((currency_field(&it.name)?, it)));
-        let missing_currencies = amounts.filter(|(name, _)| !names.contains(name));
+    fn share_currency(
+        &mut self,
+        binding: &Binding,
+        supplied_fields: &mut BTreeSet<String>,
+    ) -> Vec<String> {
+        let amounts = binding.fields.iter().filter_map(|it| Some((currency_field(&it.name)?, it)));
+        let missing_currencies = amounts.filter(|(name, _)| !supplied_fields.contains(name));
         let (missing_currencies, columns): (Vec<_>, Vec<_>) =
             missing_currencies.map(|(name, it)| (name, &it.column)).unzip();
-        let Some(shared) = bound.fields.iter().find(|it| it.name == CURRENCY) else {
+        let Some(currency_source) = binding.fields.iter().find(|it| it.name == CURRENCY) else {
             return missing_currencies;
         };
         if !missing_currencies.is_empty() {
             let detail = format!(
                 "the currency of {:?} also applies to {columns:?}; state another in the heading, as in \"Taxes (UYU)\"",
-                shared.column
+                currency_source.column
             );
             self.notices.push(Notice::new("shared-currency", detail));
         }
         // Map the currency column explicitly to its own field too. Once another field uses the
         // column, it is no longer matched by its heading.
-        if shared.is_guessed() {
-            self.mapping.fields.entry(CURRENCY.into()).or_insert(Source(shared.rule()));
+        if currency_source.is_guessed() {
+            self.mapping.fields.entry(CURRENCY.into()).or_insert(Source(currency_source.rule()));
         }
         for name in missing_currencies {
-            self.set(&name, shared.rule());
-            names.insert(name);
+            self.set(&name, currency_source.rule());
+            supplied_fields.insert(name);
         }
         Vec::new()
     }
 
     /// Binds the columns.
     pub(super) fn layout(&self, head: &Head) -> Result<Layout, Error> {
-        let binding = self.mapping.bind(head, field, |name| class(&SHAPE, KEY, name))?;
-        match binding.fields.iter().position(|it| it.name == KEY && !it.columns().is_empty()) {
+        let binding = self.mapping.bind(head, field, |name| class(&SHAPE, KEY_FIELD, name))?;
+        match binding.fields.iter().position(|it| it.name == KEY_FIELD && !it.columns().is_empty())
+        {
             Some(key) if self.missing.is_empty() => {
                 Ok(Layout::of_declarations(&SHAPE, binding, key))
             }
             _ => {
-                let missing =
-                    if self.missing.is_empty() { KEY.into() } else { self.missing.join(", ") };
+                let missing = if self.missing.is_empty() {
+                    KEY_FIELD.into()
+                } else {
+                    self.missing.join(", ")
+                };
                 let mut problems = vec![format!("no column for the required fields {missing}")];
-                let unread = binding.unread.iter().filter(|it| !it.1.is_empty());
-                problems.extend(unread.map(|it| format!("{:?} names no field", it.1)));
+                let unread = binding.unread.iter().filter(|(_, heading)| !heading.is_empty());
+                problems.extend(unread.map(|(_, heading)| format!("{heading:?} names no field")));
                 let hint = "rename the columns, describe them in a mapping, or give a field one default for all rows";
                 Err(bad_columns(head, problems, hint).with(Remedy::new("defaults", &self.missing)))
             }
@@ -180,7 +190,7 @@ impl Plan {
     /// Refuses the whole table if a row's error comes from a default, because every row would have
     /// that error.
     pub(super) fn check_default(&self, error: &RowError) -> Result<(), Error> {
-        let Some(key) = self.defaulted.get(&error.field) else { return Ok(()) };
+        let Some(key) = self.default_keys.get(&error.field) else { return Ok(()) };
         let message = format!("the default for {key} is invalid: {}", error.reason);
         Err(Error::new("bad-option", message, "correct the option"))
     }

@@ -5,13 +5,14 @@ use precinto_tabular::{Row, RowKind};
 
 use crate::{RowError, records::layout::Layout};
 
-/// Compares each row with the row above it.
+/// Detects *stray* rows: rows without a readable reference that may belong to an adjacent
+/// declaration. Each row is compared with the row above it.
 pub(in crate::records) struct StrayRowDetector {
     /// The columns whose values are the same in all rows of a declaration, excluding the reference
     /// column.
-    common: Vec<usize>,
+    common_columns: Vec<usize>,
     /// Index of the column with the declaration's line numbers.
-    number: Option<usize>,
+    line_number_column: Option<usize>,
     /// The previous row, with its reference.
     previous: Option<(Row, Option<String>)>,
 }
@@ -19,15 +20,15 @@ pub(in crate::records) struct StrayRowDetector {
 impl StrayRowDetector {
     pub(in crate::records) fn new(layout: &Layout) -> StrayRowDetector {
         let fields = &layout.binding.fields;
-        let common = fields.iter().enumerate().filter(|(at, it)| {
-            *at != layout.key
-                && !it.name.starts_with("lines/")
-                && !it.name.starts_with("identifiers/")
+        let common_fields = fields.iter().enumerate().filter(|(index, field)| {
+            *index != layout.key
+                && !field.name.starts_with("lines/")
+                && !field.name.starts_with("identifiers/")
         });
-        let number = fields.iter().find(|it| it.name == "lines/0/line");
+        let line_field = fields.iter().find(|it| it.name == "lines/0/line");
         StrayRowDetector {
-            common: common.flat_map(|(_, it)| it.columns()).copied().collect(),
-            number: number.and_then(|it| it.columns().first().copied()),
+            common_columns: common_fields.flat_map(|(_, it)| it.columns()).copied().collect(),
+            line_number_column: line_field.and_then(|it| it.columns().first().copied()),
             previous: None,
         }
     }
@@ -41,18 +42,21 @@ impl StrayRowDetector {
         reference: Option<&str>,
     ) -> [Option<RowError>; 2] {
         let previous = self.previous.replace((row.clone(), reference.map(str::to_owned)));
-        let Some((above, previous_reference)) = previous.filter(|it| it.1.as_deref() != reference)
+        let Some((previous_row, previous_reference)) =
+            previous.filter(|(_, previous_reference)| previous_reference.as_deref() != reference)
         else {
             return [None, None];
         };
-        let is_first_line = self.number.is_some_and(|index| row.cells[index].text() == "1");
+        let is_first_line =
+            self.line_number_column.is_some_and(|index| row.cells[index].text() == "1");
         let stray_error = |stray: &Row,
                            stray_reference: Option<&str>,
-                           other: &Row,
+                           neighbour: &Row,
                            reference: Option<&str>| {
             let reference = reference?;
-            let filled_columns =
-                || self.common.iter().copied().filter(|index| !stray.cells[*index].is_empty());
+            let filled_columns = || {
+                self.common_columns.iter().copied().filter(|index| !stray.cells[*index].is_empty())
+            };
             let may_belong = match (&stray.problem, stray_reference) {
                 _ if stray.kind == RowKind::Title => false,
                 // In a malformed row, cells may have shifted, so search every column for the
@@ -63,8 +67,9 @@ impl StrayRowDetector {
                 (None, None) => {
                     !is_first_line
                         && filled_columns()
-                            .all(|index| stray.cells[index].text() == other.cells[index].text())
-                        && (stray.position > other.position || filled_columns().next().is_some())
+                            .all(|index| stray.cells[index].text() == neighbour.cells[index].text())
+                        && (stray.position > neighbour.position
+                            || filled_columns().next().is_some())
                 }
             };
             may_belong.then(|| {
@@ -76,8 +81,8 @@ impl StrayRowDetector {
         };
         let previous_reference = previous_reference.as_deref();
         [
-            stray_error(row, reference, &above, previous_reference),
-            stray_error(&above, previous_reference, row, reference),
+            stray_error(row, reference, &previous_row, previous_reference),
+            stray_error(&previous_row, previous_reference, row, reference),
         ]
     }
 }
