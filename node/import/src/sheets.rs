@@ -26,13 +26,13 @@ fn sheet_remedy(head: &Head) -> Box<Remedy> {
 /// Returns a notice that lists the visible sheets that have values but were not read.
 pub(crate) fn notice(head: &Head) -> Option<Notice> {
     let sheet = head.sheet.as_ref().filter(|_| !head.other_sheets.is_empty())?;
-    let others = describe(head.other_sheets.iter());
+    let other_sheets_text = describe(head.other_sheets.iter());
     let detail = format!(
-        "only the sheet {:?} is read, and not {others}; a run reads one sheet",
+        "only the sheet {:?} is read, and not {other_sheets_text}; a run reads one sheet",
         shortened(sheet)
     );
     Some(Notice {
-        value: Some(others),
+        value: Some(other_sheets_text),
         ..Notice::new("other-sheets", detail).with(sheet_remedy(head))
     })
 }
@@ -45,19 +45,21 @@ pub(crate) fn notice(head: &Head) -> Option<Notice> {
 /// `other-sheets`, with the sheets to choose from.
 pub(crate) fn check(
     head: &Head,
-    is_chosen: bool,
+    is_sheet_chosen: bool,
     is_relevant: fn(&str) -> bool,
 ) -> Result<(), Error> {
-    let is_doubtful = |sheet: &&OtherSheet| {
+    let may_have_data = |sheet: &&OtherSheet| {
         is_relevant(&sheet.name)
             || sheet.prose.as_ref().is_none_or(|lines| lines.iter().any(|it| is_relevant(it)))
     };
-    let others = describe(head.other_sheets.iter().filter(is_doubtful));
-    let Some(sheet) = head.sheet.as_ref().filter(|_| !is_chosen && !others.is_empty()) else {
+    let other_sheets_text = describe(head.other_sheets.iter().filter(may_have_data));
+    let Some(sheet) =
+        head.sheet.as_ref().filter(|_| !is_sheet_chosen && !other_sheets_text.is_empty())
+    else {
         return Ok(());
     };
     let message = format!(
-        "the table is on the sheet {:?}, but other sheets have values too: {others}",
+        "the table is on the sheet {:?}, but other sheets have values too: {other_sheets_text}",
         shortened(sheet)
     );
     let hint =

@@ -17,7 +17,7 @@ use crate::{
 /// the value unchanged.
 const ANY: &str = "*";
 
-const RESTORE_ZEROS: &str =
+const RESTORE_ZEROS_HINT: &str =
     "format the column as text, or give the code's full length as `pad` in the mapping";
 
 /// Hint for zeros that were lost after a decimal point, which `pad` cannot restore.
@@ -67,7 +67,7 @@ pub(crate) struct Steps {
     pub class: Class,
     /// Translations, indexed by the result of [`code_key`]. An entry is `None` if codes with
     /// different translations share its key.
-    by_key: BTreeMap<String, Option<String>>,
+    translations_by_key: BTreeMap<String, Option<String>>,
     /// The lengths of the column's codes. They are collected only if a step would conceal a lost
     /// leading zero.
     lengths: Option<Lengths>,
@@ -75,10 +75,11 @@ pub(crate) struct Steps {
 
 impl Steps {
     pub(crate) fn new(rule: Rule, class: Class) -> Steps {
-        let mut by_key = BTreeMap::new();
+        let mut translations_by_key = BTreeMap::new();
         for (from, to) in rule.codes.iter().filter(|(from, _)| !from.is_empty()) {
-            let known = by_key.entry(code_key(from)).or_insert_with(|| Some(to.clone()));
-            known.take_if(|known| known != to);
+            let stored_translation =
+                translations_by_key.entry(code_key(from)).or_insert_with(|| Some(to.clone()));
+            stored_translation.take_if(|stored_translation| stored_translation != to);
         }
         let conceals_lost_zero = rule.take.is_some()
             || class == Class::CutCommodity
@@ -86,21 +87,22 @@ impl Steps {
         let is_commodity = matches!(class, Class::Commodity | Class::CutCommodity);
         let lengths =
             (conceals_lost_zero && rule.pad.is_none()).then(|| Lengths::new(is_commodity));
-        Steps { rule, class, by_key, lengths }
+        Steps { rule, class, translations_by_key, lengths }
     }
 
     /// Records a cell's length in the first pass, before any cell is converted.
     pub(crate) fn observe(&mut self, cell: &Cell) {
         if let Some(lengths) = &mut self.lengths {
-            lengths.add(&digits(cell));
+            lengths.add(&letters_and_digits(cell));
         }
     }
 
     /// Joins the cells of several columns.
     pub(crate) fn join(&self, cells: &[&Cell]) -> Result<Cell, Misread> {
         let filled = cells.iter().filter(|it| !it.is_empty());
-        let parts =
-            filled.map(|it| self.check(it).map(|()| it.text())).collect::<Result<Vec<_>, _>>()?;
+        let parts = filled
+            .map(|cell| self.check(cell).map(|()| cell.text()))
+            .collect::<Result<Vec<_>, _>>()?;
         if parts.is_empty() {
             return Ok(Cell::Empty);
         }
@@ -117,7 +119,7 @@ impl Steps {
         let cell = match self.translate(cell)? {
             Some(translation) => translation,
             None if self.rule.value.is_some() => cell.clone(),
-            None => self.checked(cell)?,
+            None => self.validate_untranslated(cell)?,
         };
         if cell.is_empty() {
             return Ok(cell);
@@ -125,16 +127,18 @@ impl Steps {
         let Rule { pad, take, scale, round, prefix, .. } = &self.rule;
         let mut cell = self.normalize(cell);
         if pad.is_some() || take.is_some() {
-            cell = Cell::Text(reshape(&cell, *pad, *take)?);
+            cell = Cell::Text(pad_and_truncate(&cell, *pad, *take)?);
         }
         if let Some(scale) = scale {
             cell = typed_number(&format!("{}e{scale}", spelling.decimal(&cell)?));
         }
         if let Some(decimals) = round.map(usize::from) {
-            let written = spelling.decimal(&cell)?;
-            let needs_rounding = written.split_once('.').is_some_and(|(_, it)| it.len() > decimals);
-            let number = written.parse::<f64>().ok().filter(|it| needs_rounding && it.abs() < 1e15);
-            cell = Cell::Number(number.map_or(written, |it| format!("{it:.decimals$}")));
+            let decimal_text = spelling.decimal(&cell)?;
+            let needs_rounding =
+                decimal_text.split_once('.').is_some_and(|(_, it)| it.len() > decimals);
+            let number =
+                decimal_text.parse::<f64>().ok().filter(|it| needs_rounding && it.abs() < 1e15);
+            cell = Cell::Number(number.map_or(decimal_text, |it| format!("{it:.decimals$}")));
         }
         Ok(match prefix {
             Some(prefix) => Cell::Text(format!("{prefix}{}", cell.text())),
@@ -146,7 +150,7 @@ impl Steps {
     fn check(&self, cell: &Cell) -> Result<(), Misread> {
         let Rule { pad, take, prefix, .. } = &self.rule;
         let is_reshaped = pad.is_some() || take.is_some() || prefix.is_some();
-        let is_void = match (cell, self.class) {
+        let lacks_value = match (cell, self.class) {
             (Cell::Error(error), _) => {
                 return Err(misread(
                     format!("is a spreadsheet error ({error})"),
@@ -159,19 +163,23 @@ impl Steps {
             (Cell::Text(text), _) => is_placeholder(text),
             _ => false,
         };
-        if is_void { Err(placeholder(cell)) } else { Ok(()) }
+        if lacks_value { Err(placeholder_error(cell)) } else { Ok(()) }
     }
 
-    fn checked(&self, cell: &Cell) -> Result<Cell, Misread> {
+    /// Returns a copy of the cell, unless it holds an error, a placeholder, or a code that may have
+    /// lost a leading zero.
+    fn validate_untranslated(&self, cell: &Cell) -> Result<Cell, Misread> {
         self.check(cell)?;
         if matches!(self.class, Class::Key | Class::Identifier)
             && cell.text().eq_ignore_ascii_case("NA")
         {
-            return Err(placeholder(cell));
+            return Err(placeholder_error(cell));
         }
         let is_padded = matches!(cell, Cell::Shown(it) if it.padded);
-        if !is_padded && self.lengths.as_ref().is_some_and(|it| it.suspects(&digits(cell))) {
-            return Err(misread("may have lost a leading zero", RESTORE_ZEROS)
+        if !is_padded
+            && self.lengths.as_ref().is_some_and(|it| it.suspects(&letters_and_digits(cell)))
+        {
+            return Err(misread("may have lost a leading zero", RESTORE_ZEROS_HINT)
                 .coded("changed-by-spreadsheet"));
         }
         Ok(cell.clone())
@@ -180,6 +188,7 @@ impl Steps {
     /// Removes a percent sign and a displayed prefix, and converts digits to ASCII.
     fn normalize(&self, cell: Cell) -> Cell {
         match (cell, self.class) {
+            // A scale of 2 is the percent format, which displays the stored value times 100.
             (Cell::Shown(it), Class::Percentage) if it.scale == 2 => Cell::Number(it.scaled()),
             (Cell::Shown(it), Class::Share) if it.scale == 2 => Cell::Number(it.value),
             (Cell::Shown(mut shown), _) => {
@@ -217,17 +226,19 @@ impl Steps {
             codes
                 .get(text)
                 .map(Some)
-                .or_else(|| self.by_key.get(&code_key(text)).map(Option::as_ref))
+                .or_else(|| self.translations_by_key.get(&code_key(text)).map(Option::as_ref))
         };
-        let listed = match cell {
+        let listed_translation = match cell {
             Cell::Shown(it) => find(&it.text).or_else(|| find(&it.value)),
             _ => find(cell.text()),
         };
-        match listed.unwrap_or(codes.get(ANY)).map(String::as_str) {
+        match listed_translation.unwrap_or(codes.get(ANY)).map(String::as_str) {
             Some(ANY) => Ok(None),
             Some("") => Ok(Some(Cell::Empty)),
             // Refuse a marker for a missing value, which the wildcard would turn into a real code.
-            Some(_) if listed.is_none() && is_marker(cell.text()) => Err(placeholder(cell)),
+            Some(_) if listed_translation.is_none() && is_marker(cell.text()) => {
+                Err(placeholder_error(cell))
+            }
             Some(code) => Ok(Some(Cell::Text(code.into()))),
             None => Err(misread("has no translation", "add the value to `codes` in the mapping")
                 .coded("no-translation")),
@@ -235,18 +246,18 @@ impl Steps {
     }
 }
 
-fn placeholder(cell: &Cell) -> Misread {
+fn placeholder_error(cell: &Cell) -> Misread {
     misread("is a placeholder, not a value", "write the value, or read this text as an empty cell")
         .coded("placeholder")
         .with(Remedy::new("empty", &[cell.text()]))
 }
 
 /// Returns the letters and digits of a code.
-fn digits(cell: &Cell) -> String {
+fn letters_and_digits(cell: &Cell) -> String {
     without_fraction(&ascii(cell.text())).chars().filter(|it| it.is_alphanumeric()).collect()
 }
 
-/// Removes the `.0` that a data frame appends to a code.
+/// Removes the `.0` that tools such as pandas append when they store a code as a float.
 pub(crate) fn without_fraction(text: &str) -> &str {
     text.strip_suffix(".0").filter(|it| it.len() > 4).unwrap_or(text)
 }
@@ -260,12 +271,12 @@ pub(crate) fn is_bare_number(cell: &Cell) -> bool {
 }
 
 /// Restores the leading zeros of a code, and shortens the code.
-fn reshape(cell: &Cell, pad: Option<u8>, take: Option<u8>) -> Result<String, Misread> {
-    let code = digits(cell);
+fn pad_and_truncate(cell: &Cell, pad: Option<u8>, take: Option<u8>) -> Result<String, Misread> {
+    let code = letters_and_digits(cell);
     let width = usize::from(pad.unwrap_or(0));
     let is_digits = without_fraction(cell.text()).bytes().all(|it| it.is_ascii_digit());
     if is_bare_number(cell) && (pad.is_none() || (!is_digits && matches!(cell, Cell::Number(_)))) {
-        let hint = if is_digits { RESTORE_ZEROS } else { RESTORE_DECIMALS };
+        let hint = if is_digits { RESTORE_ZEROS_HINT } else { RESTORE_DECIMALS };
         return Err(misread("is stored as a number, and may have lost zeros", hint)
             .coded("changed-by-spreadsheet"));
     }

@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// Maximum number of values shown to the user as samples of a guessed encoding.
-const MAX_DECODED: usize = 8;
+const MAX_ENCODING_SAMPLES: usize = 8;
 
 /// A file and its mapping. `field` maps a column heading to a field name.
 pub(crate) struct Table<'a, R> {
@@ -34,7 +34,7 @@ impl<R: Read + Seek> Table<'_, R> {
         bind: impl FnOnce(&Head) -> Result<C, Error>,
     ) -> Result<(Head, C, Vec<Notice>), Error> {
         let mut observations = Observations::default();
-        let (head, mut columns, evidence) = self.pass::<_, Error>(
+        let (head, mut columns, evidence) = self.run_pass::<_, Error>(
             self.mapping.options()?,
             |head| {
                 let mut columns = bind(&head)?;
@@ -51,11 +51,11 @@ impl<R: Read + Seek> Table<'_, R> {
                         shortened(&row.text())
                     ));
                 } else if binding.skips(&row) {
-                    observations.skipped.add(row.line);
+                    observations.skipped_lines.add(row.line);
                 } else if row.problem.is_none() {
                     binding.observe(&row, evidence);
                     if head.encoding_guessed {
-                        observations.sample(binding, &row);
+                        observations.collect_encoding_samples(binding, &row);
                     }
                 }
                 Ok(())
@@ -85,23 +85,25 @@ impl<R: Read + Seek> Table<'_, R> {
         };
         let width = Some(head.headings.len());
         let options = Options { width, ignores_sheets: true, ..self.mapping.options()? };
-        self.pass(options, start, |(), row| on_row(row))
+        self.run_pass(options, start, |(), row| on_row(row))
     }
 
-    fn pass<S, E: From<Error>>(
+    /// Reads the table once. `start` builds the state from the headings, and `on_row` updates the
+    /// state for each row. A cell whose text the mapping lists in `empty` is cleared first.
+    fn run_pass<S, E: From<Error>>(
         &mut self,
         options: Options,
         start: impl FnOnce(Head) -> Result<S, E>,
         mut on_row: impl FnMut(&mut S, Row) -> Result<(), E>,
     ) -> Result<S, E> {
         let Table { input, mapping, field, parsed } = self;
-        let empty: BTreeSet<&str> = mapping.empty.iter().map(String::as_str).collect();
+        let empty_markers: BTreeSet<&str> = mapping.empty.iter().map(String::as_str).collect();
         let is_known = |heading: &str| mapping.is_known(heading, *field);
         let mut visit = |state: &mut S, mut row: Row| {
-            if !empty.is_empty() {
+            if !empty_markers.is_empty() {
                 row.cells
                     .iter_mut()
-                    .filter(|it| empty.contains(it.text()))
+                    .filter(|it| empty_markers.contains(it.text()))
                     .for_each(|it| *it = Cell::Empty);
             }
             on_row(state, row)
@@ -118,29 +120,29 @@ impl<R: Read + Seek> Table<'_, R> {
 /// Observations of the first pass, which become notices for the user.
 #[derive(Default)]
 struct Observations {
-    skipped: Examples,
+    skipped_lines: Examples,
     notes: Examples,
-    decoded: Vec<String>,
+    encoding_samples: Vec<String>,
 }
 
 impl Observations {
     /// Collects values that contain a non-ASCII letter which no earlier sample has.
-    fn sample(&mut self, binding: &Binding, row: &Row) {
+    fn collect_encoding_samples(&mut self, binding: &Binding, row: &Row) {
         let columns = binding.fields.iter().flat_map(|it| it.columns());
         for text in columns.map(|column| row.cells[*column].text()).filter(|it| !it.is_ascii()) {
             let is_new = |letter: char| {
-                !letter.is_ascii() && self.decoded.iter().all(|it| !it.contains(letter))
+                !letter.is_ascii() && self.encoding_samples.iter().all(|it| !it.contains(letter))
             };
-            if self.decoded.len() < MAX_DECODED && text.contains(is_new) {
-                self.decoded.push(shortened(text));
+            if self.encoding_samples.len() < MAX_ENCODING_SAMPLES && text.contains(is_new) {
+                self.encoding_samples.push(shortened(text));
             }
         }
     }
 
     fn notices(&self, head: &Head, binding: &Binding) -> Vec<Notice> {
-        let mut decoded = Examples::default();
+        let mut encoding_samples = Examples::default();
         let mut hidden = Examples::default();
-        self.decoded.iter().for_each(|it| decoded.add(format_args!("{it:?}")));
+        self.encoding_samples.iter().for_each(|it| encoding_samples.add(format_args!("{it:?}")));
         for field in &binding.fields {
             if field.columns().iter().any(|column| head.hidden_columns.contains(column)) {
                 hidden.add(format_args!("{:?}", field.column));
@@ -152,9 +154,11 @@ impl Observations {
         );
         let notices = [
             sheets::notice(head),
-            decoded.notice("guessed-encoding", &guess).map(|it| it.with(Remedy::open("encoding"))),
+            encoding_samples
+                .notice("guessed-encoding", &guess)
+                .map(|it| it.with(Remedy::open("encoding"))),
             hidden.notice("hidden-columns", "hidden columns are read"),
-            self.skipped.notice("skipped-rows", "skipped hidden or struck lines"),
+            self.skipped_lines.notice("skipped-rows", "skipped hidden or struck lines"),
             self.notes.notice("notes", "skipped notes"),
         ];
         notices.into_iter().flatten().collect()

@@ -86,7 +86,7 @@ impl Template {
     /// Selects the importer's fields that are required or have an example, in the order of the
     /// examples.
     fn new(mut fields: Vec<(String, bool)>, examples: &[(&str, &str)]) -> Template {
-        let index = |name: &str| examples.iter().position(|it| it.0 == name);
+        let index = |name: &str| examples.iter().position(|(heading, _)| *heading == name);
         fields.retain(|(name, is_required)| *is_required || index(name).is_some());
         fields.sort_by_key(|(name, _)| index(name).unwrap_or(usize::MAX));
         let value = |name: &str| index(name).map_or("", |position| examples[position].1).to_owned();
@@ -106,7 +106,10 @@ mod tests {
             (Template::control_results(), &CONTROL_RESULT[..]),
             (Template::declarations(), &DECLARATION[..]),
         ] {
-            assert_eq!(template.headings, examples.iter().map(|it| it.0).collect::<Vec<_>>());
+            assert_eq!(
+                template.headings,
+                examples.iter().map(|(heading, _)| *heading).collect::<Vec<_>>()
+            );
         }
     }
 }

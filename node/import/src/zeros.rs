@@ -1,6 +1,7 @@
 //! Finds codes that have lost a leading zero, by comparing them with the rest of their column.
 
-/// The last heading of each of the HS chapters 01 to 09.
+/// The number of the last heading in each of the HS chapters 01 to 09. For example, chapter 01 ends
+/// with heading 01.06.
 const LAST_HEADINGS: [u8; 9] = [6, 10, 9, 10, 11, 4, 14, 14, 10];
 
 /// Codes with this many digits or more are not examined.
@@ -13,7 +14,7 @@ pub(crate) struct Lengths {
     is_commodity: bool,
     /// Number of codes of each length. Commodity codes that may have lost a zero are left out.
     counts: [u32; MAX_DIGITS + 1],
-    keeps_zeros: bool,
+    has_leading_zeros: bool,
 }
 
 fn is_code(text: &str) -> bool {
@@ -21,7 +22,7 @@ fn is_code(text: &str) -> bool {
 }
 
 /// Whether the code would start with an HS heading if a zero were prepended.
-fn fits_after_zero(code: &str) -> bool {
+fn is_hs_code_if_zero_prepended(code: &str) -> bool {
     let [chapter @ b'1'..=b'9', tens, units, ..] = *code.as_bytes() else { return false };
     (1..=LAST_HEADINGS[usize::from(chapter - b'1')])
         .contains(&((tens - b'0') * 10 + (units - b'0')))
@@ -29,13 +30,13 @@ fn fits_after_zero(code: &str) -> bool {
 
 impl Lengths {
     pub(crate) fn new(is_commodity: bool) -> Lengths {
-        Lengths { is_commodity, counts: [0; MAX_DIGITS + 1], keeps_zeros: false }
+        Lengths { is_commodity, counts: [0; MAX_DIGITS + 1], has_leading_zeros: false }
     }
 
     pub(crate) fn add(&mut self, code: &str) {
-        if is_code(code) && !(self.is_commodity && fits_after_zero(code)) {
+        if is_code(code) && !(self.is_commodity && is_hs_code_if_zero_prepended(code)) {
             self.counts[code.len()] += 1;
-            self.keeps_zeros |= code.starts_with('0');
+            self.has_leading_zeros |= code.starts_with('0');
         }
     }
 
@@ -50,11 +51,11 @@ impl Lengths {
             // An odd length is not enough to suspect a code: Japan's codes have nine digits and
             // Argentina's eleven.
             true => {
-                fits_after_zero(code)
+                is_hs_code_if_zero_prepended(code)
                     && same_length_count == 0
                     && (longer_count > 0 || code.len() % 2 == 1)
             }
-            false => !self.keeps_zeros && longer_count >= same_length_count.max(1),
+            false => !self.has_leading_zeros && longer_count >= same_length_count.max(1),
         }
     }
 }

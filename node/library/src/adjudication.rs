@@ -47,12 +47,14 @@ pub enum Ruling<'a> {
 /// If fewer than two other people have annotated the scan, or the decision is incomplete or
 /// contradictory.
 pub fn adjudicate(source: &Value, decision: &Decision<'_>) -> Result<Value, EditError> {
-    let mut others = authors(source);
-    let total_count = others.len().max(stated_annotators(source));
-    let other_count = total_count - usize::from(others.remove(decision.by));
+    let mut other_annotators = authors(source);
+    let total_count = other_annotators.len().max(stated_annotators(source));
+    let other_count = total_count - usize::from(other_annotators.remove(decision.by));
     let mut document = match decision.ruling {
         Ruling::Shapes(_) if other_count < 2 => return Err(EditError::NoThirdPerson),
-        Ruling::Shapes(shapes) => with_shapes(source, decision, shapes, &others, other_count)?,
+        Ruling::Shapes(shapes) => {
+            with_shapes(source, decision, shapes, &other_annotators, other_count)?
+        }
         Ruling::Choice { accept, reject } => with_choice(source, decision, accept, reject)?,
     };
     if other_count < 2 {
@@ -73,22 +75,22 @@ pub fn adjudicate(source: &Value, decision: &Decision<'_>) -> Result<Value, Edit
 }
 
 /// Returns the annotators' annotations, without the shapes of an adjudicator.
-fn votes(document: &Value) -> impl Iterator<Item = &Value> {
+fn annotator_annotations(document: &Value) -> impl Iterator<Item = &Value> {
     entries(&document["annotations"]).filter(|it| !is_final(document, it))
 }
 
-/// Makes the adjudicator's shapes the consensus. `annotator_count` is the number of other
-/// annotators. `others` contains their pseudonyms, where these are known.
+/// Makes the adjudicator's shapes the consensus. `annotator_count` is the number of annotators
+/// apart from the adjudicator. `other_annotators` contains the pseudonyms that are known.
 fn with_shapes(
     source: &Value,
     decision: &Decision<'_>,
     shapes: &[Drawn],
-    others: &BTreeSet<&str>,
+    other_annotators: &BTreeSet<&str>,
     annotator_count: usize,
 ) -> Result<Value, EditError> {
     let mut document = with_taxonomy(source, decision.taxonomy, shapes)?;
-    let answers = votes(source).filter(|it| it["author"] != decision.by);
-    set_answers(&mut document, answers.cloned().collect(), others, annotator_count)?;
+    let answers = annotator_annotations(source).filter(|it| it["author"] != decision.by);
+    set_answers(&mut document, answers.cloned().collect(), other_annotators, annotator_count)?;
     let answers = Vec::from_iter(entries(&document["annotations"]));
     let annotations = replace(&answers, decision.by, shapes, FINAL_PREFIX)?;
     if annotations.is_empty() {
@@ -98,8 +100,8 @@ fn with_shapes(
     document["annotations"] = annotations.into();
     document["adjudication"] = json!({ "by": decision.by });
 
-    let drafted = document.clone();
-    let matching = matching(&drafted)?;
+    let draft = document.clone();
+    let matching = matching(&draft)?;
     let mut contested = Vec::new();
     for object in &matching.objects {
         let members = matching.members(object);
@@ -109,8 +111,8 @@ fn with_shapes(
         contested.extend(members.iter().filter(|it| is_disputed && !it.is_final).map(|it| it.id));
         set_reviews(&mut document, &object.members, &members, accepted);
     }
-    let finals = matching.annotations.iter().filter(|it| it.is_final);
-    document["consensus"] = finals.map(|it| it.id).collect();
+    let final_annotations = matching.annotations.iter().filter(|it| it.is_final);
+    document["consensus"] = final_annotations.map(|it| it.id).collect();
     document["adjudication"]["contested"] = contested.into();
     Ok(document)
 }

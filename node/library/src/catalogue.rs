@@ -149,7 +149,9 @@ impl ScanFilter {
             && self.nature.is_none_or(|it| it.name() == outline.nature)
             && self.review.is_none_or(|it| it == outline.review)
             && self.control_result.is_none_or(|it| scan.control_result == Some(it))
-            && self.answered.as_ref().is_none_or(|it| scan.authors.contains(&it.0) == it.1)
+            && self.answered.as_ref().is_none_or(|(annotator, must_have_annotated)| {
+                scan.authors.contains(annotator) == *must_have_annotated
+            })
             && self.threat.as_deref().is_none_or(|it| outline.threat_names().contains(&it))
             && self.label.as_ref().is_none_or(has_label)
             && self.scanner.as_ref().is_none_or(|it| it == scanner)
@@ -341,6 +343,7 @@ impl Catalogue {
     }
 }
 
+/// Returns the first image that has a preview, or else the first image.
 fn cover(document: &Value) -> Option<ScanCover> {
     let images = entries(&document["images"]).filter_map(|image| {
         Some(ScanCover {

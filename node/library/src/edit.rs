@@ -89,8 +89,8 @@ pub fn annotate(
     let mut annotations = replace(&old_annotations, author, drawn, "a")?;
     let mut annotators = authors(source);
     annotators.extend(drawing_adjudicator(source));
-    let is_new = annotators.insert(author);
-    if !is_new && annotations.iter().eq(old_annotations.iter().copied()) {
+    let is_new_annotator = annotators.insert(author);
+    if !is_new_annotator && annotations.iter().eq(old_annotations.iter().copied()) {
         return Ok(document);
     }
     let mut ids = unused_ids(&Vec::from_iter(&annotations), "a");
@@ -143,9 +143,13 @@ pub(crate) fn replace(
         return Err(EditError::TooMany);
     }
     let mut new_shapes: Vec<&Drawn> = drawn.iter().collect();
+    // If the author drew an old shape again, the old annotation stays, and the shape is removed
+    // from `new_shapes`.
     let mut is_kept = |old: &Value| {
-        let is_same = |it: &&Drawn| {
-            old["image"] == it.image && old["label"] == it.label && old["shape"] == it.shape
+        let is_same = |drawing: &&Drawn| {
+            old["image"] == drawing.image
+                && old["label"] == drawing.label
+                && old["shape"] == drawing.shape
         };
         old["author"] != author
             || new_shapes.iter().position(is_same).map(|index| new_shapes.remove(index)).is_some()
@@ -186,17 +190,17 @@ pub(crate) fn set_answers(
     }
     let authors_with_shapes =
         BTreeSet::from_iter(annotations.iter().filter_map(|it| it["author"].as_str()));
-    let mut needs_list = annotators.iter().any(|it| !authors_with_shapes.contains(it));
+    let mut needs_answers_list = annotators.iter().any(|it| !authors_with_shapes.contains(it));
     if count > 1 {
         sort(&mut annotations);
     }
     if !annotations.is_empty() {
         document["annotations"] = annotations.into();
-        needs_list |= count > 1 && compare(document, count)?;
+        needs_answers_list |= count > 1 && add_agreement_and_consensus(document, count)?;
     }
     // Add the `answers` list only when it is needed. Without it, the record fits an older schema,
     // so nodes of earlier releases can receive it.
-    if needs_list {
+    if needs_answers_list {
         let answer = |author| json!({ "author": author, "review": "proposed" });
         document["answers"] = annotators.iter().map(answer).collect();
     }
@@ -215,7 +219,10 @@ fn sort(annotations: &mut [Value]) {
 
 /// Adds the agreement and the consensus of several annotators, and accepts the unanimous objects.
 /// Returns whether any object was drawn by only a minority of them.
-fn compare(document: &mut Value, annotator_count: usize) -> Result<bool, EditError> {
+fn add_agreement_and_consensus(
+    document: &mut Value,
+    annotator_count: usize,
+) -> Result<bool, EditError> {
     document["agreement"] = json!({ "measure": "mean-iou", "annotators": annotator_count });
     let source = document.clone();
     let matching = matching(&source)?;
@@ -233,7 +240,7 @@ fn compare(document: &mut Value, annotator_count: usize) -> Result<bool, EditErr
     Ok(matching.objects.iter().any(|it| matching.is_of_minority(it)))
 }
 
-/// Groups the annotations of a document, and refuses one that is too complex.
+/// Groups a document's annotations into objects. Fails if too many shapes overlap to compare them.
 pub(crate) fn matching(document: &Value) -> Result<Matching<'_>, EditError> {
     Some(Matching::of(document)).filter(|it| !it.truncated).ok_or(EditError::TooComplex)
 }

@@ -2,8 +2,8 @@
 //!
 //! Two labels share a class if their codes and their *meanings* are equal. A label's meaning is its
 //! description. If there is no description, or the node lacks the table's file, the meaning is
-//! derived from the table's digest instead. Such labels are then pooled only between identical
-//! tables.
+//! derived from a table's digest instead. Labels without a description therefore share a class only
+//! in identical tables, or in versions of one table.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -108,7 +108,7 @@ impl PublishedLabels {
         (self.owner(), &self.version.name, &self.version.edition.label)
     }
 
-    fn has(&self, label: &str) -> bool {
+    fn has_label(&self, label: &str) -> bool {
         self.labels.as_ref().is_some_and(|it| it.contains(label))
     }
 }
@@ -150,7 +150,7 @@ impl LabelTables {
     /// Indexes the tables for the node of `member`. In `tables`, the versions of each table must be
     /// adjacent, newest first.
     pub fn new(member: &str, mut tables: Vec<PublishedLabels>) -> LabelTables {
-        tables.sort_by_key(|it| (it.version.owner != member, it.version.owner != COMMON));
+        tables.sort_by_key(|table| (table.version.owner != member, table.version.owner != COMMON));
         let mut by_name = Vec::from_iter(0..tables.len());
         by_name.sort_by_key(|index| tables[*index].key());
         let fallback_meaning = tables.iter().map(|it| fallback_meaning(&tables, it)).collect();
@@ -192,7 +192,7 @@ impl LabelTables {
 
     /// Describes the labels of a document's annotations.
     pub fn of_scan(&self, labelling: &Labelling, document: &Value) -> ScanLabels {
-        let table_index = self.find(labelling);
+        let table_index = self.find_scan_table(labelling);
         let used_labels = entries(&document["annotations"]).filter_map(|it| it["label"].as_str());
         let used_labels = BTreeSet::from_iter(used_labels);
         let described =
@@ -228,8 +228,8 @@ impl LabelTables {
         labels: impl IntoIterator<Item = &'a str>,
     ) -> Result<(), String> {
         // Labels without a published table have no meaning that could change.
-        let Some(old) = self.find(before) else { return Ok(()) };
-        let new = self.find(after);
+        let Some(old) = self.find_scan_table(before) else { return Ok(()) };
+        let new = self.find_scan_table(after);
         let keeps_meaning = |label: &&str| {
             new.is_some_and(|new| self.meaning(new, label) == self.meaning(old, label))
         };
@@ -243,27 +243,27 @@ impl LabelTables {
 
     /// Returns the description of a scan's label.
     pub(crate) fn description(&self, labelling: &Labelling, label: &str) -> Option<&str> {
-        self.tables[self.find(labelling)?].descriptions.get(label).map(String::as_str)
+        self.tables[self.find_scan_table(labelling)?].descriptions.get(label).map(String::as_str)
     }
 
     /// Returns the name of a label's class. This is the bare code if the member's own table or the
     /// common table gives that code the same meaning. Otherwise, a table's name is appended.
     pub(crate) fn class(&self, labelling: &Labelling, label: &str) -> String {
         let local_index = self.find_local_table(label);
-        let Some(scan_index) = self.find(labelling) else {
-            let is_plain = local_index.is_none() && labelling.owner == self.member;
-            return if is_plain {
+        let Some(scan_index) = self.find_scan_table(labelling) else {
+            let needs_no_qualifier = local_index.is_none() && labelling.owner == self.member;
+            return if needs_no_qualifier {
                 label.into()
             } else {
                 format!("{label} ({})", unpublished_table_name(labelling))
             };
         };
-        let is_same =
+        let has_same_meaning =
             |index: &usize| self.meaning(*index, label) == self.meaning(scan_index, label);
-        if local_index.as_ref().is_some_and(is_same) {
+        if local_index.as_ref().is_some_and(has_same_meaning) {
             return label.into();
         }
-        let first = (0..scan_index).find(is_same).unwrap_or(scan_index);
+        let first = (0..scan_index).find(has_same_meaning).unwrap_or(scan_index);
         format!("{label} ({})", self.title(first))
     }
 
@@ -278,35 +278,43 @@ impl LabelTables {
     /// Searches the member's own tables, then the common ones, and returns the position of the
     /// first that contains `label`.
     fn find_local_table(&self, label: &str) -> Option<usize> {
-        let is_own = |it: &&PublishedLabels| {
+        let is_own_or_common = |it: &&PublishedLabels| {
             [self.member.as_str(), COMMON].contains(&it.version.owner.as_str())
         };
-        let mut candidates = self.tables.iter().take_while(is_own).enumerate();
+        let mut candidates = self.tables.iter().take_while(is_own_or_common).enumerate();
         candidates
-            .find(|(index, it)| it.has(label) && self.is_usable(*index))
+            .find(|(index, it)| it.has_label(label) && self.is_usable(*index))
             .map(|(index, _)| index)
     }
 
     /// Returns the position of a scan's table. Among the versions with that name, this is the one
     /// that was in force when the scan was filed, or else the first that was published.
-    fn find(&self, labelling: &Labelling) -> Option<usize> {
+    fn find_scan_table(&self, labelling: &Labelling) -> Option<usize> {
         let LabelTableName { table, version } = labelling.taxonomy.as_ref()?;
         let keys = match table.split_once('/') {
             Some((owner, name)) => [Some((owner, name)), None],
             None => [labelling.owner.as_str(), COMMON_NAME].map(|it| Some((it, table.as_str()))),
         };
-        let named = || keys.into_iter().flatten().flat_map(|it| self.named((it.0, it.1, version)));
+        let same_name_versions = || {
+            keys.into_iter()
+                .flatten()
+                .flat_map(|(owner, name)| self.positions_by_key((owner, name, version)))
+        };
         let version = |index: &usize| &self.tables[*index].version;
-        let in_force = named().find(|index| version(index).counted_at(labelling.filed_ms));
+        let in_force =
+            same_name_versions().find(|index| version(index).counted_at(labelling.filed_ms));
         in_force.or_else(|| {
-            named().min_by_key(|index| {
+            same_name_versions().min_by_key(|index| {
                 (version(index).withdrawn.is_some(), version(index).published_ms)
             })
         })
     }
 
     /// Returns the positions of the versions that match `key`, newest first.
-    fn named<'a>(&'a self, key: (&'a str, &'a str, &'a str)) -> impl Iterator<Item = usize> + 'a {
+    fn positions_by_key<'a>(
+        &'a self,
+        key: (&'a str, &'a str, &'a str),
+    ) -> impl Iterator<Item = usize> + 'a {
         let first = self.by_name.partition_point(|index| self.tables[*index].key() < key);
         self.by_name[first..]
             .iter()
@@ -317,8 +325,8 @@ impl LabelTables {
     /// Whether new records can use this version. Among versions with the same name, only the newest
     /// that is not withdrawn is usable.
     fn is_usable(&self, index: usize) -> bool {
-        let mut named = self.named(self.tables[index].key());
-        named.find(|it| self.tables[*it].version.withdrawn.is_none()) == Some(index)
+        let mut same_name_versions = self.positions_by_key(self.tables[index].key());
+        same_name_versions.find(|it| self.tables[*it].version.withdrawn.is_none()) == Some(index)
     }
 
     /// Returns the shortest name by which this member's records can refer to a table. The member's
@@ -326,10 +334,11 @@ impl LabelTables {
     fn name(&self, table: &PublishedLabels) -> String {
         let TableVersion { owner, name, .. } = &table.version;
         let mut versions = self.tables.iter().map(|it| &it.version);
-        let is_shadowed = versions
-            .any(|it| it.owner == self.member && it.name == *name && it.withdrawn.is_none());
-        let is_plain = *owner == self.member || (owner == COMMON && !is_shadowed);
-        if is_plain { name.clone() } else { table.path() }
+        let is_shadowed = versions.any(|version| {
+            version.owner == self.member && version.name == *name && version.withdrawn.is_none()
+        });
+        let needs_no_qualifier = *owner == self.member || (owner == COMMON && !is_shadowed);
+        if needs_no_qualifier { name.clone() } else { table.path() }
     }
 
     fn meaning(&self, index: usize, label: &str) -> &str {
@@ -351,7 +360,7 @@ impl LabelTables {
         match table.descriptions.get(label) {
             Some(description) => format!("means {description:?} in {title}"),
             None if table.labels.is_none() => format!("is in {title}, whose file this node lacks"),
-            None if table.has(label) => format!("has no description in {title}"),
+            None if table.has_label(label) => format!("has no description in {title}"),
             None => format!("is not in {title}"),
         }
     }
@@ -360,13 +369,15 @@ impl LabelTables {
 /// Returns the fallback meaning for a table's labels that have no description.
 ///
 /// Tables with the same digest get the same meaning. So do all versions of one table, if the node
-/// has their files. The member's own tables and the common tables come first in `all`, so a
+/// has their files. The member's own tables and the common tables come first in `all_tables`, so a
 /// partner's publication cannot make two of them equivalent.
-fn fallback_meaning(all: &[PublishedLabels], table: &PublishedLabels) -> String {
+fn fallback_meaning(all_tables: &[PublishedLabels], table: &PublishedLabels) -> String {
     let digest = table.version.edition.digest;
-    let first = all.iter().find(|it| it.version.edition.digest == digest).unwrap_or(table);
-    let series = all.iter().filter(|it| it.path() == first.path() && it.labels.is_some());
-    let oldest = series.filter(|_| first.labels.is_some()).min_by_key(|it| it.version.number);
+    let first = all_tables.iter().find(|it| it.version.edition.digest == digest).unwrap_or(table);
+    let readable_versions =
+        all_tables.iter().filter(|it| it.path() == first.path() && it.labels.is_some());
+    let oldest =
+        readable_versions.filter(|_| first.labels.is_some()).min_by_key(|it| it.version.number);
     format!("a label of the table {}", oldest.unwrap_or(first).version.edition.digest)
 }
 

@@ -1,4 +1,7 @@
 //! Grouping of the annotators' shapes into objects.
+//!
+//! Each annotator's shape is one *vote* for its label. An adjudicator's shapes are *final*, and are
+//! not votes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -89,8 +92,8 @@ impl<'a> Matching<'a> {
         let answer_count = entries(&document["answers"]).count();
         let annotators = authors.len().max(answer_count).max(stated_annotators(document));
         let mut matches = Matches::new();
-        let truncated = annotators > 1 && compare(&annotations, &mut matches).is_none();
-        let object = |members| object(members, &annotations, annotators, &matches);
+        let truncated = annotators > 1 && find_matching_pairs(&annotations, &mut matches).is_none();
+        let object = |members| build_object(members, &annotations, annotators, &matches);
         let objects = group(annotations.len(), &matches).map(object).collect();
         Matching { annotations, annotators, has_answers: answer_count > 0, objects, truncated }
     }
@@ -135,9 +138,9 @@ pub(crate) fn entries(list: &Value) -> impl Iterator<Item = &Value> {
 /// Whether an annotation is a shape of the document's adjudicator.
 pub(crate) fn is_final(document: &Value, annotation: &Value) -> bool {
     let Some(adjudication) = document.get("adjudication") else { return false };
-    let persons = adjudication["by"].as_str().zip(annotation["author"].as_str());
+    let adjudicator_and_author = adjudication["by"].as_str().zip(annotation["author"].as_str());
     annotation["id"].as_str().is_some_and(|it| it.starts_with(FINAL_PREFIX))
-        && persons.is_none_or(|(adjudicator, author)| adjudicator == author)
+        && adjudicator_and_author.is_none_or(|(adjudicator, author)| adjudicator == author)
 }
 
 /// Returns the annotators that a document names, without its adjudicator.
@@ -152,7 +155,7 @@ pub(crate) fn stated_annotators(document: &Value) -> usize {
 }
 
 /// Finds the matching pairs. Returns `None` if the work budget runs out.
-fn compare(annotations: &[Annotation<'_>], matches: &mut Matches) -> Option<()> {
+fn find_matching_pairs(annotations: &[Annotation<'_>], matches: &mut Matches) -> Option<()> {
     let mut budget = Budget(MAX_STEPS);
     for (second, b) in annotations.iter().enumerate() {
         budget.spend(second)?;
@@ -177,12 +180,13 @@ fn group(count: usize, matches: &Matches) -> impl Iterator<Item = Vec<usize>> + 
     let mut groups: Vec<Vec<usize>> = (0..count).map(|it| vec![it]).collect();
     let mut group_of: Vec<usize> = (0..count).collect();
     let mut best_first: Vec<_> = matches.iter().collect();
-    best_first.sort_by(|a, b| b.1.total_cmp(a.1));
+    best_first.sort_by(|(_, a_overlap), (_, b_overlap)| b_overlap.total_cmp(a_overlap));
     for (&(a, b), _) in best_first {
         let target = group_of[a].min(group_of[b]);
         let source = group_of[a].max(group_of[b]);
-        let fits = |a: &usize| groups[source].iter().all(|b| overlap(matches, *a, *b).is_some());
-        if target != source && groups[target].iter().all(fits) {
+        let matches_whole_source =
+            |a: &usize| groups[source].iter().all(|b| overlap(matches, *a, *b).is_some());
+        if target != source && groups[target].iter().all(matches_whole_source) {
             let moved = std::mem::take(&mut groups[source]);
             moved.iter().for_each(|it| group_of[*it] = target);
             groups[target].extend(moved);
@@ -196,32 +200,35 @@ fn overlap(matches: &Matches, a: usize, b: usize) -> Option<f64> {
     matches.get(&(a.min(b), a.max(b))).copied()
 }
 
-fn object(
+/// Computes the overlap and the majority of one group. `members` are indexes into `annotations`.
+fn build_object(
     members: Vec<usize>,
     annotations: &[Annotation<'_>],
     annotator_count: usize,
     matches: &Matches,
 ) -> Object {
-    let voters =
+    let vote_indexes =
         Vec::from_iter(members.iter().copied().filter(|index| !annotations[*index].is_final));
     // Use `fold`, because an empty `sum` of floats is -0, which is not a valid overlap in a record.
-    let closeness = |a: &usize| {
-        voters.iter().filter_map(|b| overlap(matches, *a, *b)).fold(0.0, |sum, it| sum + it)
+    let total_overlap = |a: &usize| {
+        vote_indexes.iter().filter_map(|b| overlap(matches, *a, *b)).fold(0.0, |sum, it| sum + it)
     };
     let vote_count = |a: &usize| {
-        voters.iter().filter(|b| annotations[**b].label == annotations[*a].label).count()
+        vote_indexes.iter().filter(|b| annotations[**b].label == annotations[*a].label).count()
     };
     let ordered_pairs = annotator_count * annotator_count.saturating_sub(1);
-    let majority_voters = voters.iter().filter(|it| 2 * vote_count(it) > annotator_count);
+    let majority_votes = vote_indexes.iter().filter(|it| 2 * vote_count(it) > annotator_count);
     Object {
         overlap: match ordered_pairs {
             0 => 1.0,
-            pairs => (voters.iter().map(closeness).sum::<f64>() / pairs as f64).min(1.0),
+            pairs => (vote_indexes.iter().map(total_overlap).sum::<f64>() / pairs as f64).min(1.0),
         },
-        unanimous: voters.first().is_some_and(|it| vote_count(it) >= annotator_count),
-        has_votes: !voters.is_empty(),
+        unanimous: vote_indexes.first().is_some_and(|it| vote_count(it) >= annotator_count),
+        has_votes: !vote_indexes.is_empty(),
         // Use `min_by` in reverse order, so that the first annotation wins a tie.
-        majority: majority_voters.min_by(|a, b| closeness(b).total_cmp(&closeness(a))).copied(),
+        majority: majority_votes
+            .min_by(|a, b| total_overlap(b).total_cmp(&total_overlap(a)))
+            .copied(),
         members,
     }
 }

@@ -71,17 +71,20 @@ pub fn preview(
 ) -> Result<Vec<u8>, PreviewError> {
     let mut image = decode(file)?;
     match &mut image {
-        DynamicImage::ImageLuma16(it) if !size.deep => fill_range(it, 1, bit_depth),
-        DynamicImage::ImageLumaA16(it) if !size.deep => fill_range(it, 2, bit_depth),
-        DynamicImage::ImageRgb16(it) => fill_range(it, 3, bit_depth),
-        DynamicImage::ImageRgba16(it) => fill_range(it, 4, bit_depth),
+        DynamicImage::ImageLuma16(samples) if !size.deep => {
+            stretch_to_16_bits(samples, 1, bit_depth)
+        }
+        DynamicImage::ImageLumaA16(samples) if !size.deep => {
+            stretch_to_16_bits(samples, 2, bit_depth)
+        }
+        DynamicImage::ImageRgb16(samples) => stretch_to_16_bits(samples, 3, bit_depth),
+        DynamicImage::ImageRgba16(samples) => stretch_to_16_bits(samples, 4, bit_depth),
         _ => {}
     }
     let height = size.width.saturating_mul(MAX_HEIGHT_RATIO);
     while image.width() > size.width || image.height() > height {
-        let [least_width, least_height] =
-            [image.width(), image.height()].map(|it| it / MAX_REDUCTION);
-        image = image.thumbnail(size.width.max(least_width), height.max(least_height));
+        let [min_width, min_height] = [image.width(), image.height()].map(|it| it / MAX_REDUCTION);
+        image = image.thumbnail(size.width.max(min_width), height.max(min_height));
     }
     let image: DynamicImage = match image.color() {
         color if color.has_color() => image.into_rgb8().into(),
@@ -122,8 +125,8 @@ fn decode(file: &[u8]) -> Result<DynamicImage, PreviewError> {
 
 /// Stretches samples from the detector's range to the full 16-bit range. Values outside the
 /// detector's range are clipped.
-fn fill_range(samples: &mut [u16], channels: usize, bit_depth: Option<u8>) {
-    let (black, white) = range(samples, channels, bit_depth);
+fn stretch_to_16_bits(samples: &mut [u16], channels: usize, bit_depth: Option<u8>) {
+    let (black, white) = black_and_white_levels(samples, channels, bit_depth);
     for sample in samples {
         let value = u32::from((*sample).clamp(black, white) - black);
         *sample = (value * u32::from(u16::MAX) / u32::from(white - black)) as u16;
@@ -132,14 +135,14 @@ fn fill_range(samples: &mut [u16], channels: usize, bit_depth: Option<u8>) {
 
 /// Returns the values of black and white. The recorded depth decides, unless the samples contradict
 /// it.
-fn range(samples: &[u16], channels: usize, bit_depth: Option<u8>) -> (u16, u16) {
+fn black_and_white_levels(samples: &[u16], channels: usize, bit_depth: Option<u8>) -> (u16, u16) {
     // Ignore saturated samples and the alpha channel, which say nothing about the depth.
     let colour_channels = if channels < 3 { 1 } else { 3 };
     let fits = |&(black, white): &(u16, u16)| {
         let values = samples.chunks_exact(channels).flat_map(|it| &it[..colour_channels]);
-        let outside =
-            values.filter(|it| !(black..=white).contains(it) && ![0, u16::MAX].contains(it));
-        outside.count() * OUTLIER_RATIO <= samples.len() / channels * colour_channels
+        let outliers = values
+            .filter(|value| !(black..=white).contains(value) && ![0, u16::MAX].contains(value));
+        outliers.count() * OUTLIER_RATIO <= samples.len() / channels * colour_channels
     };
     let bottom_range = |bits: u8| (0, u16::MAX >> (16 - bits));
     // If zero is white in a TIFF file, the decoder inverts all 16 bits, which moves the samples to

@@ -138,25 +138,26 @@ pub struct LibraryReport {
 
 impl Catalogue {
     /// Counts the scans from the view of `member`. The caller adds `indexing` and `unshared`.
-    pub fn report(&self, tables: &LabelTables, member: &str, few: u64) -> LibraryReport {
-        let members = self.count(member, |it| vec![&it.member]);
+    pub fn report(&self, tables: &LabelTables, member: &str, gap_threshold: u64) -> LibraryReport {
+        let members = self.count_by(member, |it| vec![&it.member]);
         LibraryReport {
             member: member.into(),
-            few,
+            few: gap_threshold,
             scans: self.scans.len() as u64,
             images: members.iter().map(|it| it.images).sum(),
-            threats: self.count(member, |it| it.threat_names()),
+            threats: self.count_by(member, |it| it.threat_names()),
             members,
-            scanners: self.count(member, |it| vec![it.scanner.as_deref().unwrap_or_default()]),
-            natures: self.count(member, |it| vec![it.nature]),
-            reviews: self.count(member, |it| vec![it.review.name()]),
+            scanners: self.count_by(member, |it| vec![it.scanner.as_deref().unwrap_or_default()]),
+            natures: self.count_by(member, |it| vec![it.nature]),
+            reviews: self.count_by(member, |it| vec![it.review.name()]),
             agreement: self.agreement(),
-            labels: self.labels(tables, member, few),
+            labels: self.labels(tables, member, gap_threshold),
             ..LibraryReport::default()
         }
     }
 
-    fn count(&self, member: &str, names: fn(&ScanOutline) -> Vec<&str>) -> Vec<LibraryCount> {
+    /// Counts each scan under every name that `names` returns for it.
+    fn count_by(&self, member: &str, names: fn(&ScanOutline) -> Vec<&str>) -> Vec<LibraryCount> {
         let mut counts: BTreeMap<&str, LibraryCount> = BTreeMap::new();
         for scan in self.scans.values().map(|it| &it.outline) {
             let images_if = |condition: bool| if condition { scan.images.into() } else { 0u64 };
@@ -194,7 +195,7 @@ impl Catalogue {
         sums.into_iter().map(mean).collect()
     }
 
-    fn labels(&self, tables: &LabelTables, member: &str, few: u64) -> Vec<LabelCount> {
+    fn labels(&self, tables: &LabelTables, member: &str, gap_threshold: u64) -> Vec<LabelCount> {
         /// Maps each owner to its total number of images and its number of real images.
         type ByOwner<'a> = BTreeMap<&'a str, (u64, u64)>;
         let mut labels: BTreeMap<String, (LabelCount, ByOwner<'_>)> = BTreeMap::new();
@@ -222,7 +223,7 @@ impl Catalogue {
                     real,
                 })
                 .collect();
-            let gap = own < few && partners.iter().map(|it| it.images).sum::<u64>() > own;
+            let gap = own < gap_threshold && partners.iter().map(|it| it.images).sum::<u64>() > own;
             LabelCount { label, own, own_real, partners, gap, ..count }
         };
         labels.into_iter().map(row).collect()

@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 use crate::matching::{Annotation, Matching, Object, authors, entries};
 
 /// The values of `goods.confirmed` which say that the content of the cargo is known.
-const CONFIRMED: [&str; 3] = ["opened", "laboratory", "arranged"];
+const CONFIRMATION_METHODS: [&str; 3] = ["opened", "laboratory", "arranged"];
 
 /// Progress of a scan's annotation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
@@ -168,7 +168,7 @@ fn state_without_objects(document: &Value) -> ReviewState {
 /// presence proves nothing.
 fn is_clean(goods: &Value, state: ReviewState, may_have_objects: bool) -> bool {
     let is_decided = matches!(state, ReviewState::Reviewed | ReviewState::Adjudicated);
-    let is_confirmed = CONFIRMED.iter().any(|it| goods["confirmed"] == *it);
+    let is_confirmed = CONFIRMATION_METHODS.iter().any(|it| goods["confirmed"] == *it);
     match goods["irregularities"].as_array() {
         Some(irregularities) => irregularities.is_empty() && (is_confirmed || !may_have_objects),
         None => is_decided && !may_have_objects,
@@ -192,13 +192,16 @@ fn accepted_annotations<'m, 'a>(
     }
     if let Some(stated_consensus) = stated_consensus {
         let mut labels = BTreeSet::new();
-        members.retain(|it| stated_consensus.contains(it.id) && labels.insert(it.label));
+        members.retain(|annotation| {
+            stated_consensus.contains(annotation.id) && labels.insert(annotation.label)
+        });
         return (!members.is_empty() || is_outvoted).then_some(members);
     }
     members.retain(|it| it.review == Some("accepted"));
     if !members.is_empty() {
-        let votes =
-            |it: &Annotation<'_>| members.iter().filter(|other| other.label == it.label).count();
+        let votes = |annotation: &Annotation<'_>| {
+            members.iter().filter(|other| other.label == annotation.label).count()
+        };
         return members.iter().find(|it| 2 * votes(it) > members.len()).map(|it| vec![*it]);
     }
     let majority = object.majority.map(|index| &matching.annotations[index]);

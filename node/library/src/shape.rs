@@ -80,11 +80,8 @@ impl Shape {
     /// Horizontal cuts at every corner and crossing divide the shapes into trapezoids.
     pub(crate) fn iou(&self, other: &Shape, budget: &mut Budget) -> Option<f64> {
         let [left, top, right, bottom] = self.bounds;
-        let other_bounds = other.bounds;
-        if left >= other_bounds[2]
-            || other_bounds[0] >= right
-            || top >= other_bounds[3]
-            || other_bounds[1] >= bottom
+        let [other_left, other_top, other_right, other_bottom] = other.bounds;
+        if left >= other_right || other_left >= right || top >= other_bottom || other_top >= bottom
         {
             return Some(0.0);
         }
@@ -107,10 +104,13 @@ impl Shape {
             sides.clear();
             sides.extend(crossing.map(|it| (it.x_at(top.midpoint(bottom)), it.shape)));
             sides.sort_unstable_by(|a, b| a.0.total_cmp(&b.0));
+            // Sweep the strip from left to right. Each side enters or leaves its shape.
             let mut inside = [false; 2];
             for pair in sides.windows(2) {
-                inside[pair[0].1] ^= true;
-                let area = (pair[1].0 - pair[0].0) * (bottom - top);
+                let (left_x, shape) = pair[0];
+                let (right_x, _) = pair[1];
+                inside[shape] ^= true;
+                let area = (right_x - left_x) * (bottom - top);
                 intersection += if inside == [true; 2] { area } else { 0.0 };
                 union += if inside == [false; 2] { 0.0 } else { area };
             }

@@ -22,9 +22,9 @@ pub(crate) struct Backoff {
 impl Backoff {
     /// Returns the next delay.
     pub(crate) fn next(&mut self) -> Duration {
-        let pause = INITIAL_DELAY.saturating_mul(1 << self.attempts.min(16)).min(MAX_DELAY);
+        let delay = INITIAL_DELAY.saturating_mul(1 << self.attempts.min(16)).min(MAX_DELAY);
         self.attempts = self.attempts.saturating_add(1);
-        pause - pause.mul_f64(jitter() / 4.0)
+        delay - delay.mul_f64(jitter() / 4.0)
     }
 
     /// Resets the delay after a successful attempt.
@@ -51,9 +51,13 @@ mod tests {
     fn delays_grow_to_the_maximum_and_can_be_reset() {
         let mut backoff = Backoff::default();
         for attempt in 0..40 {
-            let full = INITIAL_DELAY.saturating_mul(1 << attempt.min(16)).min(MAX_DELAY);
-            let pause = backoff.next();
-            assert!(pause <= full && pause >= full.mul_f64(0.74), "{attempt}: {pause:?}");
+            let delay_without_jitter =
+                INITIAL_DELAY.saturating_mul(1 << attempt.min(16)).min(MAX_DELAY);
+            let delay = backoff.next();
+            assert!(
+                delay <= delay_without_jitter && delay >= delay_without_jitter.mul_f64(0.74),
+                "{attempt}: {delay:?}"
+            );
         }
         backoff.reset();
         assert!(backoff.next() <= INITIAL_DELAY);

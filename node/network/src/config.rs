@@ -101,14 +101,16 @@ mod tests {
 
     #[test]
     fn this_node_is_skipped_and_duplicates_and_bad_keys_are_refused() {
-        let known = check_peers(1, vec![peer(1, 1), peer(2, 2), peer(3, 3)]).expect("a good list");
+        let known =
+            check_peers(1, vec![peer(1, 1), peer(2, 2), peer(3, 3)]).expect("the peers are valid");
         assert_eq!(known.iter().map(|known| known.peer.node).collect::<Vec<_>>(), [2, 3]);
-        let refused = |peers| check_peers(1, peers).map(|_| ()).expect_err("a bad list");
-        let twice = refused(vec![peer(2, 2), peer(2, 3)]);
-        assert!(matches!(twice, NetworkError::Duplicate(2)));
-        let shared_key = refused(vec![peer(2, 2), peer(3, 2)]);
+        let error_for =
+            |peers| check_peers(1, peers).map(|_| ()).expect_err("the peers must be refused");
+        let shared_id = error_for(vec![peer(2, 2), peer(2, 3)]);
+        assert!(matches!(shared_id, NetworkError::Duplicate(2)));
+        let shared_key = error_for(vec![peer(2, 2), peer(3, 2)]);
         assert!(matches!(shared_key, NetworkError::Duplicate(3)));
-        let no_point = Peer { network_key: [0xff; 32], ..peer(4, 4) };
-        assert!(matches!(refused(vec![no_point]), NetworkError::InvalidKey(4)));
+        let invalid_key_peer = Peer { network_key: [0xff; 32], ..peer(4, 4) };
+        assert!(matches!(error_for(vec![invalid_key_peer]), NetworkError::InvalidKey(4)));
     }
 }

@@ -1,4 +1,7 @@
 //! The driver: one task that owns all connections.
+//!
+//! A *guest* is an unknown peer that may connect briefly to introduce itself; see
+//! [`crate::guests`].
 
 use std::{
     collections::BTreeMap,
@@ -109,18 +112,18 @@ impl Driver {
 
     /// Listens on `address`, and returns it with the port that was bound.
     pub(crate) async fn listen(&mut self, address: SocketAddr) -> Result<SocketAddr, NetworkError> {
-        let failed = |reason: String| NetworkError::Listen { address, reason };
+        let listen_error = |reason: String| NetworkError::Listen { address, reason };
         // libp2p sets `SO_REUSEPORT`, so two nodes could silently share a port. A plain bind
         // detects that the port is in use.
         if address.port() != 0 {
-            TcpListener::bind(address).map_err(|error| failed(error.to_string()))?;
+            TcpListener::bind(address).map_err(|error| listen_error(error.to_string()))?;
         }
         let listener = self.swarm.listen_on(multiaddr(address)).map_err(|error| {
             let hint = match address.ip().is_unspecified() {
                 true => " (on Linux, listening on all interfaces also needs AF_NETLINK sockets)",
                 false => "",
             };
-            failed(causes(&error) + hint)
+            listen_error(error_chain_text(&error) + hint)
         })?;
         loop {
             match self.swarm.select_next_some().await {
@@ -136,11 +139,13 @@ impl Driver {
                 SwarmEvent::ListenerClosed { listener_id, reason, .. }
                     if listener_id == listener =>
                 {
-                    let cause = reason.err().map(|error| causes(&error));
-                    return Err(failed(cause.unwrap_or_else(|| "the listener closed".into())));
+                    let cause = reason.err().map(|error| error_chain_text(&error));
+                    return Err(listen_error(
+                        cause.unwrap_or_else(|| "the listener closed".into()),
+                    ));
                 }
                 SwarmEvent::ListenerError { listener_id, error } if listener_id == listener => {
-                    return Err(failed(causes(&error)));
+                    return Err(listen_error(error_chain_text(&error)));
                 }
                 other => self.on_swarm_event(other),
             }
@@ -155,7 +160,7 @@ impl Driver {
             tokio::select! {
                 event = self.swarm.select_next_some() => self.on_swarm_event(event),
                 Some(signal) = self.signals.recv() => self.on_signal(signal),
-                () = sleep_until_some(dial_at) => self.dial_due(),
+                () = sleep_until_some(dial_at) => self.dial_due_peers(),
                 () = sleep_until_some(expires_at) => guest.into_iter().for_each(|id| self.remove_guest(id)),
                 command = self.commands.recv() => match command {
                     Some(Command::SetPeers { peers, done }) => {
@@ -193,7 +198,7 @@ impl Driver {
             .map(|(id, _)| *id)
             .collect();
         for id in removed_ids {
-            self.remove(id);
+            self.remove_peer(id);
         }
         for (id, link) in &mut self.links {
             if let Some(peer) = new_peers.remove(id) {
@@ -217,7 +222,7 @@ impl Driver {
         }
     }
 
-    fn remove(&mut self, id: PeerId) {
+    fn remove_peer(&mut self, id: PeerId) {
         let Some(link) = self.links.remove(&id) else {
             return;
         };
@@ -258,10 +263,10 @@ impl Driver {
                 self.dial_failed(peer, &error.to_string());
             }
             SwarmEvent::IncomingConnectionError { peer_id, error, send_back_addr, .. } => {
-                self.incoming_failed(peer_id, &error, &send_back_addr);
+                self.on_incoming_failure(peer_id, &error, &send_back_addr);
             }
             SwarmEvent::ListenerError { error, .. } => {
-                tracing::error!("the peer listener failed: {}", causes(&error));
+                tracing::error!("the peer listener failed: {}", error_chain_text(&error));
             }
             SwarmEvent::ListenerClosed { addresses, reason, .. } => {
                 tracing::error!(?addresses, ?reason, "the peer listener closed");
@@ -361,7 +366,7 @@ impl Driver {
         }
     }
 
-    fn incoming_failed(&mut self, peer: Option<PeerId>, error: &ListenError, from: &Multiaddr) {
+    fn on_incoming_failure(&mut self, peer: Option<PeerId>, error: &ListenError, from: &Multiaddr) {
         let unknown_peer = match error {
             ListenError::Denied { cause } if cause.downcast_ref::<NotAllowed>().is_some() => peer,
             _ => None,
@@ -381,7 +386,7 @@ impl Driver {
     }
 
     /// Starts name resolution for every peer that is due to be dialed.
-    fn dial_due(&mut self) {
+    fn dial_due_peers(&mut self) {
         let now = Instant::now();
         for (&peer, link) in &mut self.links {
             if link.dial_at().is_some_and(|dial_time| dial_time <= now) {
@@ -448,7 +453,7 @@ impl Driver {
 }
 
 /// Joins the messages of an error and its sources. Some of libp2p's errors display nothing.
-fn causes(error: &(dyn Error + 'static)) -> String {
+fn error_chain_text(error: &(dyn Error + 'static)) -> String {
     let mut texts: Vec<String> = Vec::new();
     let mut next = Some(error);
     while let Some(error) = next {
@@ -493,6 +498,6 @@ mod tests {
     #[test]
     fn the_cause_of_a_transport_error_is_reported() {
         let error = libp2p::TransportError::Other(std::io::Error::other("family not supported"));
-        assert_eq!(causes(&error), "family not supported");
+        assert_eq!(error_chain_text(&error), "family not supported");
     }
 }

@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// The id of the receiving node. The sending node is [`PEER`].
-const NODE: u64 = 1;
+const RECEIVING_NODE: u64 = 1;
 
 /// The id of the sending node.
 pub const PEER: u64 = 2;
@@ -41,26 +41,29 @@ pub fn hello(node: u64) -> Hello {
 pub fn deliver(lane: Lane, stream: &[u8]) -> Vec<Bytes> {
     let (senders, mut inbox) = inbox();
     let (driver, mut signals) = mpsc::channel(1);
-    let key = Keypair::ed25519_from_bytes([PEER as u8; 32]).expect("any seed is a key's");
+    let key = Keypair::ed25519_from_bytes([PEER as u8; 32]).expect("any 32 bytes are a valid seed");
     let id = key.public().to_peer_id();
     let reader = LaneReader {
-        shared: Arc::new(Shared::new(hello(NODE), senders)),
+        shared: Arc::new(Shared::new(hello(RECEIVING_NODE), senders)),
         peer: Arc::new(PeerState::new(PEER, id, None)),
         lane,
         connection: ConnectionId::new_unchecked(1),
         driver,
     };
-    let mut reading = Box::pin(reader.run(Cursor::new(stream)));
+    let mut reader_future = Box::pin(reader.run(Cursor::new(stream)));
     let mut delivered = Vec::new();
     loop {
-        let ended = (&mut reading).now_or_never().is_some();
+        let ended = (&mut reader_future).now_or_never().is_some();
         let signalled = signals.try_recv().is_ok();
         let previous_count = delivered.len();
         drain(&mut inbox, &mut delivered);
         if ended {
             return delivered;
         }
-        assert!(signalled || delivered.len() > previous_count, "the reader waits for nothing");
+        assert!(
+            signalled || delivered.len() > previous_count,
+            "the reader is blocked although the inbox has capacity"
+        );
     }
 }
 

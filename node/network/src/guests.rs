@@ -26,7 +26,7 @@ const MAX_GUESTS: usize = 4;
 const SLOT_DURATION: Duration = Duration::from_secs(10);
 
 /// Largest introduction, in bytes.
-const MAX_BYTES: usize = 1024 * 1024;
+const MAX_INTRODUCTION_BYTES: usize = 1024 * 1024;
 
 /// A node's settings for sending and receiving introductions.
 #[derive(Default)]
@@ -55,7 +55,8 @@ pub(crate) struct Guests {
 }
 
 impl Guests {
-    /// Gives the peer a slot if introductions are wanted and a slot is free.
+    /// Admits the peer as a guest if incoming introductions are enabled and a slot is free. Returns
+    /// whether the peer was admitted.
     pub(crate) fn admit(&mut self, id: PeerId) -> bool {
         let admitted = self.introductions.incoming.is_some() && self.guests.len() < MAX_GUESTS;
         if admitted {
@@ -82,7 +83,7 @@ impl Guests {
         };
         let read = async move {
             let mut frames = FrameReader::new(stream);
-            if let Ok(length) = frames.length(MAX_BYTES).await
+            if let Ok(length) = frames.length(MAX_INTRODUCTION_BYTES).await
                 && let Ok(body) = frames.body(length).await
             {
                 // Ignore a send error: the caller may have dropped the receiver.
@@ -126,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn guests_are_few_and_only_admitted_on_request() {
+    fn guests_are_limited_in_number_and_admitted_only_if_introductions_are_enabled() {
         let mut guests = Guests::default();
         assert!(!guests.admit(PeerId::random()));
         guests.introductions.incoming = Some(mpsc::channel(1).0);

@@ -25,7 +25,7 @@ pub const SILENCE_TIMEOUT: Duration = Duration::from_secs(10);
 /// While bulk data arrives from the peer, a late keep-alive is tolerated for up to this many
 /// [`SILENCE_TIMEOUT`] periods. The limit is needed because that data may be arriving on another
 /// connection.
-const BUSY_PERIODS: u32 = 6;
+const MAX_MISSED_PERIODS: u32 = 6;
 
 /// Sends keep-alives until the stream breaks.
 pub(crate) async fn send(mut stream: Stream) {
@@ -42,7 +42,7 @@ pub(crate) async fn listen(stream: oneshot::Receiver<Stream>, meter: &Meter) {
     };
     let mut buffer = [0; 64];
     let mut missed_periods = 0;
-    while missed_periods < BUSY_PERIODS {
+    while missed_periods < MAX_MISSED_PERIODS {
         match timeout(SILENCE_TIMEOUT, stream.read(&mut buffer)).await {
             Ok(Ok(1..)) => missed_periods = 0,
             Err(_) if meter.received.had_bulk(SILENCE_TIMEOUT / 2) => missed_periods += 1,

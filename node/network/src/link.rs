@@ -22,7 +22,7 @@ use crate::{
 
 /// Delay before a refused peer is dialed again. The delay can be long, because the peer dials this
 /// node as soon as its operator has fixed the cause.
-const REFUSED_PAUSE: Duration = Duration::from_secs(10);
+const REDIAL_DELAY_AFTER_REFUSAL: Duration = Duration::from_secs(10);
 
 /// A task that is aborted when its owner drops it.
 pub(crate) struct Task(pub(crate) JoinHandle<()>);
@@ -59,10 +59,10 @@ pub(crate) struct Link {
     pub(crate) writers: Vec<Task>,
     /// Sends this node's introduction, if the peer asked for it.
     pub(crate) introducing: Option<Task>,
-    accepted: Option<Instant>,
+    hello_accepted_at: Option<Instant>,
     backoff: Backoff,
     dial_at: Instant,
-    dialing: bool,
+    is_dialing: bool,
 }
 
 impl Link {
@@ -93,10 +93,10 @@ impl Link {
             readers: Default::default(),
             writers: writers.into(),
             introducing: None,
-            accepted: None,
+            hello_accepted_at: None,
             backoff: Backoff::default(),
             dial_at: Instant::now(),
-            dialing: false,
+            is_dialing: false,
         }
     }
 
@@ -113,7 +113,7 @@ impl Link {
         dialed: bool,
         driver: &mpsc::Sender<Signal>,
     ) {
-        self.dialing &= !dialed;
+        self.is_dialing &= !dialed;
         self.connections.send_modify(|live| live.push(connection));
         let (inbound, stream) = oneshot::channel();
         let peer = self.state.id;
@@ -163,9 +163,14 @@ impl Link {
         }
         let was_last = was_live && self.newest().is_none();
         if was_last {
-            // Reset the backoff only after a connection that lasted. Otherwise, a peer whose
-            // connections break immediately would be dialed ten times a second.
-            if self.accepted.take().is_some_and(|since| since.elapsed() > backoff::MAX_DELAY) {
+            // Reset the backoff only if the peer stayed connected for longer than the maximum
+            // delay. Otherwise, a peer whose connections break immediately would be dialed ten
+            // times a second.
+            if self
+                .hello_accepted_at
+                .take()
+                .is_some_and(|since| since.elapsed() > backoff::MAX_DELAY)
+            {
                 self.backoff.reset();
             }
             self.dial_at = Instant::now() + self.backoff.next();
@@ -177,15 +182,15 @@ impl Link {
     /// still live.
     pub(crate) fn accepted(&mut self, connection: ConnectionId) -> bool {
         let is_live = self.connections.borrow().contains(&connection);
-        if is_live && self.accepted.is_none() {
-            self.accepted = Some(Instant::now());
+        if is_live && self.hello_accepted_at.is_none() {
+            self.hello_accepted_at = Some(Instant::now());
         }
         is_live
     }
 
     /// Postpones dialing after the peer's hello was refused.
     pub(crate) fn refused(&mut self) {
-        self.dial_at = Instant::now() + REFUSED_PAUSE;
+        self.dial_at = Instant::now() + REDIAL_DELAY_AFTER_REFUSAL;
     }
 
     /// Records that a writer waits for a stream that was requested on `connection`.
@@ -219,18 +224,18 @@ impl Link {
     /// Returns the time of the next dial attempt, or `None` if the peer is connected, is being
     /// dialed, or has no address.
     pub(crate) fn dial_at(&self) -> Option<Instant> {
-        let idle = !self.dialing && self.newest().is_none() && !self.peer.addresses.is_empty();
+        let idle = !self.is_dialing && self.newest().is_none() && !self.peer.addresses.is_empty();
         idle.then_some(self.dial_at)
     }
 
     /// Records that a dial attempt has started.
     pub(crate) fn dial_started(&mut self) {
-        self.dialing = true;
+        self.is_dialing = true;
     }
 
     /// Records a failed dial attempt, and schedules the next one.
     pub(crate) fn dial_failed(&mut self) {
-        self.dialing = false;
+        self.is_dialing = false;
         self.dial_at = Instant::now() + self.backoff.next();
     }
 }

@@ -156,11 +156,11 @@ impl MeteredNoise {
     fn secure<T: Send + 'static>(
         self,
         socket: T,
-        begin: impl FnOnce(noise::Config, MeteredSocket<T>) -> Handshake<T>,
+        start_handshake: impl FnOnce(noise::Config, MeteredSocket<T>) -> Handshake<T>,
     ) -> Handshake<T> {
         let id = Arc::new(OnceLock::new());
         let socket = MeteredSocket { socket, shared: self.shared, id: Arc::clone(&id), peer: None };
-        let handshake = begin(self.noise, socket);
+        let handshake = start_handshake(self.noise, socket);
         async move {
             let (peer, stream) = handshake.await?;
             id.get_or_init(|| peer);
@@ -207,19 +207,19 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send + 'static> OutboundConnectionUpgra
 mod tests {
     use super::*;
 
-    const LONG: Duration = Duration::from_secs(3_600);
+    const ONE_HOUR: Duration = Duration::from_secs(3_600);
 
     #[test]
-    fn a_trickle_is_not_bulk_data_but_a_run_of_full_segments_is() {
+    fn only_enough_bytes_within_one_window_count_as_bulk_data() {
         let flow = Flow::default();
         let start = Instant::now();
         for step in 0..100_u32 {
             flow.add(500, start + step * WINDOW / 2);
         }
-        assert!(flow.had_bytes(LONG) && !flow.had_bulk(LONG));
+        assert!(flow.had_bytes(ONE_HOUR) && !flow.had_bulk(ONE_HOUR));
         for _ in 0..2 {
             flow.add(1_400, start + 100 * WINDOW);
         }
-        assert!(flow.had_bulk(LONG));
+        assert!(flow.had_bulk(ONE_HOUR));
     }
 }

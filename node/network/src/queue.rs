@@ -162,12 +162,12 @@ mod tests {
         assert_eq!(queue.push(frame(&[0; 101])), Err(SendError::TooLarge));
         assert_eq!(queue.push(frame(b"")), Ok(()));
         assert_eq!(queue.push(frame(b"")), Ok(()));
-        assert_eq!(queue.push(frame(b"b")), Err(SendError::QueueFull), "bytes");
+        assert_eq!(queue.push(frame(b"b")), Err(SendError::QueueFull), "the byte limit is reached");
         assert_eq!(queue.push(frame(b"")), Ok(()));
-        assert_eq!(queue.push(frame(b"")), Err(SendError::QueueFull), "frames");
+        assert_eq!(queue.push(frame(b"")), Err(SendError::QueueFull), "the frame limit is reached");
         assert_eq!(pop(&queue), Some(Bytes::new()));
         assert_eq!(pop(&queue), Some(Bytes::new()));
-        assert_eq!(queue.push(frame(b"c")), Ok(()), "room is given back");
+        assert_eq!(queue.push(frame(b"c")), Ok(()), "removing frames frees capacity");
         assert_eq!(pop(&queue), Some(Bytes::new()));
         assert_eq!(pop(&queue), Some(Bytes::from_static(b"c")));
         assert_eq!(pop(&queue), None);

@@ -48,7 +48,7 @@ impl LaneReader {
     pub(crate) async fn run(self, stream: impl AsyncRead + Unpin) {
         let mut frames = FrameReader::new(stream);
         let end = match self.read_hello(&mut frames).await {
-            Ok(()) => self.read(&mut frames).await,
+            Ok(()) => self.read_until_end(&mut frames).await,
             Err(end) => end,
         };
         self.report_end(end).await;
@@ -72,15 +72,15 @@ impl LaneReader {
         Ok(())
     }
 
-    async fn read(&self, frames: &mut FrameReader<impl AsyncRead + Unpin>) -> StreamEnd {
+    async fn read_until_end(&self, frames: &mut FrameReader<impl AsyncRead + Unpin>) -> StreamEnd {
         loop {
-            if let Err(end) = self.next(frames).await {
+            if let Err(end) = self.read_next_frame(frames).await {
                 return end;
             }
         }
     }
 
-    async fn next(
+    async fn read_next_frame(
         &self,
         frames: &mut FrameReader<impl AsyncRead + Unpin>,
     ) -> Result<(), StreamEnd> {
@@ -89,7 +89,7 @@ impl LaneReader {
             Lane::Gossip => self.deliver(frames, &self.shared.inbox.gossip).await,
             Lane::Request | Lane::Snapshot => {
                 let length = frames.length(self.lane.limits().body + Envelope::BYTES).await?;
-                let frame = self.body(frames, length).await?;
+                let frame = self.read_body(frames, length).await?;
                 requests::receive(&self.shared.inbox, &self.peer, self.lane, frame)
                     .ok_or(StreamEnd::Malformed)
             }
@@ -104,20 +104,22 @@ impl LaneReader {
         queue: &mpsc::Sender<Frame>,
     ) -> Result<(), StreamEnd> {
         let length = frames.length(self.lane.limits().body).await?;
-        let _budget = self.budget(length).await;
-        let bytes = self.body(frames, length).await?;
+        let _budget = self.reserve_budget(length).await;
+        let bytes = self.read_body(frames, length).await?;
         let frame = Frame { from: self.peer.node, bytes, _budget };
         queue.send(frame).await.map_err(|_| StreamEnd::Closed)
     }
 
-    async fn budget(&self, length: usize) -> OwnedSemaphorePermit {
+    /// Waits until a frame of `length` bytes fits the lane's budget: the limit on bytes that were
+    /// received from this peer, but not yet consumed.
+    async fn reserve_budget(&self, length: usize) -> OwnedSemaphorePermit {
         let cost = u32::try_from(length + FRAME_COST)
             .expect("a frame within its lane's limit is far below 4 GiB");
         let budget = Arc::clone(&self.peer.lane(self.lane).budget);
-        budget.acquire_many_owned(cost).await.expect("a budget is never closed")
+        budget.acquire_many_owned(cost).await.expect("the budget's semaphore is never closed")
     }
 
-    async fn body(
+    async fn read_body(
         &self,
         frames: &mut FrameReader<impl AsyncRead + Unpin>,
         length: usize,
@@ -170,7 +172,7 @@ mod tests {
     use libp2p::PeerId;
     use precinto_protocol::hash::Hash;
 
-    const FRAME: usize = 1024 * 1024;
+    const FRAME_BYTES: usize = 1024 * 1024;
 
     fn hello(node: u64) -> Hello {
         Hello {
@@ -186,14 +188,14 @@ mod tests {
         let mut bytes = Vec::new();
         for body in bodies {
             let frame = Outgoing { envelope: None, body };
-            write_frame(&mut bytes, &frame).await.expect("a vector takes everything");
+            write_frame(&mut bytes, &frame).await.expect("writing to a Vec cannot fail");
         }
         Cursor::new(bytes)
     }
 
     #[tokio::test]
     async fn the_reader_waits_until_earlier_frames_are_consumed() {
-        let capacity = Lane::Raft.limits().inbound_bytes / (FRAME + FRAME_COST);
+        let capacity = Lane::Raft.limits().inbound_bytes / (FRAME_BYTES + FRAME_COST);
         let (senders, mut inbox) = inbox();
         let (driver, mut signals) = mpsc::channel(1);
         let reader = LaneReader {
@@ -203,18 +205,18 @@ mod tests {
             connection: ConnectionId::new_unchecked(1),
             driver,
         };
-        let frames = vec![Bytes::from(vec![0; FRAME]); capacity + 2];
+        let frames = vec![Bytes::from(vec![0; FRAME_BYTES]); capacity + 2];
         let hello = Bytes::from(cbor::encode(&hello(2)));
-        let mut reading =
+        let mut reader_future =
             Box::pin(reader.run(encode_frames([hello].into_iter().chain(frames)).await));
-        assert!((&mut reading).now_or_never().is_none(), "it waits");
+        assert!((&mut reader_future).now_or_never().is_none(), "the reader waits for budget");
         assert!(matches!(signals.try_recv(), Ok(Signal::Accepted { .. })));
         assert_eq!(inbox.raft.len(), capacity);
         drop(inbox.raft.recv().await);
-        assert!((&mut reading).now_or_never().is_none(), "it waits again");
+        assert!((&mut reader_future).now_or_never().is_none(), "the reader waits for budget again");
         assert_eq!(inbox.raft.len(), capacity);
         drop(inbox.raft.recv().await);
-        assert!(reading.now_or_never().is_some(), "all is delivered");
+        assert!(reader_future.now_or_never().is_some(), "the reader has delivered every frame");
         assert_eq!(inbox.raft.len(), capacity);
     }
 }

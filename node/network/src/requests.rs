@@ -149,10 +149,10 @@ impl Responder {
     /// out.
     pub fn respond(mut self, body: impl Into<Bytes>) -> Result<(), SendError> {
         self.replied = true;
-        let sent = self.send(Kind::Response, body.into());
+        let send_result = self.send(Kind::Response, body.into());
         // If the reply was not queued, `drop` sends a refusal, which is empty and may still fit.
-        self.replied = sent.is_ok();
-        sent
+        self.replied = send_result.is_ok();
+        send_result
     }
 
     fn send(&self, kind: Kind, body: Bytes) -> Result<(), SendError> {
@@ -208,7 +208,7 @@ struct RequestFrame {
 
 fn accept_request(inbox: &InboxSenders, peer: &Arc<PeerState>, lane: Lane, frame: RequestFrame) {
     let state = peer.lane(lane);
-    let Some(budget) = budget_for(state, frame.body.len()) else {
+    let Some(budget) = try_reserve_budget(state, frame.body.len()) else {
         refuse(peer, lane, frame.id);
         return;
     };
@@ -224,7 +224,7 @@ fn accept_request(inbox: &InboxSenders, peer: &Arc<PeerState>, lane: Lane, frame
     }
 }
 
-fn budget_for(state: &LaneState, body_len: usize) -> Option<OwnedSemaphorePermit> {
+fn try_reserve_budget(state: &LaneState, body_len: usize) -> Option<OwnedSemaphorePermit> {
     let cost = u32::try_from(body_len + FRAME_COST).ok()?;
     Arc::clone(&state.budget).try_acquire_many_owned(cost).ok()
 }
@@ -250,22 +250,22 @@ mod tests {
     #[tokio::test]
     async fn a_reply_is_delivered_once_and_a_late_reply_is_dropped() {
         let pending = PendingRequests::default();
-        let mut first = pending.register().expect("room");
-        let second = pending.register().expect("room");
+        let mut first = pending.register().expect("the table has capacity");
+        let second = pending.register().expect("the table has capacity");
         assert_ne!(first.id, second.id);
         assert!(pending.complete(first.id, Ok(Bytes::from_static(b"1"))));
-        assert!(!pending.complete(first.id, Ok(Bytes::new())), "answered already");
+        assert!(!pending.complete(first.id, Ok(Bytes::new())), "the request already has a reply");
         assert_eq!((&mut first.reply).await, Ok(Ok(Bytes::from_static(b"1"))));
         let id = second.id;
         drop(second);
-        assert!(!pending.complete(id, Ok(Bytes::new())), "nobody waits");
+        assert!(!pending.complete(id, Ok(Bytes::new())), "the requester has stopped waiting");
     }
 
     #[tokio::test]
     async fn the_table_is_bounded_and_a_lost_connection_empties_it() {
         let pending = PendingRequests::default();
         let mut tickets: Vec<_> =
-            (0..MAX_PENDING).map(|_| pending.register().expect("room")).collect();
+            (0..MAX_PENDING).map(|_| pending.register().expect("the table has capacity")).collect();
         assert_eq!(pending.register().err(), Some(RequestError::QueueFull));
         pending.connection_lost();
         assert!(pending.register().is_ok());

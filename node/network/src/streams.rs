@@ -1,8 +1,9 @@
 //! The libp2p behaviour that opens and accepts the streams of the lanes.
 //!
-//! `libp2p-stream` is not used, for three reasons. The driver must know the connection of each
-//! stream, so that it can close a silent one. That crate drops incoming streams that are not polled
-//! in time. It also never frees its entry for a connection.
+//! The crate `libp2p-stream` is not used, for three reasons. First, the driver must know the
+//! connection of each stream, so that it can close a silent connection. Second, the crate drops
+//! incoming streams that are not polled in time. Third, the crate never frees its entry for a
+//! connection.
 
 use std::{
     collections::VecDeque,

@@ -109,7 +109,7 @@ pub(crate) async fn write_frame<W: AsyncWrite + Unpin>(
     let head = frame.envelope.map(Envelope::encode);
     let head = head.as_ref().map_or(&[][..], |bytes| &bytes[..]);
     let length = u32::try_from(head.len() + frame.body.len())
-        .expect("queues take no body beyond its lane's limit, far below 4 GiB");
+        .expect("the send queue limits each body to far less than 4 GiB");
     stream.write_all(&length.to_be_bytes()).await?;
     stream.write_all(head).await?;
     stream.write_all(&frame.body).await
@@ -124,7 +124,7 @@ mod tests {
         let mut bytes = Vec::new();
         for frame in frames {
             let done = write_frame(&mut bytes, frame).now_or_never();
-            done.expect("a vector is always ready").expect("a vector takes everything");
+            done.expect("writing to a Vec never blocks").expect("writing to a Vec cannot fail");
         }
         bytes
     }
@@ -140,10 +140,10 @@ mod tests {
         bytes.extend([0, 0]);
         let mut reader = FrameReader::new(Cursor::new(bytes));
         let length = reader.length(3).await.expect("a frame");
-        assert_eq!(reader.body(length).await.expect("its body"), "abc");
+        assert_eq!(reader.body(length).await.expect("the frame's body is complete"), "abc");
         assert_eq!(reader.length(3).await.expect("an empty frame"), 0);
         let length = reader.length(10).await.expect("a frame");
-        let body = reader.body(length).await.expect("its body");
+        let body = reader.body(length).await.expect("the frame's body is complete");
         assert_eq!(Envelope::split(body), Some((envelope, Bytes::from_static(b"d"))));
         assert!(matches!(reader.length(1).await, Err(ReadError::Closed)));
     }

@@ -44,9 +44,9 @@ impl LaneWriter {
     pub(crate) async fn run(mut self) {
         let mut backoff = Backoff::default();
         while self.connections.wait_for(|live| !live.is_empty()).await.is_ok() {
-            if let Some(opened) = self.open().await {
+            if let Some(opened) = self.open_stream().await {
                 let opened_at = Instant::now();
-                if let StreamEnd::Finished = self.session(opened).await {
+                if let StreamEnd::Finished = self.write_to_stream(opened).await {
                     return;
                 }
                 self.on_broken_stream();
@@ -57,19 +57,22 @@ impl LaneWriter {
             tokio::select! {
                 () = sleep(backoff.next()) => {}
                 // Try the next connection without a delay.
-                () = all_connections_lost(&mut self.connections) => backoff.reset(),
+                () = wait_until_disconnected(&mut self.connections) => backoff.reset(),
             }
         }
     }
 
-    async fn open(&self) -> Option<OpenedStream> {
+    async fn open_stream(&self) -> Option<OpenedStream> {
         let (reply, opened) = oneshot::channel();
         let signal = Signal::Open { peer: self.peer.id, lane: self.lane, reply };
         self.driver.send(signal).await.ok()?;
         opened.await.ok()
     }
 
-    async fn session(&self, OpenedStream { stream, connection }: OpenedStream) -> StreamEnd {
+    async fn write_to_stream(
+        &self,
+        OpenedStream { stream, connection }: OpenedStream,
+    ) -> StreamEnd {
         let mut connections = self.connections.clone();
         let (mut read_half, write_half) = Stream::split(stream);
         let mut write_half = BufWriter::with_capacity(WRITE_BUFFER_BYTES, write_half);
@@ -77,11 +80,11 @@ impl LaneWriter {
             written = self.write_frames(&mut write_half) => if written.is_err() {
                 return StreamEnd::Broken;
             },
-            () = self.closed_by_peer(&mut read_half) => return StreamEnd::Broken,
-            () = lost(&mut connections, connection) => return StreamEnd::Broken,
+            () = self.wait_until_peer_closes(&mut read_half) => return StreamEnd::Broken,
+            () = wait_until_connection_lost(&mut connections, connection) => return StreamEnd::Broken,
         }
         // The peer closes its half after it has read all frames. The driver bounds the wait.
-        self.closed_by_peer(&mut read_half).await;
+        self.wait_until_peer_closes(&mut read_half).await;
         StreamEnd::Finished
     }
 
@@ -97,7 +100,7 @@ impl LaneWriter {
             };
             loop {
                 wire::write_frame(write_half, &frame).await?;
-                self.count(&frame);
+                self.count_sent_frame(&frame);
                 match queue.try_pop() {
                     Some(next_frame) => frame = next_frame,
                     None => break,
@@ -107,7 +110,7 @@ impl LaneWriter {
         }
     }
 
-    fn count(&self, frame: &Outgoing) {
+    fn count_sent_frame(&self, frame: &Outgoing) {
         let stats = &self.peer.lane(self.lane).stats;
         stats.frames_out.add(1);
         stats.bytes_out.add(frame.body.len());
@@ -115,7 +118,7 @@ impl LaneWriter {
 
     /// Returns when the peer closes or resets the stream. It also returns if the peer writes to the
     /// stream, which violates the protocol.
-    async fn closed_by_peer(&self, read_half: &mut (impl AsyncRead + Unpin)) {
+    async fn wait_until_peer_closes(&self, read_half: &mut (impl AsyncRead + Unpin)) {
         if let Ok(1) = read_half.read(&mut [0]).await
             && self.peer.lane(self.lane).stats.malformed.increment_and_check_first()
         {
@@ -137,13 +140,16 @@ impl LaneWriter {
 }
 
 /// Returns when the peer has no connection, or the driver is gone.
-async fn all_connections_lost(connections: &mut watch::Receiver<Vec<ConnectionId>>) {
+async fn wait_until_disconnected(connections: &mut watch::Receiver<Vec<ConnectionId>>) {
     // An error means that the driver has stopped, which closes every connection.
     let _ = connections.wait_for(Vec::is_empty).await;
 }
 
 /// Returns when the connection is lost, or the driver is gone.
-async fn lost(connections: &mut watch::Receiver<Vec<ConnectionId>>, connection: ConnectionId) {
+async fn wait_until_connection_lost(
+    connections: &mut watch::Receiver<Vec<ConnectionId>>,
+    connection: ConnectionId,
+) {
     // An error means that the driver has stopped, which closes every connection.
     let _ = connections.wait_for(|live| !live.contains(&connection)).await;
 }

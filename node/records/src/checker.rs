@@ -47,7 +47,7 @@ pub struct Checker {
 struct CompiledSchema {
     schema: Value,
     validator: Validator,
-    coded: CodedFields,
+    coded_fields: CodedFields,
 }
 
 impl CompiledSchema {
@@ -59,8 +59,12 @@ impl CompiledSchema {
     }
 
     fn new(text: &str) -> CompiledSchema {
-        let schema = serde_json::from_str(text).expect("schemas are tested");
-        CompiledSchema { validator: compile(&schema), coded: CodedFields::of(&schema), schema }
+        let schema = serde_json::from_str(text).expect("the built-in schemas are valid JSON");
+        CompiledSchema {
+            validator: compile(&schema),
+            coded_fields: CodedFields::of(&schema),
+            schema,
+        }
     }
 
     fn check(&self, value: &Value, tables: &TablesInForce<'_>, problems: &mut Problems) {
@@ -72,7 +76,7 @@ impl CompiledSchema {
                 violation::explain(&self.schema, &error, problems);
             }
         }
-        self.coded.check(value, tables, problems);
+        self.coded_fields.check(value, tables, problems);
     }
 }
 
@@ -87,8 +91,9 @@ pub fn read_declaration(text: &[u8]) -> Result<Value, Vec<Problem>> {
     let mut problems = Problems::default();
     let value = parsing::read(text, &mut problems);
     if let Some(value) = &value {
-        let tables = DECLARATION.1.on(Date::LAST);
-        DECLARATION.0.check(value, &tables, &mut problems);
+        let (schema, default_tables) = &*DECLARATION;
+        let tables = default_tables.on(Date::LAST);
+        schema.check(value, &tables, &mut problems);
         rules::check_declaration(&JsonNode::root(value), &tables, &mut problems);
     }
     problems.or(value.unwrap_or_default())
@@ -165,7 +170,7 @@ fn compile(schema: &Value) -> Validator {
         .with_format("date", |text: &str| Date::parse(text).is_some())
         .with_format("date-time", |text: &str| time::parse(text).is_some())
         .build(schema)
-        .expect("schemas are tested")
+        .expect("the built-in schemas compile")
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use crate::{rules::HS_EDITIONS, time};
 /// A control result that has all the fields that [`complete`] would add. Deserializing into this
 /// type detects that case in a single pass.
 #[derive(Deserialize)]
-struct Complete {
+struct CompleteControlResult {
     #[serde(rename = "entered")]
     _entered: IgnoredAny,
     #[serde(rename = "hs_edition")]
@@ -33,47 +33,56 @@ struct Author {
 /// Adds `/entered` and `/author/pseudonym` where a control result omits them, and `/hs_edition` if
 /// the result has no HS code. `entered` and `pseudonym` must not need escaping in JSON.
 pub fn complete(document: &str, entered: &str, pseudonym: &str) -> String {
-    if serde_json::from_str::<Complete>(document).is_ok() {
+    if serde_json::from_str::<CompleteControlResult>(document).is_ok() {
         return document.to_owned();
     }
-    let mut completed =
-        with_replaced(document, "author", |it| Some(with_default(it, "pseudonym", pseudonym)));
+    let mut completed = with_replaced_field(document, "author", |author| {
+        Some(with_default_field(author, "pseudonym", pseudonym))
+    });
     if let Some(edition) = default_edition(document) {
-        completed = with_default(&completed, "hs_edition", edition);
+        completed = with_default_field(&completed, "hs_edition", edition);
     }
-    with_default(&completed, "entered", entered)
+    with_default_field(&completed, "entered", entered)
 }
 
 /// Rewrites the `/number` of an `aeo` record to the normal form that the ledger uses.
 pub fn with_normal_number(document: &str) -> String {
-    with_replaced(document, "number", |json| {
-        let written: String = serde_json::from_str(json).ok()?;
-        normalize_number(&written).filter(|it| *it != written).map(|it| format!("\"{it}\""))
+    with_replaced_field(document, "number", |json| {
+        let original_number: String = serde_json::from_str(json).ok()?;
+        normalize_number(&original_number)
+            .filter(|it| *it != original_number)
+            .map(|it| format!("\"{it}\""))
     })
 }
 
 /// Returns the HS edition in force at the time of the control. Returns `None` if the result
 /// contains an HS code, because only the author knows which edition that code is from.
 fn default_edition(document: &str) -> Option<&'static str> {
-    let result = serde_json::from_str::<Value>(document).ok().filter(|it| !has_hs(it))?;
+    let result = serde_json::from_str::<Value>(document).ok().filter(|it| !has_hs_code(it))?;
     match result["controlled"].as_str().filter(|it| time::parse(it).is_some()) {
-        Some(controlled) => HS_EDITIONS.into_iter().rfind(|edition| *edition <= &controlled[..4]),
+        Some(control_time) => {
+            HS_EDITIONS.into_iter().rfind(|edition| *edition <= &control_time[..4])
+        }
         // Validation will refuse the invalid time. Fill in an arbitrary edition, so that the author
         // does not get a second error about `hs_edition`, which is optional for them.
         None => Some(HS_EDITIONS[0]),
     }
 }
 
-fn has_hs(value: &Value) -> bool {
+fn has_hs_code(value: &Value) -> bool {
     match value {
-        Value::Object(fields) => fields.contains_key("hs") || fields.values().any(has_hs),
-        Value::Array(entries) => entries.iter().any(has_hs),
+        Value::Object(fields) => fields.contains_key("hs") || fields.values().any(has_hs_code),
+        Value::Array(entries) => entries.iter().any(has_hs_code),
         _ => false,
     }
 }
 
 /// Replaces the JSON text of an object's field, if the field exists and `replace` returns a text.
-fn with_replaced(object: &str, name: &str, replace: impl FnOnce(&str) -> Option<String>) -> String {
+fn with_replaced_field(
+    object: &str,
+    name: &str,
+    replace: impl FnOnce(&str) -> Option<String>,
+) -> String {
     let mut replaced = object.to_owned();
     if let Some(old) = fields(object).and_then(|members| members.get(name).map(|it| it.get()))
         && let Some(new) = replace(old)
@@ -90,7 +99,7 @@ fn fields(object: &str) -> Option<BTreeMap<String, &RawValue>> {
 }
 
 /// Adds a string field to a JSON object that lacks it. Any other text stays unchanged.
-fn with_default(object: &str, name: &str, value: &str) -> String {
+fn with_default_field(object: &str, name: &str, value: &str) -> String {
     match fields(object) {
         Some(fields) if !fields.contains_key(name) => {
             let comma = if fields.is_empty() { "" } else { "," };

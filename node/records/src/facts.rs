@@ -32,7 +32,7 @@ pub(crate) fn finding(result: &str) -> Option<Finding> {
 impl Record {
     /// Returns the public facts of a control result, or `None` for other record types.
     pub fn control_facts(&self) -> Option<ControlFacts> {
-        let record = self.root_of(RecordType::ControlResult)?;
+        let record = self.root_if_type_is(RecordType::ControlResult)?;
         let types = record.entries("irregularities").filter_map(|it| it.text("type"));
         Some(ControlFacts {
             // The local month of the control, which may differ from the month in UTC.
@@ -46,7 +46,7 @@ impl Record {
     /// Returns the public facts of reference data, as the contract method `notarize` takes them, or
     /// `None` for other record types.
     pub fn reference_facts(&self) -> Option<ReferenceFacts> {
-        let record = self.root_of(RecordType::ReferenceData)?;
+        let record = self.root_if_type_is(RecordType::ReferenceData)?;
         let images = record.entries("images").count();
         let goods = record.field("goods")?;
         let irregularities = goods.entries("irregularities");
@@ -62,13 +62,13 @@ impl Record {
 
     /// Returns the public facts of a `document` record, or `None` for other record types.
     pub fn document_facts(&self) -> Option<DocumentFacts> {
-        let record = self.root_of(RecordType::Document)?;
+        let record = self.root_if_type_is(RecordType::Document)?;
         Some(DocumentFacts { kind: record.text("kind")?.parse().ok()? })
     }
 
     /// Returns the public facts of a reference table, or `None` for other record types.
     pub fn table_facts(&self) -> Option<TableFacts> {
-        let record = self.root_of(RecordType::ReferenceTable)?;
+        let record = self.root_if_type_is(RecordType::ReferenceTable)?;
         Some(TableFacts { kind: record.text("kind")?.parse().ok()? })
     }
 
@@ -80,9 +80,9 @@ impl Record {
             let scheme: ConsignmentScheme = node.text("scheme")?.parse().ok()?;
             Some((scheme, scheme.normalize(node.text("value")?).ok()?))
         };
-        let found: BTreeSet<_> =
+        let unique: BTreeSet<_> =
             self.root().entries("identifiers").filter_map(identifier).collect();
-        found.into_iter().collect()
+        unique.into_iter().collect()
     }
 
     /// Returns the SHA-256 of each file that the record refers to, without duplicates: images,
@@ -114,7 +114,7 @@ impl Record {
     }
 
     fn operators_in(&self, record_type: RecordType, list: &str) -> Vec<(Scheme, String)> {
-        let Some(record) = self.root_of(record_type) else { return Vec::new() };
+        let Some(record) = self.root_if_type_is(record_type) else { return Vec::new() };
         let identifier = |node: JsonNode<'_>| {
             let scheme: Scheme = node.text("scheme")?.parse().ok()?;
             Some((scheme, scheme.normalize_stored(node.text("value")?).ok()?))
@@ -122,7 +122,7 @@ impl Record {
         record.entries(list).filter_map(identifier).collect()
     }
 
-    fn root_of(&self, record_type: RecordType) -> Option<JsonNode<'_>> {
+    fn root_if_type_is(&self, record_type: RecordType) -> Option<JsonNode<'_>> {
         (self.schema().record_type == record_type).then(|| self.root())
     }
 }
@@ -142,8 +142,8 @@ fn chapter(record: &JsonNode<'_>) -> u8 {
 }
 
 fn categories<'r>(types: impl Iterator<Item = &'r str>) -> Vec<Category> {
-    let found: BTreeSet<Category> = types.filter_map(|it| CATEGORIES.get(it).copied()).collect();
-    found.into_iter().collect()
+    let unique: BTreeSet<Category> = types.filter_map(|it| CATEGORIES.get(it).copied()).collect();
+    unique.into_iter().collect()
 }
 
 /// Returns the annotation level of a record. It is never a consensus, because a consensus needs
@@ -153,6 +153,6 @@ fn annotation(record: &JsonNode<'_>) -> Annotation {
     if reviews.peek().is_none() {
         return Annotation::None;
     }
-    let reviewed = reviews.all(|review| review != "proposed");
-    if reviewed { Annotation::Reviewed } else { Annotation::Proposed }
+    let all_reviewed = reviews.all(|review| review != "proposed");
+    if all_reviewed { Annotation::Reviewed } else { Annotation::Proposed }
 }

@@ -11,8 +11,10 @@ use crate::terms::equivalent;
 pub fn spellings(scheme: Scheme, identifier: &str) -> Vec<(Scheme, String)> {
     let mut identifiers = vec![(scheme, identifier.to_owned())];
     identifiers.extend(equivalent(scheme, identifier));
-    let head_offices: Vec<_> =
-        identifiers.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?))).collect();
+    let head_offices: Vec<_> = identifiers
+        .iter()
+        .filter_map(|(scheme, value)| Some((*scheme, head_office(*scheme, value)?)))
+        .collect();
     identifiers.extend(head_offices);
     identifiers
 }
@@ -20,6 +22,7 @@ pub fn spellings(scheme: Scheme, identifier: &str) -> Vec<(Scheme, String)> {
 /// Returns the one identifier that represents all [`spellings`]: the national number of the head
 /// office.
 pub fn canonical(scheme: Scheme, identifier: &str) -> (Scheme, String) {
-    let national = spellings(scheme, identifier).into_iter().rfind(|it| it.0 != Scheme::Tin);
+    let national =
+        spellings(scheme, identifier).into_iter().rfind(|(scheme, _)| *scheme != Scheme::Tin);
     national.unwrap_or_else(|| (scheme, identifier.to_owned()))
 }

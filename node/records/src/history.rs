@@ -23,8 +23,8 @@ pub struct Delay {
 /// The event time and the entry time of a document. The visitor stops as soon as it has both.
 #[derive(Default)]
 struct Times {
-    happened: Option<String>,
-    entered: Option<String>,
+    event_time: Option<String>,
+    entry_time: Option<String>,
 }
 
 impl<'de> Visitor<'de> for &mut Times {
@@ -35,10 +35,10 @@ impl<'de> Visitor<'de> for &mut Times {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<(), A::Error> {
-        while self.happened.is_none() || self.entered.is_none() {
+        while self.event_time.is_none() || self.entry_time.is_none() {
             match fields.next_key::<String>()?.as_deref() {
-                Some("controlled" | "captured") => self.happened = Some(fields.next_value()?),
-                Some("entered") => self.entered = Some(fields.next_value()?),
+                Some("controlled" | "captured") => self.event_time = Some(fields.next_value()?),
+                Some("entered") => self.entry_time = Some(fields.next_value()?),
                 Some(_) => {
                     fields.next_value::<IgnoredAny>()?;
                 }
@@ -58,9 +58,9 @@ impl Delay {
         // Ignore the result. The visitor stops early, which the parser reports as an error. A real
         // error leaves one of the times unset, so the function returns `None`.
         let _ = source.deserialize_map(&mut times);
-        let entered_ms = time::parse(&times.entered?)?;
+        let entered_ms = time::parse(&times.entry_time?)?;
         Some(Delay {
-            entry_ms: entered_ms.saturating_sub(time::parse(&times.happened?)?),
+            entry_ms: entered_ms.saturating_sub(time::parse(&times.event_time?)?),
             recording_ms: recorded_ms.saturating_sub(entered_ms),
         })
     }
@@ -120,17 +120,21 @@ mod tests {
 
     #[test]
     fn a_delay_needs_both_times() {
-        let document = |happened: &str| {
-            let entered = "2026-03-14T10:30:00+01:00";
-            json!({ happened: "2026-03-14T09:30:00+01:00", "entered": entered }).to_string()
+        let document = |event_field: &str| {
+            let entry_time = "2026-03-14T10:30:00+01:00";
+            json!({ event_field: "2026-03-14T09:30:00+01:00", "entered": entry_time }).to_string()
         };
         let entered_ms = time::parse("2026-03-14T09:30:00Z").unwrap();
-        for happened in ["controlled", "captured"] {
-            let delay = Delay::of(&document(happened), entered_ms + 5);
-            assert_eq!(delay, Some(Delay { entry_ms: 3_600_000, recording_ms: 5 }), "{happened}");
+        for event_field in ["controlled", "captured"] {
+            let delay = Delay::of(&document(event_field), entered_ms + 5);
+            assert_eq!(
+                delay,
+                Some(Delay { entry_ms: 3_600_000, recording_ms: 5 }),
+                "{event_field}"
+            );
         }
         let early = Delay::of(&document("controlled"), entered_ms - 5).unwrap();
-        assert_eq!(early.recording_ms, 0, "clocks are apart");
+        assert_eq!(early.recording_ms, 0, "a negative delay from clock skew counts as zero");
         assert_eq!(Delay::of(&document("withheld"), entered_ms), None);
     }
 
@@ -156,14 +160,14 @@ mod tests {
 
     #[test]
     fn the_times_are_found_at_any_position_of_the_top_level() {
-        let happened = "\"1970-01-01T00:00:01Z\"";
-        let entered = "\"1970-01-01T00:00:03Z\"";
-        let nested = format!(r#""a":{{"entered":{happened}}}"#);
+        let event_time = "\"1970-01-01T00:00:01Z\"";
+        let entry_time = "\"1970-01-01T00:00:03Z\"";
+        let nested = format!(r#""a":{{"entered":{event_time}}}"#);
         let delay = Some(Delay { entry_ms: 2000, recording_ms: 4000 });
         for (fields, expected) in [
-            (format!(r#""controlled":{happened},"entered":{entered},{nested}"#), delay),
-            (format!(r#"{nested},"entered":{entered},"b":1,"captured":{happened}"#), delay),
-            (format!(r#"{nested},"controlled":{happened}"#), None),
+            (format!(r#""controlled":{event_time},"entered":{entry_time},{nested}"#), delay),
+            (format!(r#"{nested},"entered":{entry_time},"b":1,"captured":{event_time}"#), delay),
+            (format!(r#"{nested},"controlled":{event_time}"#), None),
         ] {
             assert_eq!(Delay::of(&format!("{{{fields}}}"), 7000), expected, "{fields}");
         }

@@ -54,7 +54,7 @@ impl CodeList {
     /// If the name is not one of the [`NAMES`](Self::NAMES).
     pub fn named(name: &str) -> CodeList {
         let index = CodeList::NAMES.iter().position(|known| *known == name);
-        let text = TEXTS[index.expect("callers name a list that there is")];
-        serde_json::from_str(text).expect("code lists are tested")
+        let text = TEXTS[index.expect("the name is one of CodeList::NAMES")];
+        serde_json::from_str(text).expect("the built-in code lists are valid")
     }
 }

@@ -32,22 +32,22 @@ mod tests {
 
     use super::*;
 
-    fn schemes(text: &str) -> Vec<&'static str> {
+    fn suggested_schemes(text: &str) -> Vec<&'static str> {
         let known: Vec<_> = Scheme::ALL.iter().map(|scheme| scheme.name()).collect();
         nearest(text, &known)
     }
 
     #[test]
-    fn a_register_without_its_country_offers_every_country() {
-        assert_eq!(schemes("rut"), ["cl-rut", "uy-rut"]);
-        assert_eq!(schemes("RUC"), ["ec-ruc", "pe-ruc", "py-ruc"]);
+    fn a_scheme_without_its_country_prefix_suggests_each_matching_scheme() {
+        assert_eq!(suggested_schemes("rut"), ["cl-rut", "uy-rut"]);
+        assert_eq!(suggested_schemes("RUC"), ["ec-ruc", "pe-ruc", "py-ruc"]);
     }
 
     #[test]
     fn a_typo_gets_a_suggestion_and_unrelated_text_gets_none() {
-        assert_eq!(schemes("br-cnjp"), ["br-cnpj"]);
-        assert_eq!(schemes("euri"), ["eori"]);
-        assert!(schemes("").is_empty() && schemes("passport").is_empty());
+        assert_eq!(suggested_schemes("br-cnjp"), ["br-cnpj"]);
+        assert_eq!(suggested_schemes("euri"), ["eori"]);
+        assert!(suggested_schemes("").is_empty() && suggested_schemes("passport").is_empty());
         let actions: Vec<_> = Action::ALL.iter().map(|action| action.name()).collect();
         assert_eq!(nearest("suspnd", &actions), ["suspend"]);
     }

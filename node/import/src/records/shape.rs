@@ -25,6 +25,7 @@ pub(super) fn name(path: &[Step]) -> String {
     path.iter().map(text).collect::<Vec<_>>().join("/")
 }
 
+/// The structure of a record, or of one of its fields.
 pub(super) enum Shape {
     Object(Vec<Property>),
     List(Box<Shape>),
@@ -33,7 +34,7 @@ pub(super) enum Shape {
 
 pub(super) struct Property {
     name: Arc<str>,
-    folded: String,
+    folded_name: String,
     is_required: bool,
     shape: Shape,
 }
@@ -41,7 +42,7 @@ pub(super) struct Property {
 impl Shape {
     pub(super) fn of(record_type: RecordType) -> Shape {
         let root = serde_json::from_str(Schema::newest(record_type).text);
-        let root: Value = root.expect("schemas are tested");
+        let root: Value = root.expect("the built-in schemas are valid JSON");
         Shape::read(&root, &root)
     }
 
@@ -54,15 +55,15 @@ impl Shape {
             return Shape::List(Box::new(Shape::read(root, items)));
         }
         if let Some(properties) = base["properties"].as_object() {
-            let property = |(name, general): (&String, &Value)| Property {
+            let property = |(name, base_property): (&String, &Value)| Property {
                 name: name.as_str().into(),
-                folded: fold(name),
+                folded_name: fold(name),
                 is_required: base["required"]
                     .as_array()
-                    .is_some_and(|it| it.iter().any(|it| it == name)),
+                    .is_some_and(|required| required.iter().any(|it| it == name)),
                 // A schema with a `$ref` may narrow a property of the referenced definition.
-                shape: Shape::read(root, schema["properties"].get(name).unwrap_or(general))
-                    .with_found_as_figure(name),
+                shape: Shape::read(root, schema["properties"].get(name).unwrap_or(base_property))
+                    .with_numeric_found_property(name),
             };
             return Shape::Object(properties.iter().map(property).collect());
         }
@@ -88,9 +89,10 @@ impl Shape {
         })
     }
 
-    /// Marks the property `found` as a `Kind::Figure` if its parent `name` is a numeric field, such
-    /// as `quantity`. The schema states this rule only in prose.
-    fn with_found_as_figure(mut self, name: &str) -> Shape {
+    /// Makes the property `found` (the value that the control found) numeric text, if this object
+    /// is a numeric field such as `quantity`. `name` is the name of this object. The schema states
+    /// this rule only in prose.
+    fn with_numeric_found_property(mut self, name: &str) -> Shape {
         if let (Shape::Object(properties), "value" | "quantity" | "duty_rate" | "tax_rate") =
             (&mut self, name)
         {
@@ -111,7 +113,7 @@ impl Shape {
             match shape {
                 Shape::Value(kind) => return words.next().is_none().then_some((path, kind)),
                 Shape::List(entry) => {
-                    let number = words.next_if(|it| it.bytes().all(|it| it.is_ascii_digit()));
+                    let number = words.next_if(|word| word.bytes().all(|it| it.is_ascii_digit()));
                     path.push(Step::Entry(
                         number.map_or(Some(0), |it| it.parse::<u16>().ok())?.into(),
                     ));
@@ -119,7 +121,7 @@ impl Shape {
                 }
                 Shape::Object(properties) => {
                     let word = fold(words.next()?);
-                    let property = properties.iter().find(|it| it.folded == word)?;
+                    let property = properties.iter().find(|it| it.folded_name == word)?;
                     path.push(Step::Name(property.name.clone()));
                     shape = &property.shape;
                 }
@@ -154,8 +156,8 @@ impl Shape {
         }
     }
 
-    /// Adds the names of the required fields that `present` lacks. `path` is the path to this
-    /// shape.
+    /// Appends to `missing` the name of each required field whose path is not in `present`. `path`
+    /// leads to this shape, and the paths in `present` are relative to this shape.
     pub(super) fn missing(&self, path: &[Step], present: &[&[Step]], missing: &mut Vec<String>) {
         let mut paths_by_step: BTreeMap<Step, Vec<&[Step]>> = BTreeMap::new();
         for (first, rest) in present.iter().filter_map(|it| it.split_first()) {
@@ -188,13 +190,14 @@ impl Shape {
 /// itself or by its label, both normalized with [`code_key`].
 fn choices(schema: &Value, base: &Value) -> Option<BTreeMap<String, String>> {
     if let Some(values) = base["enum"].as_array() {
-        let codes = values.iter().map(|it| Some((code_key(it.as_str()?), it.as_str()?.into())));
+        let codes =
+            values.iter().map(|code| Some((code_key(code.as_str()?), code.as_str()?.into())));
         return codes.collect();
     }
     let list = schema["x-codes"].as_str().or(base["x-codes"].as_str());
     let codes = CodeList::named(list.filter(|it| CodeList::NAMES.contains(it))?).codes;
     let is_unique = |text: &str| codes.iter().filter(|it| it.text == text).count() == 1;
     let texts = codes.iter().filter(|it| is_unique(&it.text)).map(|it| (&it.text, &it.code));
-    let all = texts.chain(codes.iter().map(|it| (&it.code, &it.code)));
-    Some(all.map(|(spelling, code)| (code_key(spelling), code.clone())).collect())
+    let spellings = texts.chain(codes.iter().map(|it| (&it.code, &it.code)));
+    Some(spellings.map(|(spelling, code)| (code_key(spelling), code.clone())).collect())
 }

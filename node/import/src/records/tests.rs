@@ -8,7 +8,8 @@ use super::*;
 const HEADINGS: &str = "reference,kind,controlled,direction,transport_mode,hs_edition,selection/reason,controls/0,\
                         author/method,result,lines/0/hs,lines/0/net_mass,irregularities/0/type,irregularities/0/severity";
 
-/// Returns a table whose rows have a reference, and the cells from `result` on.
+/// Builds a CSV table of control results. Each entry of `rows` is a reference, and the text of the
+/// cells from the column `result` to the last column.
 fn table(rows: &[(&str, &str)]) -> String {
     let row = |(reference, rest): &(&str, &str)| {
         format!(
@@ -22,50 +23,52 @@ type Outcome = (Vec<Result<Record, RefusedRecord>>, Summary);
 
 fn import(record_type: RecordType, text: &str, mapping: &str) -> Result<Outcome, Error> {
     let mapping = toml::from_str(mapping).unwrap();
-    let mut all = Vec::new();
+    let mut records = Vec::new();
     let summary = read::<Error>(Cursor::new(text), record_type, &mapping, |it| {
-        all.push(it);
+        records.push(it);
         Ok(())
     })?;
-    Ok((all, summary))
+    Ok((records, summary))
 }
 
-fn only(text: &str, mapping: &str) -> Result<Record, RefusedRecord> {
-    let (mut all, _) = import(RecordType::ControlResult, text, mapping).unwrap();
-    assert_eq!(all.len(), 1);
-    all.remove(0)
+fn import_single_record(text: &str, mapping: &str) -> Result<Record, RefusedRecord> {
+    let (mut records, _) = import(RecordType::ControlResult, text, mapping).unwrap();
+    assert_eq!(records.len(), 1);
+    records.remove(0)
 }
 
+/// Appends a heading and a CSV cell to `cells` for each scalar in `value`.
 fn flatten(path: String, value: &Value, cells: &mut Vec<(String, String)>) {
     match value {
-        Value::Object(all) => {
-            all.iter().for_each(|(name, it)| flatten(format!("{path}/{name}"), it, cells))
+        Value::Object(fields) => {
+            fields.iter().for_each(|(name, it)| flatten(format!("{path}/{name}"), it, cells))
         }
-        Value::Array(all) => {
-            all.iter().enumerate().for_each(|(at, it)| flatten(format!("{path}/{at}"), it, cells))
-        }
+        Value::Array(entries) => entries
+            .iter()
+            .enumerate()
+            .for_each(|(index, it)| flatten(format!("{path}/{index}"), it, cells)),
         Value::String(text) => cells.push((path, format!("\"{}\"", text.replace('"', "\"\"")))),
         other => cells.push((path, other.to_string())),
     }
 }
 
 #[test]
-fn the_example_of_every_type_survives_a_table() {
+fn the_example_of_every_type_round_trips_through_a_table() {
     for record_type in FILED {
         let example: Value = serde_json::from_str(Schema::newest(record_type).example).unwrap();
         let mut cells = Vec::new();
         flatten(String::new(), &example, &mut cells);
         let (headings, row): (Vec<_>, Vec<_>) = cells.into_iter().unzip();
-        let (all, _) =
+        let (records, _) =
             import(record_type, &format!("{}\n{}", headings.join(","), row.join(",")), "").unwrap();
-        assert_eq!(all[0].as_ref().unwrap().document, example, "{record_type}");
+        assert_eq!(records[0].as_ref().unwrap().document, example, "{record_type}");
     }
 }
 
 #[test]
 fn case_spaces_and_separators_change_nothing() {
     let clean = table(&[("A-1", "A5,080390,310.5,wrong-hs,major")]);
-    let expected = only(&clean, "").unwrap().document;
+    let expected = import_single_record(&clean, "").unwrap().document;
     assert_eq!(expected["lines"], json!([{"line": 1, "hs": "080390", "net_mass": "310.5"}]));
     for variant in [
         clean.to_uppercase(),
@@ -73,7 +76,7 @@ fn case_spaces_and_separators_change_nothing() {
         clean.replace(',', ";").replace("310.5", "310,5").replace("080390", "0803.90"),
         format!("Results\n\n{}\n,,\n", clean.replace("wrong-hs", "Wrong HS").replace("/0/", "/")),
     ] {
-        assert_eq!(only(&variant, "").unwrap().document, expected, "{variant}");
+        assert_eq!(import_single_record(&variant, "").unwrap().document, expected, "{variant}");
     }
 }
 
@@ -87,19 +90,25 @@ fn damaged_and_ambiguous_values_are_refused() {
         ("080390;24.000", "ambiguous"),
     ] {
         let text = table(&[("A-1", "A1,CELLS,,")]).replace(',', ";").replace("CELLS", cells);
-        let errors = only(&text, "").unwrap_err().errors;
+        let errors = import_single_record(&text, "").unwrap_err().errors;
         assert!(errors[0].line == 2 && errors[0].reason.contains(reason), "{errors:?}");
     }
     let text = table(&[("A-1", "A1,080390,24.000,,")]).replace(',', ";");
-    assert_eq!(only(&text, "decimal = 'comma'").unwrap().document["lines"][0]["net_mass"], "24000");
+    assert_eq!(
+        import_single_record(&text, "decimal = 'comma'").unwrap().document["lines"][0]["net_mass"],
+        "24000"
+    );
     let text = table(&[("A-1", "A1,080390,1,,")]).replace(",40,", ",4.0,");
-    assert_ne!(only(&text, "").unwrap().document["controls"], json!(["40"]));
+    assert_ne!(import_single_record(&text, "").unwrap().document["controls"], json!(["40"]));
 }
 
 #[test]
-fn adjacent_rows_of_a_reference_become_its_lines() {
-    let record =
-        only(&table(&[("A-1", "A5,640419,,,"), ("A-1", "A5,640399,,wrong-hs,major")]), "").unwrap();
+fn adjacent_rows_with_the_same_reference_become_the_lines_of_one_record() {
+    let record = import_single_record(
+        &table(&[("A-1", "A5,640419,,,"), ("A-1", "A5,640399,,wrong-hs,major")]),
+        "",
+    )
+    .unwrap();
     let lines = json!([{"line": 1, "hs": "640419"}, {"line": 2, "hs": "640399"}]);
     assert_eq!((&record.document["lines"], &record.document["controls"]), (&lines, &json!(["40"])));
     assert_eq!(
@@ -111,28 +120,30 @@ fn adjacent_rows_of_a_reference_become_its_lines() {
 }
 
 #[test]
-fn rows_of_a_reference_that_disagree_or_are_apart_are_refused_with_both_lines() {
-    let refused =
-        only(&table(&[("A-1", "A5,640399,,wrong-hs,major"), ("A-1", "A1,640419,,,")]), "")
-            .unwrap_err();
+fn conflicting_or_non_adjacent_rows_of_a_record_are_refused_with_both_line_numbers() {
+    let refused = import_single_record(
+        &table(&[("A-1", "A5,640399,,wrong-hs,major"), ("A-1", "A1,640419,,,")]),
+        "",
+    )
+    .unwrap_err();
     let [error] = &refused.errors[..] else { panic!("{refused:?}") };
     assert_eq!((refused.lines.as_slice(), error.line, &*error.field), (&[2, 3][..], 3, "result"));
     assert!(error.reason.contains("\"A5\" on line 2"), "{error:?}");
-    // A malformed row also refuses the rest of its record.
+    // If one row is malformed, the other rows of its record are refused too.
     assert_eq!(
-        only(&table(&[("A-1", "A1,640399,,,"), ("A-1", "A1,640419,1,5,,x")]), "")
+        import_single_record(&table(&[("A-1", "A1,640399,,,"), ("A-1", "A1,640419,1,5,,x")]), "")
             .unwrap_err()
             .lines,
         [2, 3]
     );
 
     let text = table(&["A-1", "A-2", "A-1"].map(|it| (it, "A1,640399,,,")));
-    let (all, summary) = import(RecordType::ControlResult, &text, "").unwrap();
-    assert!(all[2].as_ref().unwrap_err().errors[0].reason.contains("line 2"));
+    let (records, summary) = import(RecordType::ControlResult, &text, "").unwrap();
+    assert!(records[2].as_ref().unwrap_err().errors[0].reason.contains("line 2"));
     assert_eq!((summary.rows, summary.incomplete), (3, BTreeSet::from([2.into()])));
 }
 
-const NATIONAL: &str = "Nro acta;Fecha;Aduana;NCM;Origen;Peso neto;Resultado;Notas\n\
+const NATIONAL_TABLE: &str = "Nro acta;Fecha;Aduana;NCM;Origen;Peso neto;Resultado;Notas\n\
                         2026-17;04/03/2026;1;0803.90.00;ec;1.250,50;CONFORME;x\n";
 
 /// Returns the example of docs/using/IMPORT.md.
@@ -143,9 +154,9 @@ fn documented_mapping() -> &'static str {
 
 #[test]
 fn a_mapping_reads_a_national_table() {
-    let (mut all, summary) =
-        import(RecordType::ControlResult, NATIONAL, documented_mapping()).unwrap();
-    let mut document = all.remove(0).unwrap().document;
+    let (mut records, summary) =
+        import(RecordType::ControlResult, NATIONAL_TABLE, documented_mapping()).unwrap();
+    let mut document = records.remove(0).unwrap().document;
     let expected = json!({
         "reference": "2026-17", "kind": "control", "controlled": "2026-03-04T00:00:00-03:00", "office": "001",
         "direction": "import", "transport_mode": "1", "hs_edition": "2022", "selection": {"reason": "officer"},
@@ -160,22 +171,29 @@ fn a_mapping_reads_a_national_table() {
         .check(schema, document.to_string().as_bytes(), 1 << 42)
         .unwrap();
 
-    let finding =
-        only(&NATIONAL.replace("CONFORME", "Con diferencias"), documented_mapping()).unwrap();
+    let finding = import_single_record(
+        &NATIONAL_TABLE.replace("CONFORME", "Con diferencias"),
+        documented_mapping(),
+    )
+    .unwrap();
     assert_eq!(finding.document["irregularities"], json!([{"type": "other", "severity": "major"}]));
-    let errors =
-        only(&NATIONAL.replace("CONFORME", "Pendiente"), documented_mapping()).unwrap_err().errors;
+    let errors = import_single_record(
+        &NATIONAL_TABLE.replace("CONFORME", "Pendiente"),
+        documented_mapping(),
+    )
+    .unwrap_err()
+    .errors;
     assert_eq!((&*errors[0].field, &*errors[0].reason), ("Resultado", "has no translation"));
 }
 
 #[test]
-fn problems_with_columns_are_one_error() {
+fn all_column_problems_are_reported_in_one_error() {
     let message = |text: &str, mapping: &str| {
         let error = import(RecordType::ControlResult, text, mapping).unwrap_err();
         assert_eq!(error.code, "bad-columns");
         error.message
     };
-    let unmapped = message(NATIONAL, "");
+    let unmapped = message(NATIONAL_TABLE, "");
     assert!(
         unmapped.contains("\"Fecha\", \"Aduana\"") && unmapped.contains("reference, result"),
         "{unmapped}"
@@ -186,8 +204,11 @@ fn problems_with_columns_are_one_error() {
             .contains("did you mean \"lines/0/net_mass\"")
     );
     assert!(message(&table.replace("direction", "Kind"), "").contains("\"Kind\" appears twice"));
-    let wrong = message(&table, "[fields]\nofice = 'kind'\nplace = 'Port'\nseals = {}");
-    assert!(["\"ofice\"", "\"Port\"", "\"seals\""].iter().all(|it| wrong.contains(it)), "{wrong}");
+    let mapping_error = message(&table, "[fields]\nofice = 'kind'\nplace = 'Port'\nseals = {}");
+    assert!(
+        ["\"ofice\"", "\"Port\"", "\"seals\""].iter().all(|it| mapping_error.contains(it)),
+        "{mapping_error}"
+    );
     let typo = toml::from_str::<Mapping>("[fields]\nkind = { colum = 'a' }").unwrap_err();
     assert!(typo.to_string().contains("unknown field `colum`"), "{typo}");
 }

@@ -11,7 +11,7 @@ use crate::Place;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Origin {
     pub place: Place,
-    /// Index among the bound fields.
+    /// Index of the value's field among the fields that are bound to columns.
     pub field: usize,
     pub source: Source,
     /// Whether the value is a quantity, a mass or a sum of money, which adds up over the entries of
@@ -93,8 +93,8 @@ impl Tree {
     }
 
     /// Adds the values of another row. Lists gain the entries that they lack; other fields must
-    /// agree.
-    pub(super) fn merge(&mut self, other: Tree, is_numbered: bool, merge: &mut Merge) {
+    /// agree. `is_lines_list` is true if this tree is the list [`LINES`].
+    pub(super) fn merge(&mut self, other: Tree, is_lines_list: bool, merge: &mut Merge) {
         match (self, other) {
             // An export's empty list or object is replaced when a later row has values for it.
             (existing @ Tree::Leaf(..), other @ Tree::Branch(_)) => {
@@ -104,13 +104,14 @@ impl Tree {
             (Tree::Leaf(first, first_origin), Tree::Leaf(second, origin)) if *first != second => {
                 merge.conflicts.push([(first.clone(), *first_origin), (second, origin)]);
             }
-            (Tree::Branch(existing), Tree::Branch(others)) => {
+            (Tree::Branch(existing), Tree::Branch(new_children)) => {
                 let original_len = existing.len();
-                for (step, tree) in others {
+                for (step, tree) in new_children {
                     if let Some((&Step::Entry(last), _)) = existing.last_key_value() {
-                        let adds_up = !is_numbered && tree.find(&|it| it.is_amount).is_some();
-                        let counts_again = adds_up && merge.counts_repeats;
-                        if counts_again
+                        let has_additive_amount =
+                            !is_lines_list && tree.find(&|it| it.is_amount).is_some();
+                        let keeps_duplicate = has_additive_amount && merge.counts_repeats;
+                        if keeps_duplicate
                             || !existing
                                 .values()
                                 .take(original_len)
@@ -118,10 +119,10 @@ impl Tree {
                         {
                             existing.insert(Step::Entry(last + 1), tree);
                         } else {
-                            merge.has_dropped |= adds_up;
+                            merge.has_dropped |= has_additive_amount;
                         }
-                    } else if let Some(known) = existing.get_mut(&step) {
-                        known.merge(tree, is_lines(&step), merge);
+                    } else if let Some(existing_child) = existing.get_mut(&step) {
+                        existing_child.merge(tree, is_lines(&step), merge);
                     } else {
                         existing.insert(step, tree);
                     }
@@ -135,21 +136,22 @@ impl Tree {
     /// Removes the entries that only repeat an amount of the `previous` row through a merged cell.
     ///
     /// If entries that differ share a merged amount, each would count the whole amount. The origins
-    /// of such amounts are added to `shared`.
+    /// of such amounts are added to `shared_amounts`.
     pub(super) fn remove_copies(
         &mut self,
         previous: &Tree,
-        is_numbered: bool,
-        shared: &mut Vec<Origin>,
+        is_lines_list: bool,
+        shared_amounts: &mut Vec<Origin>,
     ) {
         let (Tree::Branch(existing), Tree::Branch(previous)) = (self, previous) else { return };
         existing.retain(|step, tree| {
             let amount = tree.find(&|it| it.is_amount && it.source == Source::Copy);
-            let Some((amount, before)) = amount.zip(previous.get(step)) else { return true };
+            let Some((amount, previous_tree)) = amount.zip(previous.get(step)) else { return true };
             match step {
-                Step::Name(_) => tree.remove_copies(before, is_lines(step), shared),
-                Step::Entry(_) if tree.has_same_values(before) => return is_numbered,
-                Step::Entry(_) => shared.push(amount),
+                Step::Name(_) => tree.remove_copies(previous_tree, is_lines(step), shared_amounts),
+                // Remove a repeated entry, unless it is a declaration line.
+                Step::Entry(_) if tree.has_same_values(previous_tree) => return is_lines_list,
+                Step::Entry(_) => shared_amounts.push(amount),
             }
             true
         });
@@ -159,7 +161,10 @@ impl Tree {
     /// cells.
     pub(super) fn is_continued(&self) -> bool {
         let has_no_own_cells = || self.find(&|it| it.source == Source::Own).is_none();
-        self.find(&|it| it.source == Source::Copy && (it.is_amount || has_no_own_cells())).is_some()
+        self.find(&|origin| {
+            origin.source == Source::Copy && (origin.is_amount || has_no_own_cells())
+        })
+        .is_some()
     }
 
     /// Returns the first origin that meets a condition.
@@ -175,7 +180,9 @@ impl Tree {
             (Tree::Leaf(one, _), Tree::Leaf(other, _)) => one == other,
             (Tree::Branch(one), Tree::Branch(other)) => {
                 one.len() == other.len()
-                    && one.iter().zip(other).all(|(a, b)| a.0 == b.0 && a.1.has_same_values(b.1))
+                    && one.iter().zip(other).all(|((step, tree), (other_step, other_tree))| {
+                        step == other_step && tree.has_same_values(other_tree)
+                    })
             }
             _ => false,
         }

@@ -25,15 +25,19 @@ const SYMBOLS: [(&str, &str); 13] = [
 /// Returns the code of a unit or a currency that has this symbol, in any letter case.
 pub(super) fn code(symbol: &str) -> Option<&'static str> {
     let lower = symbol.to_lowercase();
-    SYMBOLS.iter().find(|it| it.1.split(' ').any(|it| it == lower)).map(|it| it.0)
+    SYMBOLS
+        .iter()
+        .find(|(_, symbols)| symbols.split(' ').any(|it| it == lower))
+        .map(|(code, _)| *code)
 }
 
 /// Returns the power of ten that converts an amount from one unit to another.
 fn scale(from: &str, to: &str) -> Option<i8> {
     let power =
         |units: &[&str], unit: &str| Some(3 * units.iter().position(|it| *it == unit)? as i8);
+    // In each series, a unit is 1,000 times the unit before it.
     let metric = [&["MGM", "GRM", "KGM", "TNE"][..], &["MLT", "LTR"]];
-    let converted = metric.iter().find_map(|it| Some(power(it, from)? - power(it, to)?));
+    let converted = metric.iter().find_map(|units| Some(power(units, from)? - power(units, to)?));
     converted.or((from == to).then_some(0))
 }
 
@@ -71,15 +75,18 @@ pub(super) fn check(
         .or_else(|| sibling_value("unit"))
         .or(field.name.ends_with("mass").then(|| "KGM".into()));
     let Some(record_unit) = record_unit.map(|it| it.to_uppercase()) else { return Ok(()) };
-    let compare = |stated: &str, unit: &str, alternative: &str| match scale(unit, &record_unit) {
+    let check_unit = |unit_description: &str, unit: &str, alternative_remedy: &str| match scale(
+        unit,
+        &record_unit,
+    ) {
         Some(scale) if scale == field.scale().unwrap_or(0) => Ok(()),
         scale => {
-            let remedy = scale.map_or("convert the amount".into(), |it| {
-                format!("set `scale = {it}` in the mapping")
+            let remedy = scale.map_or("convert the amount".into(), |exponent| {
+                format!("set `scale = {exponent}` in the mapping")
             });
             Err(misread(
-                format!("is {stated}, but would be read in {record_unit}"),
-                format!("{remedy}, or {alternative}"),
+                format!("is {unit_description}, but would be read in {record_unit}"),
+                format!("{remedy}, or {alternative_remedy}"),
             ))
         }
     };
@@ -88,33 +95,35 @@ pub(super) fn check(
             it.is_ascii_digit() || it.is_whitespace() || ".-()".contains(it)
         });
         // Do not treat `CFA` as a currency code: it can mean XAF or XOF.
-        let is_code = is_money
+        let is_currency_code = is_money
             && symbol.len() == 3
             && symbol.bytes().all(|it| it.is_ascii_uppercase())
             && symbol != "CFA";
         // Skip the comparison if the displayed currency already matches. Any `scale` is then a
         // multiplier, such as thousands, and not a unit conversion.
-        if let Some(unit) =
-            code(symbol).or(is_code.then_some(symbol)).filter(|it| !is_money || *it != record_unit)
+        if let Some(unit) = code(symbol)
+            .or(is_currency_code.then_some(symbol))
+            .filter(|it| !is_money || *it != record_unit)
         {
-            return compare(&format!("shown in {symbol}"), unit, "correct the cell's format");
+            return check_unit(&format!("shown in {symbol}"), unit, "correct the cell's format");
         }
     }
-    let words = split(&field.column).1;
+    let (_, words) = split(&field.column);
     let unit_of = |word: &&str| code(word).or(declarations::currency_of(word).filter(|_| is_money));
+    // With `scale = 0`, the mapping states that the heading's unit must be ignored.
     let Some(unit) = words.iter().find_map(unit_of).filter(|_| field.scale() != Some(0)) else {
         return Ok(());
     };
     // An extra word may be a multiplier, as in the Spanish `(miles USD)`, "thousands of USD". `FOB`
     // and `CIF` are not multipliers.
-    match words.iter().find(|it| unit_of(it).is_none() && declarations::field(it).is_none()) {
+    match words.iter().find(|word| unit_of(word).is_none() && declarations::field(word).is_none()) {
         Some(word) if field.scale().is_none() => Err(misread(
             format!("has a heading in which {word:?} may multiply the unit"),
             "set `scale` in the mapping: 3 for thousands, or 0 for the numbers as they are",
         )),
         Some(_) if scale(unit, &record_unit).is_some() => Ok(()),
         _ if is_money && unit == record_unit => Ok(()),
-        _ => compare(
+        _ => check_unit(
             &format!("in {unit} by its heading"),
             unit,
             "set `scale = 0` if the heading is wrong",

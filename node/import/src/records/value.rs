@@ -72,19 +72,20 @@ impl Kind {
                         misread("is negative", "write a number of 0 or more").coded("out-of-range")
                     );
                 }
-                number => without_noise(number),
+                number => without_rounding_noise(number),
             },
             Kind::Time => spelling.time(cell)?,
             Kind::Date => spelling.date(cell)?,
-            Kind::Hs => subheading(commodity_code(cell)?)?,
-            Kind::LeadingHs => subheading(commodity_code(cell)?.chars().take(6).collect())?,
+            Kind::Hs => check_hs_length(commodity_code(cell)?)?,
+            Kind::LeadingHs => check_hs_length(commodity_code(cell)?.chars().take(6).collect())?,
             Kind::TariffLine => commodity_code(cell)?,
             Kind::Edition => fold(text.trim_end_matches(".0")).trim_start_matches("hs").into(),
             Kind::Capitals(_) => text.replace(char::is_whitespace, "").to_uppercase(),
             Kind::Hex => text.to_ascii_lowercase(),
             Kind::Number => normalize_number(text).unwrap_or_else(|| text.into()),
             Kind::Choice(codes) => {
-                let stored = if let Cell::Shown(it) = cell { &it.value } else { text };
+                let stored =
+                    if let Cell::Shown(formatted) = cell { &formatted.value } else { text };
                 let code = [text, stored].into_iter().find_map(|it| codes.get(&code_key(it)));
                 code.map_or(text, String::as_str).into()
             }
@@ -94,7 +95,7 @@ impl Kind {
                     .coded("changed-by-spreadsheet"));
             }
             Kind::Text(_) => text.into(),
-            Kind::Figure => figure(cell, spelling)?,
+            Kind::Figure => read_numeric_text(cell, spelling)?,
         }))
     }
 }
@@ -102,38 +103,43 @@ impl Kind {
 /// Reads a text that usually holds a number. A bare number is normalized. A number with a unit or a
 /// currency is rewritten only if the file uses decimal commas, which would be misread later. Any
 /// other text is unchanged.
-fn figure(cell: &Cell, spelling: &Spelling) -> Result<String, Misread> {
+fn read_numeric_text(cell: &Cell, spelling: &Spelling) -> Result<String, Misread> {
     let Cell::Text(text) = cell else { return Ok(cell.text().into()) };
     let number = text.trim_matches(|it: char| !it.is_numeric());
     let is_number = !number.is_empty()
         && number.chars().all(|it| it.is_numeric() || ".,\u{66b}\u{66c}".contains(it));
     if is_number && number == text {
-        return spelling.decimal(cell).map(without_noise);
+        return spelling.decimal(cell).map(without_rounding_noise);
     }
-    let is_rewritten = spelling.has_decimal_comma() && number.contains(['.', ',']);
+    let needs_rewrite = spelling.has_decimal_comma() && number.contains(['.', ',']);
     Ok(match spelling.decimal(&Cell::Text(number.into())) {
-        Ok(plain) if is_rewritten => text.replacen(number, &plain, 1),
+        Ok(plain) if needs_rewrite => text.replacen(number, &plain, 1),
         _ => text.clone(),
     })
 }
 
 /// Removes floating-point rounding noise from a number with too many decimals: `3.3000000000000003`
 /// becomes `3.3`.
-fn without_noise(number: String) -> String {
-    let fits = |text: &str| text.split_once('.').is_none_or(|it| it.1.len() <= MAX_DECIMALS);
+fn without_rounding_noise(number: String) -> String {
+    let has_allowed_decimals = |text: &str| {
+        text.split_once('.').is_none_or(|(_, decimals)| decimals.len() <= MAX_DECIMALS)
+    };
     let digits =
         number.trim_start_matches(['-', '0', '.']).bytes().filter(u8::is_ascii_digit).count();
-    if fits(&number) || !(15..=17).contains(&digits) {
+    // A 64-bit float with rounding noise is printed with 15 to 17 significant digits.
+    if has_allowed_decimals(&number) || !(15..=17).contains(&digits) {
         return number;
     }
     let shorter = number.parse::<f64>().ok().and_then(|value| match value as f32 {
-        single if f64::from(single) == value => Some(single.to_string()),
+        single_precision if f64::from(single_precision) == value => {
+            Some(single_precision.to_string())
+        }
         _ => format!("{value:.14e}").parse::<f64>().ok().map(|it| it.to_string()),
     });
-    shorter.filter(|it| fits(it)).unwrap_or(number)
+    shorter.filter(|it| has_allowed_decimals(it)).unwrap_or(number)
 }
 
-const LOST_ZEROS: &str =
+const LOST_ZEROS_HINT: &str =
     "format the column as text, or restore leading zeros with `pad` in a mapping";
 
 /// Returns the digits of a commodity code. Rejects a code that seems to have lost zeros, as when a
@@ -156,11 +162,11 @@ fn commodity_code(cell: &Cell) -> Result<String, Misread> {
     Ok(digits)
 }
 
-fn subheading(digits: String) -> Result<String, Misread> {
+fn check_hs_length(digits: String) -> Result<String, Misread> {
     match digits.len() {
         2 | 4 | 6 => Ok(digits),
         count @ ..6 => {
-            Err(misread(format!("has {count} digits and may have lost a zero"), LOST_ZEROS)
+            Err(misread(format!("has {count} digits and may have lost a zero"), LOST_ZEROS_HINT)
                 .coded("changed-by-spreadsheet"))
         }
         _ => {

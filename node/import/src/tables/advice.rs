@@ -22,12 +22,13 @@ pub struct Advice {
 
 /// Searches for options with which the file can be published. As needed, it chooses the first
 /// candidate sheet, chooses the column with the most codes, and skips bad rows. Returns `None` if
-/// the file is still refused.
+/// the file is still refused. `version` is the table's kind, its name and the version's label.
 pub fn advise(
     bytes: &[u8],
     version: (TableKind, &str, &str),
     initial_choices: &Choices,
 ) -> Option<Advice> {
+    let (kind, name, _) = version;
     let mut choices = initial_choices.clone();
     let mut advice = Advice { remedies: Vec::new(), errors: Vec::new() };
     loop {
@@ -49,8 +50,7 @@ pub fn advise(
                 suggestion
             }
             _ if choices.columns.is_empty() => {
-                choices.columns =
-                    vec![code_column(bytes, List::of(version.0, version.1)?, &choices)?];
+                choices.columns = vec![code_column(bytes, List::of(kind, name)?, &choices)?];
                 *Remedy::new("columns", &choices.columns)
             }
             _ => return None,
@@ -80,7 +80,7 @@ fn code_column(bytes: &[u8], list: List, choices: &Choices) -> Option<String> {
             row_count += 1;
             if row_count < SAMPLE_ROWS { Ok(()) } else { Err(None) }
         });
-    let (column, count) = counts.into_iter().enumerate().rev().max_by_key(|it| it.1)?;
+    let (column, count) = counts.into_iter().enumerate().rev().max_by_key(|(_, count)| *count)?;
     (count * 2 > row_count).then(|| {
         if headings[column].is_empty() {
             (column + 1).to_string()

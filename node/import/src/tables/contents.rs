@@ -57,10 +57,10 @@ impl Contents {
             };
             // Treat a last row with only a code as data, even if the parser classified it as a
             // note.
-            let is_last_code = row.kind == RowKind::Note
+            let is_trailing_code_row = row.kind == RowKind::Note
                 && row.problem.is_none()
                 && contents.code_columns.iter().any(is_code);
-            if (is_remark(&row) && !is_last_code) || is_accepted(layout.as_ref(), &row) {
+            if (is_remark(&row) && !is_trailing_code_row) || is_accepted(layout.as_ref(), &row) {
                 contents.remarks.push(contents.row_count());
             } else if let Some(problem) = row.problem {
                 return Err(Error::new("bad-rows", problem, ROW_HINT).at(row.line));

@@ -32,8 +32,9 @@ impl Correlation {
     pub fn read(bytes: &[u8], source: &str, from: u16, to: u16) -> Result<Correlation, Error> {
         let table = super::Usage::Correlation.read(bytes, Layout::split(source)?.1.as_ref())?;
         let backwards = from > to;
-        let editions =
-            year_in(&table.columns[0]).zip(year_in(&table.columns[1])).filter(|it| it.0 != it.1);
+        let editions = year_in(&table.columns[0])
+            .zip(year_in(&table.columns[1]))
+            .filter(|(older, newer)| older != newer);
         if let Some((older, newer)) = editions.filter(|it| *it != (from.min(to), from.max(to))) {
             let message = format!(
                 "the table correlates HS {older} and HS {newer}, not HS {from} and HS {to}"
@@ -51,9 +52,9 @@ impl Correlation {
             }
         }
         // Count skipped bad rows as unread too, because they could concern any unlisted code.
-        let accepted = table.accepted.iter().map(|it| it.line);
+        let skipped_lines = table.accepted.iter().map(|it| it.line);
         let mut unread: Vec<u64> =
-            table.errors.iter().map(|error| error.line).chain(accepted).collect();
+            table.errors.iter().map(|error| error.line).chain(skipped_lines).collect();
         unread.dedup();
         Ok(Correlation {
             lists_unchanged: editions.is_some() && successors.len() >= MIN_CODES_IN_EDITION,
@@ -68,22 +69,24 @@ impl Correlation {
         &self.successors
     }
 
-    /// Returns the digits of a code and its replacements. These are an empty set if the code was
-    /// deleted, and `None` if it did not change.
+    /// Looks up a code, and returns its digits and its replacements. The replacements are an empty
+    /// set if the code was deleted, and `None` if the code did not change.
     ///
     /// # Errors
     /// If the code is not understood (`bad-code`), or is not listed but may have changed.
     pub fn of(&self, text: &str) -> Result<(String, Option<&BTreeSet<String>>), Error> {
-        let code = code(text)
-            .map_err(|it| Error::new("bad-code", format!("{text:?} {}", it.reason), it.hint))?;
+        let code = code(text).map_err(|error| {
+            Error::new("bad-code", format!("{text:?} {}", error.reason), error.hint)
+        })?;
         if let Some(successors) = self.successors.get(&code) {
             return Ok((code, Some(successors)));
         }
-        let longer = self.successors.range(code.clone()..).next().map(|it| it.0.as_str());
-        let mut shorter = (2..code.len()).map(|length| &code[..length]);
-        let related = longer.filter(|it| it.starts_with(&code));
+        let next_listed =
+            self.successors.range(code.clone()..).next().map(|(listed, _)| listed.as_str());
+        let mut prefixes = (2..code.len()).map(|length| &code[..length]);
+        let longer_code = next_listed.filter(|it| it.starts_with(&code));
         if let Some(listed) =
-            related.or_else(|| shorter.find(|it| self.successors.contains_key(*it)))
+            longer_code.or_else(|| prefixes.find(|it| self.successors.contains_key(*it)))
         {
             let message = format!("{code} is not listed, but the table lists {listed}");
             let hint = format!("write codes with {} digits, as the table does", listed.len());
@@ -132,14 +135,16 @@ pub(super) fn default_columns(headings: &[String]) -> Result<Vec<usize>, Error> 
 
 /// Finds the columns of the older and the newer edition, if exactly two headings name editions.
 pub(super) fn edition_columns(headings: &[String]) -> Option<Vec<usize>> {
-    let mut found: Vec<(u16, usize)> = headings
+    let mut columns_by_year: Vec<(u16, usize)> = headings
         .iter()
         .zip(0..)
-        .filter_map(|(it, column)| Some((edition_of(it)?, column)))
+        .filter_map(|(heading, column)| Some((edition_of(heading)?, column)))
         .collect();
-    found.sort_unstable();
-    let [older, newer] = found[..] else { return None };
-    (older.0 < newer.0).then(|| vec![older.1, newer.1])
+    columns_by_year.sort_unstable();
+    let [(older_year, older_column), (newer_year, newer_column)] = columns_by_year[..] else {
+        return None;
+    };
+    (older_year < newer_year).then(|| vec![older_column, newer_column])
 }
 
 /// Reads the pairs of an older and a newer code.
@@ -150,8 +155,9 @@ pub(super) fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error
         Ok(Table::new(head, None, positions))
     };
     // The UN writes `n/a` for a code without a counterpart.
-    let is_none = |text: &str| text.is_empty() || (layout.is_some() && text == "n/a");
-    let parse_cell = |text: &str| Ok(vec![if is_none(text) { String::new() } else { code(text)? }]);
+    let means_no_code = |text: &str| text.is_empty() || (layout.is_some() && text == "n/a");
+    let parse_cell =
+        |text: &str| Ok(vec![if means_no_code(text) { String::new() } else { code(text)? }]);
     let table = scan(bytes, None, layout, start, |table, row| {
         if table.accepts(layout, &row) {
             return Ok(());

@@ -10,20 +10,21 @@ use crate::{Place, RowError, problem::misread, steps::RESTORE_DECIMALS};
 /// code begins with it.
 #[derive(Default)]
 pub(super) struct Groups {
-    complete: Vec<String>,
+    complete_codes: Vec<String>,
     candidates: Vec<Candidate>,
     /// Four-digit codes that are stored as numbers. If the column also has numbers such as 2715.11,
     /// then 2716 may have been 2716.00.
-    numbers: Vec<(Place, String)>,
+    four_digit_numbers: Vec<(Place, String)>,
     has_decimals: bool,
 }
 
+/// A code with an odd number of digits, which is either a group or a damaged code.
 struct Candidate {
     place: Place,
     cell: Cell,
     digits: String,
-    /// Index of the next complete code.
-    next: usize,
+    /// Index in `complete_codes` of the first complete code after this row.
+    next_code_index: usize,
 }
 
 impl Groups {
@@ -34,9 +35,9 @@ impl Groups {
         self.has_decimals |= is_decimal;
         if let Ok(digits) = hs::digits(cell.text()) {
             if matches!(cell, Cell::Number(it) if it.len() == 4) {
-                self.numbers.push((place, digits.clone()));
+                self.four_digit_numbers.push((place, digits.clone()));
             }
-            self.complete.push(digits);
+            self.complete_codes.push(digits);
             return false;
         }
         let padded = hs::digits(&format!("{}0", cell.text())).ok();
@@ -48,30 +49,37 @@ impl Groups {
             place,
             cell: cell.clone(),
             digits,
-            next: self.complete.len(),
+            next_code_index: self.complete_codes.len(),
         });
         true
     }
 
     /// Returns an error for each deferred code that is not a group.
     pub(super) fn errors(self, column: &str) -> impl Iterator<Item = RowError> {
-        let Groups { mut complete, mut candidates, mut numbers, has_decimals } = self;
-        candidates
-            .retain(|it| !complete.get(it.next).is_some_and(|next| next.starts_with(&it.digits)));
-        complete.sort_unstable();
-        let keeps_zeros = complete.first().is_some_and(|it| it.starts_with('0'));
+        let Groups { mut complete_codes, mut candidates, mut four_digit_numbers, has_decimals } =
+            self;
+        // Remove the confirmed groups, so that only errors remain. A candidate is a group if the
+        // next complete code begins with its digits.
+        candidates.retain(|candidate| {
+            !complete_codes
+                .get(candidate.next_code_index)
+                .is_some_and(|next| next.starts_with(&candidate.digits))
+        });
+        complete_codes.sort_unstable();
+        let has_leading_zeros = complete_codes.first().is_some_and(|it| it.starts_with('0'));
         // A longer code elsewhere in the table confirms a group only if no leading zero can be
         // missing: 70200 may be 0702.00, although 7020.00 exists.
         candidates.retain(|Candidate { cell, digits, .. }| {
-            let is_intact = cell.text() != digits || (keeps_zeros && matches!(cell, Cell::Text(_)));
-            let longer = complete.get(complete.partition_point(|it| it < digits));
+            let is_intact =
+                cell.text() != digits || (has_leading_zeros && matches!(cell, Cell::Text(_)));
+            let longer = complete_codes.get(complete_codes.partition_point(|it| it < digits));
             !(is_intact && longer.is_some_and(|it| it.starts_with(digits)))
         });
-        numbers.retain(|(_, digits)| {
-            let longer = complete.get(complete.partition_point(|it| it <= digits));
+        four_digit_numbers.retain(|(_, digits)| {
+            let longer = complete_codes.get(complete_codes.partition_point(|it| it <= digits));
             has_decimals && !longer.is_some_and(|it| it.starts_with(digits))
         });
-        let truncation_errors = numbers.into_iter().map(move |(place, digits)| {
+        let truncation_errors = four_digit_numbers.into_iter().map(move |(place, digits)| {
             let error = misread("is stored as a number, and may have lost zeros", RESTORE_DECIMALS)
                 .coded("changed-by-spreadsheet");
             RowError::of_cell(place, column, &digits, error)

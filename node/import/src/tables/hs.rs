@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use precinto_tabular::{Error, Misread};
 
-/// Digits of a subheading, the longest code that records have.
+/// Number of digits in a subheading, which is the longest HS code in a record.
 pub(super) const SUBHEADING: usize = 6;
 
 /// Digits of the longest national tariff lines.
@@ -44,9 +44,10 @@ pub(super) fn digits(text: &str) -> Result<String, Misread> {
         return Err(malformed());
     }
     // A hyphen may precede the national digits (0803.90-1000); elsewhere it marks a range.
-    let before_hyphen = text.split_once('-').map(|it| it.0.matches(char::is_numeric).count());
+    let digits_before_hyphen =
+        text.split_once('-').map(|(before, _)| before.matches(char::is_numeric).count());
     let is_two_codes = code.len() > 10 && groups[1..].iter().any(|group| group.len() >= 4);
-    if is_two_codes || before_hyphen.is_some_and(|count| count < SUBHEADING) {
+    if is_two_codes || digits_before_hyphen.is_some_and(|count| count < SUBHEADING) {
         return Err(malformed());
     }
     // The first six digits come in pairs. A national code may have an odd length, but only if a
@@ -54,8 +55,8 @@ pub(super) fn digits(text: &str) -> Result<String, Misread> {
     let mut start = 0;
     for group in groups {
         let end = start + group.len();
-        let is_anchored = end > SUBHEADING && (start > 0 || code.starts_with('0'));
-        if start < SUBHEADING && end % 2 == 1 && !is_anchored {
+        let may_have_odd_length = end > SUBHEADING && (start > 0 || code.starts_with('0'));
+        if start < SUBHEADING && end % 2 == 1 && !may_have_odd_length {
             return Err(misread(
                 "has an odd number of digits, so a zero may have been lost",
                 "write all digits, as in 0803.90; in a spreadsheet, format the column as text",
@@ -79,8 +80,8 @@ pub(super) fn guesses(text: &str) -> Vec<String> {
     let restored =
         format!("{}{integer_part}.{fraction}{}", padding(integer_part), padding(fraction));
     // A tariff line with an odd number of digits may also be complete.
-    let complete = integer_part.get(..SUBHEADING).unwrap_or_default();
+    let first_six_digits = integer_part.get(..SUBHEADING).unwrap_or_default();
     let valid_codes =
-        [restored.as_str(), complete].into_iter().filter_map(|code| digits(code).ok());
+        [restored.as_str(), first_six_digits].into_iter().filter_map(|code| digits(code).ok());
     valid_codes.map(|code| subheading(&code)).collect()
 }

@@ -42,12 +42,13 @@ impl Layout {
     /// Splits a version's `source` into the publisher's text and the layout.
     ///
     /// # Errors
-    /// If the layout is malformed, or is that of a later release (`bad-layout`).
+    /// If the layout is malformed, or was written by a later release (`bad-layout`).
     pub fn split(source: &str) -> Result<(&str, Option<Layout>), Error> {
-        let mut starts = source.match_indices(MARKER).map(|it| it.0);
+        let mut starts = source.match_indices(MARKER).map(|(offset, _)| offset);
         let start = starts.find(|offset| *offset == 0 || source[..*offset].ends_with(' '));
         let Some(start) = start else { return Ok((source, None)) };
-        let layout = serde_json::from_str(&source[start + MARKER.len() - 1..]).map_err(invalid)?;
+        let layout =
+            serde_json::from_str(&source[start + MARKER.len() - 1..]).map_err(layout_error)?;
         Ok((source[..start].trim_end(), Some(layout)))
     }
 
@@ -66,7 +67,7 @@ impl Layout {
 
     /// Builds a version's `source` by appending this layout to the publisher's text.
     pub(super) fn append_to(&self, text: &str) -> Result<String, Error> {
-        let json = serde_json::to_string(self).map_err(invalid)?;
+        let json = serde_json::to_string(self).map_err(layout_error)?;
         let source = format!("{text} layout={json}").trim_start().to_owned();
         if source.len() > MAX_SOURCE_BYTES {
             let message =
@@ -82,14 +83,17 @@ impl Layout {
     pub(super) fn positions(&self, head: &Head, count: Option<usize>) -> Result<Vec<usize>, Error> {
         let columns_exist = self.columns.iter().all(|it| (1..=head.headings.len()).contains(it));
         if !columns_exist || count.is_some_and(|it| it != self.columns.len()) {
-            return Err(invalid(format!("the columns {:?} do not fit the table", self.columns)));
+            return Err(layout_error(format!(
+                "the columns {:?} do not fit the table",
+                self.columns
+            )));
         }
         Ok(self.columns.iter().map(|number| number - 1).collect())
     }
 
     fn options(&self) -> Result<Options, Error> {
         if self.separator.is_some_and(|it| !it.is_ascii() || "\"\r\n".contains(it)) {
-            return Err(invalid("the separator is not allowed"));
+            return Err(layout_error("the separator is not allowed"));
         }
         Ok(Options {
             encoding: self.encoding.clone(),
@@ -120,7 +124,7 @@ impl fmt::Display for Layout {
     }
 }
 
-fn invalid(cause: impl fmt::Display) -> Error {
+fn layout_error(cause: impl fmt::Display) -> Error {
     let message = format!("cannot use the layout in the version's source: {cause}");
     Error::new("bad-layout", message, "upgrade Precinto, or publish the file again")
 }

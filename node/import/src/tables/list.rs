@@ -83,12 +83,12 @@ impl List {
     pub(super) fn codes(self, text: &str) -> Result<Vec<String>, Misread> {
         match self {
             _ if text.is_empty() => Ok(Vec::new()),
-            // The HS list of UN Comtrade ends with such a row.
+            // The HS list of UN Comtrade ends with a row whose code is `TOTAL`.
             List::Hs if fold(text) == "total" => Ok(Vec::new()),
             List::Hs => Ok(vec![hs::subheading(&hs::digits(text)?)]),
             // Lists by country have all currencies of a country in one cell.
-            List::Currencies => text.split(',').map(|code| self.code(code)).collect(),
-            _ => Ok(vec![self.code(text)?]),
+            List::Currencies => text.split(',').map(|code| self.normalize_code(code)).collect(),
+            _ => Ok(vec![self.normalize_code(text)?]),
         }
     }
 
@@ -103,7 +103,7 @@ impl List {
     }
 
     /// Normalizes a code and checks it against the pattern that record schemas have for it.
-    fn code(self, text: &str) -> Result<String, Misread> {
+    fn normalize_code(self, text: &str) -> Result<String, Misread> {
         let code = match self {
             List::Labels => text.to_owned(),
             List::Places => text.replace(char::is_whitespace, "").to_ascii_uppercase(),
@@ -112,7 +112,7 @@ impl List {
         let bytes = code.as_bytes();
         let all_letters = |part: &[u8]| part.iter().all(u8::is_ascii_uppercase);
         let is_alphanumeric = bytes.iter().all(u8::is_ascii_alphanumeric);
-        let (fits, expected_format) = match self {
+        let (is_well_formed, expected_format) = match self {
             List::Countries => (bytes.len() == 2 && all_letters(bytes), "two letters, such as UY"),
             List::Currencies => {
                 (bytes.len() == 3 && all_letters(bytes), "three letters, such as USD")
@@ -137,7 +137,7 @@ impl List {
                 "at most 64 letters without accents, digits and . / _ : -",
             ),
         };
-        if fits {
+        if is_well_formed {
             return Ok(code);
         }
         Err(Misread::new(

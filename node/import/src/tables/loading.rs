@@ -49,12 +49,12 @@ pub fn load(
     if descriptions.values().map(|it| it.len() as u64).sum::<u64>() > list.max_bytes() {
         descriptions.clear();
     }
-    let validated_codes = table.and_then(|it| it.refusal().map_or(Ok(it.codes), Err));
+    let validated_codes = table.and_then(|table| table.refusal().map_or(Ok(table.codes), Err));
     let (codes, warning) = match validated_codes {
         Ok(codes) => (codes, None),
         Err(error) if layout.is_some() => return Err(error),
         Err(error) => {
-            let cells = plain_cells(bytes).filter(|_| list != List::Hs || is_year);
+            let cells = read_legacy_code_column(bytes).filter(|_| list != List::Hs || is_year);
             let candidates = cells.iter().flatten().flat_map(|cell| lenient_codes(list, cell));
             let codes: BTreeSet<String> = candidates.collect();
             if codes.is_empty() {
@@ -77,9 +77,9 @@ fn lenient_codes(list: List, cell: &str) -> Vec<String> {
     })
 }
 
-/// Reads the column `code` exactly as release 0.1 did, which accepted some CSV files that
-/// the table reader refuses, such as one with an unclosed quote.
-fn plain_cells(bytes: &[u8]) -> Option<Vec<String>> {
+/// Reads the column `code` exactly as release 0.1 did. That release accepted some CSV files that
+/// the current table reader refuses, such as a file with an unclosed quote.
+fn read_legacy_code_column(bytes: &[u8]) -> Option<Vec<String>> {
     let text = std::str::from_utf8(bytes).ok()?.trim_start_matches('\u{feff}');
     let first_line = text.trim_start().lines().next()?;
     let count = |separator: &u8| first_line.matches(char::from(*separator)).count();

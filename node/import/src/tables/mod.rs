@@ -44,14 +44,14 @@ use serde::de::IgnoredAny;
 
 use crate::{Notice, Place, RowError};
 
-/// Maximum number of rows in [`Table::parsed_values`].
+/// Maximum number of rows in [`Table::preview_rows`].
 const MAX_PREVIEW_ROWS: usize = 100;
 
 /// Maximum number of errors in [`Table::errors`].
 const MAX_ERRORS: usize = 1000;
 
 /// Maximum number of additional passes that skip newly found bad rows.
-const MAX_ROUNDS: usize = 3;
+const MAX_SKIP_PASSES: usize = 3;
 
 /// Maximum number of lines or headings listed in a message.
 const MAX_LISTED: usize = 10;
@@ -88,7 +88,7 @@ pub struct Table {
     /// Lines of all rows with errors.
     pub bad: BTreeSet<u64>,
     /// Lines with a value in a column that has no heading.
-    margins: Vec<Place>,
+    rows_with_unheaded_values: Vec<Place>,
     /// Positions of `columns`.
     positions: Vec<usize>,
     /// Rows of a correlation table.
@@ -100,24 +100,27 @@ pub struct Table {
     /// Lines that the sheet hides.
     hidden: Vec<Place>,
     /// Lines with a cell that is struck through or has no usable value.
-    doubtful: Vec<Place>,
+    doubtful_rows: Vec<Place>,
     /// The first few non-ASCII values, shortened, for checking a guessed encoding.
-    sample: Vec<String>,
+    encoding_samples: Vec<String>,
 }
 
 /// The purpose for which Precinto uses a table's codes.
 #[derive(Clone, Copy, PartialEq)]
 enum Usage {
+    /// Nodes validate the codes in records against the table.
     Checking(List),
+    /// The table converts codes between two HS editions.
     Correlation,
+    /// The codes are not interpreted.
     Other,
 }
 
 impl Usage {
     fn of(kind: TableKind, name: &str) -> Usage {
-        let unchecked =
+        let usage_without_list =
             if kind == TableKind::Correlation { Usage::Correlation } else { Usage::Other };
-        List::of(kind, name).map_or(unchecked, Usage::Checking)
+        List::of(kind, name).map_or(usage_without_list, Usage::Checking)
     }
 
     fn list(self) -> Option<List> {
@@ -129,7 +132,7 @@ impl Usage {
         let Some(mut layout) = layout.filter(|it| it.skip_bad).cloned() else { return Ok(table) };
         // Repeat, because skipping a row can invalidate another: a tariff group is valid only if a
         // longer code belongs to it.
-        for _ in 0..MAX_ROUNDS {
+        for _ in 0..MAX_SKIP_PASSES {
             if !table.bad.is_empty() {
                 layout.skip.append(&mut table.bad);
                 table = self.read_once(bytes, Some(&layout))?;
@@ -198,58 +201,69 @@ impl Table {
         Place { line: row.line, position: self.head.shares_lines.then_some(row.position as u32) }
     }
 
-    /// Returns the notices for the publisher. `is_guessed` adds a notice about the guessed
+    /// Returns the notices for the publisher. `is_encoding_guessed` adds a notice about the guessed
     /// encoding.
-    fn notices(&self, is_guessed: bool) -> Vec<Notice> {
+    fn notices(&self, is_encoding_guessed: bool) -> Vec<Notice> {
         let kinds = [
             ("accepted-rows", "accepted bad rows admit no code", &self.accepted),
             (
                 "values-without-heading",
                 "values in a column without a heading are part of the table, but are not codes",
-                &self.margins,
+                &self.rows_with_unheaded_values,
             ),
             ("rows-without-code", "rows without a code are ignored", &self.skipped),
             ("unpaired-codes", "an empty cell means no code, not the code above", &self.unpaired),
             ("hidden-rows", "hidden rows are part of the table", &self.hidden),
-            ("doubtful-cells", "cells are struck through or have no usable value", &self.doubtful),
+            (
+                "doubtful-cells",
+                "cells are struck through or have no usable value",
+                &self.doubtful_rows,
+            ),
         ];
         let row_notices = kinds.into_iter().filter(|(_, _, rows)| !rows.is_empty());
         let row_notices = row_notices.map(|(code, fact, rows)| {
             Notice::new(code, format!("{fact}: {}", name_lines(rows.iter().copied())))
         });
-        let encoding_notice = self.head.encoding.filter(|_| is_guessed).map(|encoding| {
+        let encoding_notice = self.head.encoding.filter(|_| is_encoding_guessed).map(|encoding| {
             let detail = format!(
                 "the encoding {encoding} is a guess, which is right if {:?} looks right",
-                self.sample
+                self.encoding_samples
             );
             Notice {
-                value: Some(format!("{:?}", self.sample)),
+                value: Some(format!("{:?}", self.encoding_samples)),
                 ..Notice::new("guessed-encoding", detail).with(Remedy::open("encoding"))
             }
         });
         row_notices.chain(encoding_notice).collect()
     }
 
-    fn count(&mut self, row: &Row) {
+    /// Counts a row, adds its cells to the table's hash, and collects the data for the notices.
+    fn record_row(&mut self, row: &Row) {
         self.rows = self.rows.saturating_add(1);
         let mut hasher = DefaultHasher::new();
         self.cells.hash(&mut hasher);
         row.cells.iter().for_each(|cell| cell.text().hash(&mut hasher));
         self.cells = hasher.finish();
         let headings = self.head.headings.iter().take_while(|_| self.rows == 1).map(String::as_str);
-        let accented = row.cells.iter().map(Cell::text).chain(headings).filter(|it| !it.is_ascii());
-        let missing_samples = 3 - self.sample.len();
-        self.sample.extend(
-            accented.take(missing_samples).map(|it| it.chars().take(60).collect::<String>()),
+        let non_ascii_texts =
+            row.cells.iter().map(Cell::text).chain(headings).filter(|it| !it.is_ascii());
+        let missing_samples = 3 - self.encoding_samples.len();
+        self.encoding_samples.extend(
+            non_ascii_texts.take(missing_samples).map(|it| it.chars().take(60).collect::<String>()),
         );
         let place = self.place(row);
         self.hidden.extend(row.hidden.then_some(place));
-        let margin =
-            row.cells.iter().zip(&self.head.headings).rev().take_while(|it| it.1.is_empty());
-        self.margins.extend(margin.into_iter().any(|it| !it.0.is_empty()).then_some(place));
+        let unheaded_cells = row
+            .cells
+            .iter()
+            .zip(&self.head.headings)
+            .rev()
+            .take_while(|(_, heading)| heading.is_empty());
+        self.rows_with_unheaded_values
+            .extend(unheaded_cells.into_iter().any(|(cell, _)| !cell.is_empty()).then_some(place));
         let has_error = row.cells.iter().any(|cell| matches!(cell, Cell::Error(_)));
         if row.kind == RowKind::Data && (has_error || !row.struck.is_empty()) {
-            self.doubtful.push(place);
+            self.doubtful_rows.push(place);
         }
     }
 
@@ -267,14 +281,14 @@ impl Table {
             skipped: Vec::new(),
             accepted: Vec::new(),
             bad: BTreeSet::new(),
-            margins: Vec::new(),
+            rows_with_unheaded_values: Vec::new(),
             positions,
             pairs: Vec::new(),
             unpaired: Vec::new(),
             cells: 0,
             hidden: Vec::new(),
-            doubtful: Vec::new(),
-            sample: Vec::new(),
+            doubtful_rows: Vec::new(),
+            encoding_samples: Vec::new(),
         }
     }
 
@@ -282,7 +296,7 @@ impl Table {
     fn accepts(&mut self, layout: Option<&Layout>, row: &Row) -> bool {
         let is_accepted = is_accepted(layout, row);
         if is_accepted {
-            self.count(row);
+            self.record_row(row);
             self.accepted.push(self.place(row));
         }
         is_accepted
@@ -295,7 +309,7 @@ impl Table {
         row: &Row,
         normalize: impl Fn(&str) -> Result<Vec<String>, Misread>,
     ) -> Option<Vec<String>> {
-        self.count(row);
+        self.record_row(row);
         let place = self.place(row);
         let mut codes = Vec::new();
         let mut errors = Vec::new();
@@ -311,15 +325,15 @@ impl Table {
                         let misread = Misread::new(reason, hint);
                         errors.push(RowError::of_cell(place, column, text, misread));
                     }
-                    Ok(found) => codes.extend(found),
+                    Ok(cell_codes) => codes.extend(cell_codes),
                     Err(misread) => errors.push(RowError::of_cell(place, column, text, misread)),
                 }
             }
         }
         // Skip a subtitle even if it parses as a code: an ordinary word can look like a label or a
         // unit.
-        let is_word = row.kind == RowKind::Title && self.list != Some(List::Hs);
-        if is_remark(row) && (is_word || !errors.is_empty()) {
+        let is_subtitle = row.kind == RowKind::Title && self.list != Some(List::Hs);
+        if is_remark(row) && (is_subtitle || !errors.is_empty()) {
             self.skipped.push(place);
             return None;
         }
@@ -374,7 +388,7 @@ fn read_code_list(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<T
             && row.problem.is_none()
             && groups.defers(table.place(&row), &row.cells[table.positions[0]])
         {
-            table.count(&row);
+            table.record_row(&row);
             return Ok(());
         }
         let codes = Vec::from_iter(table.add(&row, |text| list.codes(text)).into_iter().flatten());
@@ -440,14 +454,15 @@ fn find_column(headings: &[String], names: &[&str]) -> Result<usize, Error> {
             (0..headings.len()).filter(|position| is_match(&headings[*position])).collect()
         };
         let exact = matching(&|heading| heading == *name);
-        let found = if exact.is_empty() { matching(&|it| fold(it) == *name) } else { exact };
-        match found[..] {
+        let matching_columns =
+            if exact.is_empty() { matching(&|it| fold(it) == *name) } else { exact };
+        match matching_columns[..] {
             [] => {}
             [only] => return Ok(only),
             _ => {
                 let message = format!("the table has more than one column {name:?}");
                 let numbers: Vec<String> =
-                    found.iter().map(|position| (position + 1).to_string()).collect();
+                    matching_columns.iter().map(|position| (position + 1).to_string()).collect();
                 return Err(Error::new("no-codes", message, "choose one by its number")
                     .with(Remedy::new("columns", &numbers)));
             }

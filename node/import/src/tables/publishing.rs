@@ -67,7 +67,8 @@ pub fn prepare(
 ) -> Result<Publication, Error> {
     let usage = Usage::of(kind, name);
     let edition = (usage.list() == Some(List::Hs)).then(|| edition(label)).transpose()?;
-    let default = match usage.read(bytes, None) {
+    // Read the file without a layout first, as earlier releases do.
+    let default_table = match usage.read(bytes, None) {
         Err(error) if usage.list().is_some_and(|it| bytes.len() as u64 > it.max_bytes()) => {
             return Err(error);
         }
@@ -81,17 +82,17 @@ pub fn prepare(
         }
         // Treat an XLS file as unreadable without a layout, because earlier releases refuse that
         // format.
-        default => default.ok().filter(|it| it.head.format != Format::Xls),
+        result => result.ok().filter(|it| it.head.format != Format::Xls),
     };
-    let valid_default = default.as_ref().filter(|it| it.errors.is_empty());
+    let valid_default = default_table.as_ref().filter(|it| it.errors.is_empty());
     let (head, positions) =
         detect(bytes, usage, choices, valid_default.is_some()).map_err(|error| match usage {
             Usage::Checking(_) => Error { code: "no-codes", ..error },
             _ => error,
         })?;
-    let is_chosen = choices.options.sheet.is_some()
+    let is_sheet_chosen = choices.options.sheet.is_some()
         || (usage == Usage::Correlation && head.headings.iter().any(|it| is_relationship(it)));
-    sheets::check(&head, is_chosen, |_| false)?;
+    sheets::check(&head, is_sheet_chosen, |_| false)?;
     let mut layout = Layout::new(&head, &positions);
     let mut table = usage.read(bytes, Some(&layout))?;
     layout.skip = lines_to_skip(&table, &choices.accept_rows)?;
@@ -105,34 +106,40 @@ pub fn prepare(
         table = usage.read(bytes, Some(&layout))?;
     }
     let table = Table { edition, ..table };
-    let is_same_place =
-        |it: &Table| it.head.sheet == table.head.sheet && it.positions == table.positions;
-    let equivalent_default = valid_default
-        .filter(|it| is_same_place(it) && it.codes == table.codes && it.pairs == table.pairs);
-    let is_default = !skips_rows
-        && equivalent_default
-            .is_some_and(|it| it.head.headings == table.head.headings && it.cells == table.cells);
+    let has_same_sheet_and_columns =
+        |other: &Table| other.head.sheet == table.head.sheet && other.positions == table.positions;
+    let equivalent_default = valid_default.filter(|other| {
+        has_same_sheet_and_columns(other)
+            && other.codes == table.codes
+            && other.pairs == table.pairs
+    });
+    let is_layout_redundant = !skips_rows
+        && equivalent_default.is_some_and(|other| {
+            other.head.headings == table.head.headings && other.cells == table.cells
+        });
     let mut notices = table.notices(head.encoding_guessed);
     notices.extend(sheets::notice(&head));
-    if !is_default && table.errors.is_empty() {
-        let note = match (usage, &default) {
+    if !is_layout_redundant && table.errors.is_empty() {
+        let compatibility_warning = match (usage, &default_table) {
             _ if skips_rows => Some(
                 "nodes and clients of earlier releases do not know accepted rows; upgrade them before they use this version",
             ),
             (Usage::Checking(_), _) if equivalent_default.is_some() => None,
             (Usage::Checking(list), _) => check_earlier_releases(bytes, list, label, &table)?,
-            (Usage::Correlation, Some(it)) if it.pairs == table.pairs => None,
-            (Usage::Correlation, Some(it)) if !is_same_place(it) && !it.pairs.is_empty() => {
-                return Err(ambiguous());
+            (Usage::Correlation, Some(other)) if other.pairs == table.pairs => None,
+            (Usage::Correlation, Some(other))
+                if !has_same_sheet_and_columns(other) && !other.pairs.is_empty() =>
+            {
+                return Err(ambiguous_table_error());
             }
             (_, Some(_)) => Some(
                 "clients of earlier releases ignore the layout and read other values; upgrade them before they use this version",
             ),
             (_, None) => None,
         };
-        notices.extend(note.map(|it| Notice::new("earlier-releases", it.into())));
+        notices.extend(compatibility_warning.map(|it| Notice::new("earlier-releases", it.into())));
     }
-    let layout = (!is_default).then_some(layout);
+    let layout = (!is_layout_redundant).then_some(layout);
     notices.extend(rates::notice(bytes, (kind, name), layout.as_ref()));
     Ok(Publication {
         needs_layout: equivalent_default.is_none() || skips_rows,
@@ -144,16 +151,16 @@ pub fn prepare(
 
 /// Returns the lines that the publisher wants to skip. Fails if one of them has no error.
 fn lines_to_skip(table: &Table, lines: &[u64]) -> Result<BTreeSet<u64>, Error> {
-    let Some(good) = lines.iter().find(|it| !table.bad.contains(it)) else {
+    let Some(valid_line) = lines.iter().find(|it| !table.bad.contains(it)) else {
         return Ok(lines.iter().copied().collect());
     };
     let message =
-        format!("only a bad row can be accepted, but the table has no error on line {good}");
+        format!("only a bad row can be accepted, but the table has no error on line {valid_line}");
     Err(Error::new("bad-option", message, "accept only the rows that a dry run lists as errors"))
 }
 
-/// Whether a heading marks the correlation sheet of the UN's workbooks. Their other sheet, for
-/// conversion, keeps only one pair for each code, and has no such column.
+/// Whether a heading is `Relationship`, which identifies the correlation sheet in a UN workbook.
+/// The workbook's conversion sheet lacks that column, and lists only one pair for each code.
 fn is_relationship(heading: &str) -> bool {
     fold(heading) == "relationship"
 }
@@ -176,11 +183,11 @@ fn check_earlier_releases(
                 "nodes of earlier releases log a warning, and accept more codes than this version has",
             ))
         }
-        Some(_) => Err(ambiguous()),
+        Some(_) => Err(ambiguous_table_error()),
     }
 }
 
-fn ambiguous() -> Error {
+fn ambiguous_table_error() -> Error {
     Error::new(
         "ambiguous-table",
         "earlier releases ignore the layout, and would take other codes from this file",
@@ -188,27 +195,29 @@ fn ambiguous() -> Error {
     )
 }
 
-/// Finds the headings and the code columns. `is_plain` means that the file is valid without a
-/// layout; the default headings then take precedence.
+/// Finds the headings and the code columns. If the file is valid without a layout, the default
+/// headings take precedence.
 fn detect(
     bytes: &[u8],
     usage: Usage,
     choices: &Choices,
-    is_plain: bool,
+    is_valid_without_layout: bool,
 ) -> Result<(Head, Vec<usize>), Error> {
-    let tariffs = TARIFF_HEADINGS.map(fold);
-    let tariffs = if usage.list().is_none_or(|it| it == List::Hs) { &tariffs[..] } else { &[] };
+    let tariff_headings = TARIFF_HEADINGS.map(fold);
+    let tariff_headings =
+        if usage.list().is_none_or(|it| it == List::Hs) { &tariff_headings[..] } else { &[] };
     let attempt = |is_known: &dyn Fn(&str) -> bool| {
-        let head = head(bytes, &choices.options, is_known)?;
+        let head = read_head(bytes, &choices.options, is_known)?;
         let positions = match usage {
             _ if !choices.columns.is_empty() => {
                 chosen_columns(&head.headings, &choices.columns, usage)?
             }
             Usage::Checking(list) => {
-                let tariffs: Vec<&str> = tariffs.iter().map(String::as_str).collect();
+                let tariff_headings: Vec<&str> =
+                    tariff_headings.iter().map(String::as_str).collect();
                 vec![find_column(
                     &head.headings,
-                    &[&list::HEADINGS[..], list.headings(), &tariffs].concat(),
+                    &[&list::HEADINGS[..], list.headings(), &tariff_headings].concat(),
                 )?]
             }
             Usage::Correlation => correlation::default_columns(&head.headings)
@@ -218,27 +227,32 @@ fn detect(
         Ok::<_, Error>((head, positions))
     };
     let is_chosen = |heading: &str| {
-        choices.columns.iter().any(|it| it.parse::<usize>().is_err() && fold(it) == fold(heading))
+        choices
+            .columns
+            .iter()
+            .any(|column| column.parse::<usize>().is_err() && fold(column) == fold(heading))
     };
     let is_default = |heading: &str| is_default_heading(usage.list(), heading);
 
     let is_edition = |heading: &str| correlation::edition_of(heading).is_some();
-    let mut preferred: Vec<&dyn Fn(&str) -> bool> = Vec::new();
-    if usage == Usage::Correlation && !is_plain {
-        preferred.extend([&is_relationship as &dyn Fn(&str) -> bool, &is_edition]);
+    let mut preferred_heading_tests: Vec<&dyn Fn(&str) -> bool> = Vec::new();
+    if usage == Usage::Correlation && !is_valid_without_layout {
+        preferred_heading_tests.extend([&is_relationship as &dyn Fn(&str) -> bool, &is_edition]);
     }
     if !choices.columns.is_empty() {
-        preferred.push(&is_chosen);
+        preferred_heading_tests.push(&is_chosen);
     }
-    for is_known in preferred {
-        if let Ok(found) = attempt(is_known)
-            && found.0.headings.iter().any(|it| is_known(it))
+    for is_known in preferred_heading_tests {
+        if let Ok((head, positions)) = attempt(is_known)
+            && head.headings.iter().any(|it| is_known(it))
         {
-            return Ok(found);
+            return Ok((head, positions));
         }
     }
-    let is_known =
-        |heading: &str| is_default(heading) || (!is_plain && tariffs.contains(&fold(heading)));
+    let is_known = |heading: &str| {
+        is_default(heading)
+            || (!is_valid_without_layout && tariff_headings.contains(&fold(heading)))
+    };
     attempt(&is_known)
 }
 
@@ -256,7 +270,7 @@ fn chosen_columns(
         })
     };
     let mut positions = columns.iter().map(position).collect::<Result<Vec<usize>, _>>()?;
-    let needed = match (usage, &positions[..]) {
+    let expected_columns = match (usage, &positions[..]) {
         (Usage::Checking(_), [_]) | (Usage::Other, _) => return Ok(positions),
         (Usage::Correlation, &[from, to]) if from != to => {
             let [from, to] = [from, to].map(|index| correlation::year_in(&headings[index]));
@@ -268,8 +282,12 @@ fn chosen_columns(
         (Usage::Checking(_), _) => "one code column",
         (Usage::Correlation, _) => "two code columns: the older edition, then the newer",
     };
-    Err(Error::new("no-codes", format!("this table has {needed}"), "name each code column")
-        .with(Remedy::open("columns")))
+    Err(Error::new(
+        "no-codes",
+        format!("this table has {expected_columns}"),
+        "name each code column",
+    )
+    .with(Remedy::open("columns")))
 }
 
 /// Refuses a heading that is a code, because the file probably has no headings and would lose its
@@ -286,14 +304,18 @@ fn check_heading(heading: &str, usage: Usage) -> Result<(), Error> {
 }
 
 /// Reads a file up to its headings.
-fn head(bytes: &[u8], options: &Options, is_known: &dyn Fn(&str) -> bool) -> Result<Head, Error> {
-    let mut found = None;
+fn read_head(
+    bytes: &[u8],
+    options: &Options,
+    is_known: &dyn Fn(&str) -> bool,
+) -> Result<Head, Error> {
+    let mut parsed_head = None;
     let stop = |head| {
-        found = Some(head);
+        parsed_head = Some(head);
         Err::<(), Option<Error>>(None)
     };
     match precinto_tabular::read(Cursor::new(bytes), options, is_known, stop, |(), _| Ok(())) {
         Err(Some(error)) => Err(error),
-        _ => Ok(found.expect("the reader fails or passes the headings")),
+        _ => Ok(parsed_head.expect("the reader passes the headings to `stop` unless it fails")),
     }
 }

@@ -69,22 +69,24 @@ pub(super) fn notice(
 ) -> Option<Notice> {
     let parsed = match (kind == TableKind::ExchangeRates, name == ExchangeRates::NAME) {
         (false, false) => return None,
-        (true, true) => read(bytes, layout).map_err(|it| format!("{it} ({})", it.hint)),
+        (true, true) => read(bytes, layout).map_err(|error| format!("{error} ({})", error.hint)),
         _ => Err("they read only the table whose name and kind are both exchange-rates".into()),
     };
     Some(match parsed {
-        Ok((rates, unquoted)) => {
+        Ok((rates, currencies_without_rate)) => {
             let ExchangeRates { base, in_base } = &rates;
-            let others = in_base.iter().filter(|(code, _)| *code != base).take(MAX_SHOWN);
-            let shown: Vec<String> =
-                others.map(|(code, it)| format!("1 {code} = {} {base}", rounded(*it))).collect();
+            let other_currencies = in_base.iter().filter(|(code, _)| *code != base).take(MAX_SHOWN);
+            let shown: Vec<String> = other_currencies
+                .map(|(code, rate)| format!("1 {code} = {} {base}", rounded(*rate)))
+                .collect();
             let more = if in_base.len() > MAX_SHOWN + 1 { ", ..." } else { "" };
-            let unquoted = unquoted.notice("", "; without a rate").map(|it| it.detail);
+            let currencies_without_rate =
+                currencies_without_rate.notice("", "; without a rate").map(|it| it.detail);
             let detail = format!(
                 "risk models convert {} currencies, including the base {base}: {}{more}{}",
                 in_base.len(),
                 shown.join(", "),
-                unquoted.unwrap_or_default()
+                currencies_without_rate.unwrap_or_default()
             );
             Notice::new("exchange-rates", detail)
         }
@@ -99,7 +101,7 @@ fn rounded(value: f64) -> f64 {
     format!("{value:.4e}").parse().unwrap_or(value)
 }
 
-fn unusable(message: impl Into<String>, hint: impl Into<String>) -> Error {
+fn no_rates_error(message: impl Into<String>, hint: impl Into<String>) -> Error {
     Error::new("no-rates", message, hint)
 }
 
@@ -131,6 +133,7 @@ impl Quotation {
     }
 }
 
+/// The positions of the table's columns, counted from 0, and the meaning of its rates.
 struct Columns {
     head: Head,
     currency: usize,
@@ -143,27 +146,28 @@ impl Columns {
     /// Finds the columns. Those that the publisher chose take precedence.
     fn new(head: Head, layout: Option<&Layout>) -> Result<Columns, Error> {
         let headings = &head.headings;
-        let chosen = layout.map(|it| it.positions(&head, None)).transpose()?.unwrap_or_default();
+        let chosen_columns =
+            layout.map(|it| it.positions(&head, None)).transpose()?.unwrap_or_default();
         let quotation_in = |column: usize| Some((column, Quotation::of(&headings[column])?));
-        let mut rates: Vec<_> = chosen.iter().copied().filter_map(quotation_in).collect();
+        let mut rates: Vec<_> = chosen_columns.iter().copied().filter_map(quotation_in).collect();
         if rates.is_empty() {
             rates.extend((0..headings.len()).filter_map(quotation_in));
         }
         if let [(one, _), (other, _), ..] = rates[..] {
             let message = format!("both {:?} and {:?} have rates", headings[one], headings[other]);
             return Err(
-                unusable(message, "choose one of the columns").with(Remedy::open("columns"))
+                no_rates_error(message, "choose one of the columns").with(Remedy::open("columns"))
             );
         }
         let Some((rate, quotation)) = rates.pop() else {
             let message = "no heading states the base currency and the direction of the rates";
-            return Err(unusable(message, HEADING_HINT).at(head.line));
+            return Err(no_rates_error(message, HEADING_HINT).at(head.line));
         };
         let names: Vec<&str> = CURRENCY_HEADINGS.split(' ').collect();
-        let currency = chosen.into_iter().find(|column| *column != rate);
+        let currency = chosen_columns.into_iter().find(|column| *column != rate);
         let currency =
             currency.or_else(|| find_column(headings, &names).ok()).ok_or_else(|| {
-                unusable("no single column has the currencies", "name that column `currency`")
+                no_rates_error("no single column has the currencies", "name that column `currency`")
             })?;
         let is_units = |heading: &String| UNIT_HEADINGS.split(' ').any(|it| it == fold(heading));
         Ok(Columns { units: headings.iter().position(is_units), head, currency, rate, quotation })
@@ -172,21 +176,21 @@ impl Columns {
     fn error(&self, row: &Row, column: usize, reason: &str, hint: &str) -> Error {
         let heading = &self.head.headings[column];
         let text = shortened(row.cells[column].text());
-        unusable(format!("{heading} {text:?} {reason}"), hint).at(row.line)
+        no_rates_error(format!("{heading} {text:?} {reason}"), hint).at(row.line)
     }
 
-    /// Refuses an unread column that seems to give the units of each quotation, such as 1 or 100.
-    /// Ignoring it would make some rates 100 times too high.
-    fn check_unread(&self, rows: &[Row]) -> Result<(), Error> {
-        let is_unread = |column: &usize| *column != self.rate && Some(*column) != self.units;
-        for column in (0..self.head.headings.len()).filter(is_unread) {
+    /// Refuses an unused column that seems to state how many units each rate is for, such as 1 or
+    /// 100. Ignoring that column would make some rates 100 times too high.
+    fn check_unused_columns(&self, rows: &[Row]) -> Result<(), Error> {
+        let is_unused = |column: &usize| *column != self.rate && Some(*column) != self.units;
+        for column in (0..self.head.headings.len()).filter(is_unused) {
             let texts = rows.iter().map(|it| it.cells[column].text()).filter(|it| !it.is_empty());
             let texts: BTreeSet<&str> = texts.collect();
             let is_power_of_ten = |text: &&str| text.trim_end_matches(['0', '.', ',', ' ']) == "1";
             if texts.iter().all(is_power_of_ten) && texts.iter().any(|it| it.starts_with("10")) {
                 let message =
                     format!("{:?} may be the number of units", self.head.headings[column]);
-                return Err(unusable(message, "name that column `units`, or remove it"));
+                return Err(no_rates_error(message, "name that column `units`, or remove it"));
             }
         }
         Ok(())
@@ -199,7 +203,7 @@ impl Columns {
             // have.
             let hint = "write a number without separators of thousands, and not with exactly three decimals";
             let text = spelling.decimal(&row.cells[column]);
-            let text = text.map_err(|it| self.error(row, column, &it.reason, hint))?;
+            let text = text.map_err(|error| self.error(row, column, &error.reason, hint))?;
             let number = text.parse::<f64>().ok().filter(|it| (1e-15..=1e15).contains(it));
             number.ok_or_else(|| {
                 self.error(
@@ -221,7 +225,7 @@ impl Columns {
                 Err(self.error(row, column, "can count either of the two currencies", &hint))
             }
             (_, Quotation { is_per_base: true, .. }) => Ok(1.0 / rate),
-            (units, _) => Ok(rate / units.map_or(1.0, |it| it.1)),
+            (units, _) => Ok(rate / units.map_or(1.0, |(_, count)| count)),
         }
     }
 }
@@ -234,28 +238,30 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
     let (columns, mut rows) = scan(bytes, None, layout, start, |(_, rows), row| {
         if rows.len() == MAX_ROWS {
             let message = format!("the table has more than {MAX_ROWS} rows");
-            return Err(unusable(message, "publish one version for each day or period"));
+            return Err(no_rates_error(message, "publish one version for each day or period"));
         }
-        rows.extend(Some(row).filter(|it| !is_remark(it) && !is_accepted(layout, it)));
+        rows.extend(Some(row).filter(|row| !is_remark(row) && !is_accepted(layout, row)));
         Ok(())
     })?;
-    if let Some((line, problem)) = rows.iter().find_map(|it| Some((it.line, it.problem.clone()?))) {
-        return Err(unusable(problem, super::ROW_HINT).at(line));
+    if let Some((line, problem)) =
+        rows.iter().find_map(|row| Some((row.line, row.problem.clone()?)))
+    {
+        return Err(no_rates_error(problem, super::ROW_HINT).at(line));
     }
     let code_of = |row: &Row| {
         let code = row.cells[columns.currency].text().to_ascii_uppercase();
         (code.len() == 3 && code.bytes().all(|it| it.is_ascii_uppercase())).then_some(code)
     };
-    let mut unquoted = Examples::default();
+    let mut currencies_without_rate = Examples::default();
     rows.retain(|row| {
         let cell = &row.cells[columns.rate];
         let lacks_rate = cell.is_empty() || matches!(cell, Cell::Text(it) if is_placeholder(it));
         if let Some(code) = code_of(row).filter(|_| lacks_rate) {
-            unquoted.add(code);
+            currencies_without_rate.add(code);
         }
         !lacks_rate
     });
-    columns.check_unread(&rows)?;
+    columns.check_unused_columns(&rows)?;
     let spelling = Spelling::new(columns.head.format, DayOrder::default(), None, None, None)?;
     let mut evidence = Evidence::new(spelling);
     let mut conversions = ConversionEvidence::default();
@@ -265,15 +271,18 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
         conversions.number(&row.cells[columns.rate], row.line);
     }
     if columns.head.format.is_workbook() {
-        let settled = ConversionEvidence::settle_numbers(
+        let conversion_check = ConversionEvidence::settle_numbers(
             &mut [(&columns.head.headings[columns.rate], &mut conversions)],
             None,
         );
-        settled.map_err(|it| {
-            unusable(it.message, "publish the original text file, or enter all rates as numbers")
+        conversion_check.map_err(|error| {
+            no_rates_error(
+                error.message,
+                "publish the original text file, or enter all rates as numbers",
+            )
         })?;
     }
-    let spelling = evidence.decide().0;
+    let (spelling, _) = evidence.decide();
     let base = columns.quotation.base;
     let mut in_base = BTreeMap::from([(base.to_owned(), 1.0)]);
     for row in &rows {
@@ -293,7 +302,7 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
         }
     }
     if in_base.len() == 1 {
-        return Err(unusable("the table has no rates", "add a row for each currency"));
+        return Err(no_rates_error("the table has no rates", "add a row for each currency"));
     }
-    Ok((ExchangeRates { base: base.into(), in_base }, unquoted))
+    Ok((ExchangeRates { base: base.into(), in_base }, currencies_without_rate))
 }
