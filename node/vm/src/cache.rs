@@ -35,7 +35,7 @@ pub struct ModuleCache {
     directory: PathBuf,
     modules: Mutex<BTreeMap<Hash, Arc<Module>>>,
     /// Held while a module is read or compiled, so that no two threads compile the same one.
-    loading: Mutex<()>,
+    load_lock: Mutex<()>,
 }
 
 impl ModuleCache {
@@ -46,7 +46,12 @@ impl ModuleCache {
     pub fn open(engine: Arc<Engine>, directory: &Path) -> io::Result<ModuleCache> {
         let directory = directory.join(engine.fingerprint().to_hex());
         fs::create_dir_all(&directory)?;
-        Ok(ModuleCache { engine, directory, modules: Mutex::default(), loading: Mutex::default() })
+        Ok(ModuleCache {
+            engine,
+            directory,
+            modules: Mutex::default(),
+            load_lock: Mutex::default(),
+        })
     }
 
     /// The engine the modules are compiled for.
@@ -69,7 +74,7 @@ impl ModuleCache {
         if let Some(module) = self.get(&code_hash) {
             return Ok(module);
         }
-        let _loading = self.loading.lock();
+        let _load_guard = self.load_lock.lock();
         if let Some(module) = self.get(&code_hash) {
             return Ok(module);
         }

@@ -61,7 +61,7 @@ pub struct CompileError(pub String);
 pub struct Module {
     code_hash: Hash,
     compiled: wasmtime::Module,
-    pre: InstancePre<CallState>,
+    instance_pre: InstancePre<CallState>,
     exports: Exports,
 }
 
@@ -124,7 +124,7 @@ impl Engine {
     pub fn compile(&self, admitted: &Admitted) -> Result<Module, CompileError> {
         let compiled = wasmtime::Module::from_binary(&self.engine, &admitted.metered)
             .map_err(compile_error)?;
-        self.module(admitted.code_hash, compiled)
+        self.link_module(admitted.code_hash, compiled)
     }
 
     /// Loads compiled code.
@@ -138,11 +138,15 @@ impl Engine {
     ) -> Result<Module, CompileError> {
         // SAFETY: the caller guarantees that `bytes` come from a compatible engine.
         let compiled = unsafe { wasmtime::Module::deserialize(&self.engine, bytes) };
-        self.module(code_hash, compiled.map_err(compile_error)?)
+        self.link_module(code_hash, compiled.map_err(compile_error)?)
     }
 
-    fn module(&self, code_hash: Hash, compiled: wasmtime::Module) -> Result<Module, CompileError> {
-        let pre = self.linker.instantiate_pre(&compiled).map_err(compile_error)?;
+    fn link_module(
+        &self,
+        code_hash: Hash,
+        compiled: wasmtime::Module,
+    ) -> Result<Module, CompileError> {
+        let instance_pre = self.linker.instantiate_pre(&compiled).map_err(compile_error)?;
         let index = |name| {
             let missing = || CompileError(format!("no export {name:?}"));
             compiled.get_export_index(name).ok_or_else(missing)
@@ -155,7 +159,7 @@ impl Engine {
             query: index(export::QUERY)?,
             migrate: index(export::MIGRATE).ok(),
         };
-        Ok(Module { code_hash, pre, exports, compiled })
+        Ok(Module { code_hash, instance_pre, exports, compiled })
     }
 
     /// Runs one entry point in a fresh instance with at most `fuel`.
@@ -179,18 +183,18 @@ impl Engine {
         store.limiter(|state| &mut state.memory_limit);
         store.set_fuel(fuel::INSTANTIATION).map_err(fatal)?;
         // Admission has checked the segments, so an error here is caused by the machine.
-        let instance = module.pre.instantiate(&mut store).map_err(fatal)?;
-        // The engine checks fuel at function entries and loops, not at every operator, and reports
-        // an overdraft as zero. Grant one unit more than the limit, so that zero remaining fuel
-        // means that the limit was exceeded.
+        let instance = module.instance_pre.instantiate(&mut store).map_err(fatal)?;
+        // The engine checks fuel at function entries and loops, not at every operator, so a call
+        // can use more fuel than it has. The engine then reports zero remaining fuel. Grant one
+        // unit more than the limit, so that zero remaining fuel means that the limit was exceeded.
         let granted_fuel = fuel.saturating_add(1);
         store.set_fuel(granted_fuel).map_err(fatal)?;
-        let mut run = Run { store, instance, exports: &module.exports };
-        let output = match run.entry(entry, input) {
+        let mut call = RunningCall { store, instance, exports: &module.exports };
+        let output = match call.run_entry_point(entry, input) {
             Ok(result) => Ok(result),
-            Err(error) => Err(run.failure(error)?),
+            Err(error) => Err(call.classify_error(error)?),
         };
-        match run.store.get_fuel().map_err(fatal)? {
+        match call.store.get_fuel().map_err(fatal)? {
             0 => Ok(CallResult { fuel_used: fuel, output: Err(Failure::OutOfFuel) }),
             remaining_fuel => Ok(CallResult { fuel_used: granted_fuel - remaining_fuel, output }),
         }
@@ -198,25 +202,29 @@ impl Engine {
 }
 
 /// One call in progress.
-struct Run<'m> {
+struct RunningCall<'m> {
     store: Store<CallState>,
     instance: Instance,
     exports: &'m Exports,
 }
 
-impl Run<'_> {
+impl RunningCall<'_> {
     fn export(&mut self, export: &ModuleExport) -> Extern {
-        let found = self.instance.get_module_export(&mut self.store, export);
-        found.expect("every instance of a module has its exports")
+        let item = self.instance.get_module_export(&mut self.store, export);
+        item.expect("every instance of a module has its exports")
     }
 
     fn function(&mut self, export: &ModuleExport) -> wasmtime::Func {
-        self.export(export).into_func().expect("checked at admission")
+        self.export(export).into_func().expect("admission checked that this is a function")
     }
 
     /// Passes the input, runs the entry point and reads its output.
-    fn entry(&mut self, entry: Entry, input: &ContractInput) -> wasmtime::Result<Vec<u8>> {
-        let (entry, limit) = match entry {
+    fn run_entry_point(
+        &mut self,
+        entry: Entry,
+        input: &ContractInput,
+    ) -> wasmtime::Result<Vec<u8>> {
+        let (entry_export, max_output_bytes) = match entry {
             Entry::Call => (self.exports.call, MAX_CALL_OUTPUT_BYTES),
             Entry::Query => (self.exports.query, MAX_QUERY_OUTPUT_BYTES),
             Entry::Migrate => {
@@ -224,33 +232,40 @@ impl Run<'_> {
                 (migrate, MAX_CALL_OUTPUT_BYTES)
             }
         };
-        let memory = self.export(&self.exports.memory).into_memory().expect("checked at admission");
+        let memory = self
+            .export(&self.exports.memory)
+            .into_memory()
+            .expect("admission checked that this is a memory");
         self.store.data_mut().memory = Some(memory);
         let input = cbor::encode(input);
-        let len = u32::try_from(input.len()).expect("a statement is smaller");
+        let len = u32::try_from(input.len())
+            .expect("the size limit of a statement keeps the input below 4 GiB");
         charge(&mut self.store, fuel::COPY_PER_BYTE * u64::from(len))?;
         let alloc = self.function(&self.exports.alloc).typed::<u32, u32>(&self.store)?;
         let start = alloc.call(&mut self.store, len)?;
         memory
             .write(&mut self.store, start as usize, &input)
             .map_err(|_| Stop::Failed(TrapCode::MemoryOutOfBounds.into()))?;
-        let entry = self.function(&entry).typed::<(u32, u32), u64>(&self.store)?;
-        let output = entry.call(&mut self.store, (start, len))?;
+        let entry_function = self.function(&entry_export).typed::<(u32, u32), u64>(&self.store)?;
+        let output = entry_function.call(&mut self.store, (start, len))?;
+        // The return value holds the output's address in its upper 32 bits, and the output's length
+        // in its lower 32 bits.
         let start = (output >> 32) as usize;
         let len = (output & u64::from(u32::MAX)) as usize;
         let bytes = memory.data(&self.store).get(start..start + len);
-        Ok(decode_output(bytes.filter(|bytes| bytes.len() <= limit)).map_err(Stop::Failed)?)
+        Ok(decode_output(bytes.filter(|bytes| bytes.len() <= max_output_bytes))
+            .map_err(Stop::Failed)?)
     }
 
     /// Converts an engine error into a deterministic failure or a fatal error.
-    fn failure(&mut self, error: wasmtime::Error) -> Result<Failure, Fatal> {
+    fn classify_error(&mut self, error: wasmtime::Error) -> Result<Failure, Fatal> {
         let error = match error.downcast::<Stop>() {
             Ok(Stop::Failed(failure)) => return Ok(failure),
             Ok(Stop::Fatal(reason)) => return Err(Fatal(reason)),
             Err(error) => error,
         };
         match error.downcast_ref::<Trap>().map(|trap| classify(*trap)) {
-            Some(Class::Outcome(TrapCode::Unreachable)) if self.too_deep() => {
+            Some(Class::Outcome(TrapCode::Unreachable)) if self.is_stack_limit_exceeded() => {
                 Ok(Failure::DepthExceeded)
             }
             Some(Class::Outcome(trap)) => Ok(trap.into()),
@@ -260,9 +275,10 @@ impl Run<'_> {
     }
 
     /// Returns whether the metered stack exceeded its limit.
-    fn too_deep(&mut self) -> bool {
-        let stack = self.export(&self.exports.stack).into_global().expect("added at admission");
-        let height = stack.get(&mut self.store).i32().expect("added at admission");
+    fn is_stack_limit_exceeded(&mut self) -> bool {
+        let stack =
+            self.export(&self.exports.stack).into_global().expect("admission added this global");
+        let height = stack.get(&mut self.store).i32().expect("the stack height is an i32");
         height.cast_unsigned() > STACK_BYTES
     }
 }

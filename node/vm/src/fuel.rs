@@ -1,7 +1,10 @@
 //! Fuel costs. One unit of fuel is one simple WASM operator: about half a nanosecond on the
 //! reference machine.
 //!
-//! The tables are part of the protocol version: changing a number changes outcomes.
+//! These costs are part of the protocol version: changing a number changes outcomes.
+//!
+//! A contract's state has two kinds of keys: a *plain key* holds one value, and a *record log*
+//! holds an append-only list of entries.
 
 use wasmtime::{OperatorCost, VariableOperatorCost};
 
@@ -53,9 +56,8 @@ pub(crate) fn operators() -> OperatorCost {
         I64RemS: 16,
         I64RemU: 16,
         MemoryGrow: 200,
-        // Charge the most that this field can hold. A WASM page really costs more, because it
-        // causes 16 native page faults, but the instance's memory limit bounds the total
-        // difference.
+        // Charge the most that this field can hold. The real cost of a WASM page is higher, because
+        // it causes 16 native page faults. The instance's memory limit bounds this uncharged work.
         variable: VariableOperatorCost {
             memory_grow_per_page: u8::MAX,
             ..VariableOperatorCost::new()

@@ -1,5 +1,8 @@
 //! The [`Host`] trait, through which a contract accesses its state, reads its context and emits
 //! events. The execution layer implements the trait on an overlay of the state.
+//!
+//! A contract's state has two kinds of keys: a *plain key* holds one value, and a *record log*
+//! holds an append-only list of entries.
 
 use precinto_protocol::{
     call::CallContext,
@@ -19,11 +22,11 @@ pub enum HostError {
 
 /// The state of the called contract, its context and events.
 ///
-/// Keys are encoded components, as the contract passed them, without the contract's id. The
-/// implementation must refuse an invalid key with [`Refusal::KeyInvalid`]. It must refuse a plain
-/// key that is used as a record log, or the reverse, with [`Refusal::KindMismatch`]. The engine
-/// checks all other limits before it calls the host: sizes, the number and format of events, and
-/// that queries do not write.
+/// A key is an encoded sequence of components. The host receives it exactly as the contract passed
+/// it, so it is not yet prefixed with the contract's id. The implementation must refuse an invalid
+/// key with [`Refusal::KeyInvalid`]. It must refuse a plain key that is used as a record log, or
+/// the reverse, with [`Refusal::KindMismatch`]. The engine checks all other limits before it calls
+/// the host: sizes, the number and format of events, and that queries do not write.
 pub trait Host {
     /// Returns the call's context: the caller, the time and the channel.
     fn context(&self) -> &CallContext;

@@ -78,8 +78,8 @@ pub(crate) struct CallState {
     pub(crate) memory: Option<Memory>,
     pub(crate) memory_limit: MemoryLimit,
     /// The buffered result of the last host call, which the module fetches with `take`.
-    buffered: Option<Vec<u8>>,
-    events: usize,
+    buffered_result: Option<Vec<u8>>,
+    event_count: usize,
 }
 
 impl CallState {
@@ -95,8 +95,8 @@ impl CallState {
             entry,
             memory: None,
             memory_limit: MemoryLimit,
-            buffered: None,
-            events: 0,
+            buffered_result: None,
+            event_count: 0,
         }
     }
 
@@ -124,7 +124,7 @@ pub(crate) fn charge(
 ) -> wasmtime::Result<()> {
     let mut store = store.as_context_mut();
     match store.get_fuel()?.checked_sub(amount) {
-        Some(left) => store.set_fuel(left),
+        Some(remaining_fuel) => store.set_fuel(remaining_fuel),
         None => {
             store.set_fuel(0)?;
             Err(Stop::Failed(Failure::OutOfFuel).into())
@@ -133,18 +133,18 @@ pub(crate) fn charge(
 }
 
 /// Returns the fuel for the sum of `lengths`, at `price` per byte.
-fn per_byte(price: u64, lengths: &[u32]) -> u64 {
+fn fuel_for_bytes(price: u64, lengths: &[u32]) -> u64 {
     lengths.iter().map(|len| price * u64::from(*len)).sum()
 }
 
 /// Borrows the module's memory and the host's state together.
 fn memory_and_state<'c>(caller: &'c mut Guest<'_>) -> (&'c mut [u8], &'c mut CallState) {
-    let memory = caller.data().memory.expect("set before any function of the module runs");
+    let memory = caller.data().memory.expect("the memory is set before the module runs");
     memory.data_and_store_mut(caller)
 }
 
 /// Returns `len` bytes of the module's memory from `start`, or traps if they are out of bounds.
-fn region(memory: &[u8], start: u32, len: u32) -> Result<&[u8], Stop> {
+fn read_region(memory: &[u8], start: u32, len: u32) -> Result<&[u8], Stop> {
     let start = start as usize;
     memory
         .get(start..start + len as usize)
@@ -166,10 +166,10 @@ fn buffer_result(caller: &mut Guest<'_>, bytes: Option<Vec<u8>>) -> wasmtime::Re
     let len = bytes.as_ref().map_or(0, Vec::len);
     charge(&mut *caller, fuel::COPY_PER_BYTE * len as u64)?;
     let len = match bytes {
-        Some(_) => i32::try_from(len).expect("the host yields no more than its limits"),
+        Some(_) => i32::try_from(len).expect("the size limits keep a host result below 2 GiB"),
         None => ABSENT,
     };
-    caller.data_mut().buffered = bytes;
+    caller.data_mut().buffered_result = bytes;
     Ok(len)
 }
 
@@ -192,9 +192,9 @@ pub(crate) fn link(linker: &mut Linker<CallState>) -> wasmtime::Result<()> {
 }
 
 fn state_get(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<i32> {
-    charge(&mut caller, fuel::READ + per_byte(fuel::COPY_PER_BYTE, &[key_len]))?;
+    charge(&mut caller, fuel::READ + fuel_for_bytes(fuel::COPY_PER_BYTE, &[key_len]))?;
     let (memory, state) = memory_and_state(&mut caller);
-    let value = state.host().state_get(region(memory, key, key_len)?).map_err(Stop::from)?;
+    let value = state.host().state_get(read_region(memory, key, key_len)?).map_err(Stop::from)?;
     buffer_result(&mut caller, value)
 }
 
@@ -205,14 +205,14 @@ fn state_set(
     value: u32,
     value_len: u32,
 ) -> wasmtime::Result<()> {
-    charge(&mut caller, fuel::WRITE + per_byte(fuel::WRITE_PER_BYTE, &[key_len, value_len]))?;
+    charge(&mut caller, fuel::WRITE + fuel_for_bytes(fuel::WRITE_PER_BYTE, &[key_len, value_len]))?;
     let (memory, state) = memory_and_state(&mut caller);
     let (key, value) = checked_write_args(memory, state, [key, key_len], [value, value_len])?;
     Ok(state.host().state_set(key, value).map_err(Stop::from)?)
 }
 
 fn state_remove(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<()> {
-    charge(&mut caller, fuel::WRITE + per_byte(fuel::WRITE_PER_BYTE, &[key_len]))?;
+    charge(&mut caller, fuel::WRITE + fuel_for_bytes(fuel::WRITE_PER_BYTE, &[key_len]))?;
     let (memory, state) = memory_and_state(&mut caller);
     let (key, _) = checked_write_args(memory, state, [key, key_len], [0, 0])?;
     Ok(state.host().state_remove(key).map_err(Stop::from)?)
@@ -225,25 +225,28 @@ fn log_append(
     payload: u32,
     payload_len: u32,
 ) -> wasmtime::Result<u64> {
-    charge(&mut caller, fuel::WRITE + per_byte(fuel::WRITE_PER_BYTE, &[key_len, payload_len]))?;
+    charge(
+        &mut caller,
+        fuel::WRITE + fuel_for_bytes(fuel::WRITE_PER_BYTE, &[key_len, payload_len]),
+    )?;
     let (memory, state) = memory_and_state(&mut caller);
     let (key, payload) = checked_write_args(memory, state, [key, key_len], [payload, payload_len])?;
     Ok(state.host().log_append(key, payload).map_err(Stop::from)?)
 }
 
-/// Checks that a write is allowed, and returns its key and value. `key` and `value` are each a
-/// pointer and a length.
+/// Checks that a write is allowed, and returns its key and value. `key` and `value` are pointers
+/// into `memory`.
 fn checked_write_args<'m>(
     memory: &'m [u8],
     state: &CallState,
-    key: [u32; 2],
-    value: [u32; 2],
+    [key, key_len]: [u32; 2],
+    [value, value_len]: [u32; 2],
 ) -> Result<(&'m [u8], &'m [u8]), Stop> {
     state.check_write()?;
-    if value[1] as usize > MAX_STATE_VALUE_BYTES {
+    if value_len as usize > MAX_STATE_VALUE_BYTES {
         return Err(Refusal::ValueTooLarge.into());
     }
-    Ok((region(memory, key[0], key[1])?, region(memory, value[0], value[1])?))
+    Ok((read_region(memory, key, key_len)?, read_region(memory, value, value_len)?))
 }
 
 fn state_scan(
@@ -255,26 +258,27 @@ fn state_scan(
     limit: u32,
 ) -> wasmtime::Result<i32> {
     let limit = limit.min(MAX_SCAN_ITEMS);
-    let copy_fuel = per_byte(fuel::COPY_PER_BYTE, &[prefix_len, after_len]);
+    let copy_fuel = fuel_for_bytes(fuel::COPY_PER_BYTE, &[prefix_len, after_len]);
     charge(&mut caller, fuel::READ + fuel::SCAN_ITEM * u64::from(limit) + copy_fuel)?;
     let (memory, state) = memory_and_state(&mut caller);
-    let prefix = region(memory, prefix, prefix_len)?;
-    let after = region(memory, after, after_len)?;
+    let prefix = read_region(memory, prefix, prefix_len)?;
+    let after = read_region(memory, after, after_len)?;
     let page = state.host().state_scan(prefix, after, limit).map_err(Stop::from)?;
     buffer_result(&mut caller, Some(cbor::encode(&page)))
 }
 
 fn log_read(mut caller: Guest<'_>, key: u32, key_len: u32, index: u64) -> wasmtime::Result<i32> {
-    charge(&mut caller, fuel::READ + per_byte(fuel::COPY_PER_BYTE, &[key_len]))?;
+    charge(&mut caller, fuel::READ + fuel_for_bytes(fuel::COPY_PER_BYTE, &[key_len]))?;
     let (memory, state) = memory_and_state(&mut caller);
-    let entry = state.host().log_read(region(memory, key, key_len)?, index).map_err(Stop::from)?;
+    let entry =
+        state.host().log_read(read_region(memory, key, key_len)?, index).map_err(Stop::from)?;
     buffer_result(&mut caller, entry)
 }
 
 fn log_len(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<u64> {
-    charge(&mut caller, fuel::READ + per_byte(fuel::COPY_PER_BYTE, &[key_len]))?;
+    charge(&mut caller, fuel::READ + fuel_for_bytes(fuel::COPY_PER_BYTE, &[key_len]))?;
     let (memory, state) = memory_and_state(&mut caller);
-    Ok(state.host().log_len(region(memory, key, key_len)?).map_err(Stop::from)?)
+    Ok(state.host().log_len(read_region(memory, key, key_len)?).map_err(Stop::from)?)
 }
 
 fn emit(
@@ -284,20 +288,23 @@ fn emit(
     payload: u32,
     payload_len: u32,
 ) -> wasmtime::Result<()> {
-    charge(&mut caller, fuel::EVENT + per_byte(fuel::WRITE_PER_BYTE, &[topic_len, payload_len]))?;
+    charge(
+        &mut caller,
+        fuel::EVENT + fuel_for_bytes(fuel::WRITE_PER_BYTE, &[topic_len, payload_len]),
+    )?;
     let (memory, state) = memory_and_state(&mut caller);
-    let topic = region(memory, topic, topic_len)?;
-    let payload = region(memory, payload, payload_len)?;
+    let topic = read_region(memory, topic, topic_len)?;
+    let payload = read_region(memory, payload, payload_len)?;
     state.check_write().map_err(Stop::from)?;
     let topic = core::str::from_utf8(topic).ok().filter(|topic| is_topic(topic.as_bytes()));
     let topic = topic.ok_or(Stop::from(Refusal::TopicInvalid))?;
     if payload.len() > MAX_EVENT_BYTES {
         return Err(Stop::from(Refusal::EventTooLarge).into());
     }
-    if state.events >= MAX_EVENTS {
+    if state.event_count >= MAX_EVENTS {
         return Err(Stop::from(Refusal::TooManyEvents).into());
     }
-    state.events += 1;
+    state.event_count += 1;
     Ok(state.host().emit(topic, payload).map_err(Stop::from)?)
 }
 
@@ -308,9 +315,9 @@ fn context(mut caller: Guest<'_>) -> wasmtime::Result<i32> {
 }
 
 fn hash(mut caller: Guest<'_>, data: u32, data_len: u32, digest: u32) -> wasmtime::Result<()> {
-    charge(&mut caller, fuel::HOST_CALL + per_byte(fuel::HASH_PER_BYTE, &[data_len]))?;
+    charge(&mut caller, fuel::HOST_CALL + fuel_for_bytes(fuel::HASH_PER_BYTE, &[data_len]))?;
     let (memory, _) = memory_and_state(&mut caller);
-    let hash = sha256(&[region(memory, data, data_len)?]);
+    let hash = sha256(&[read_region(memory, data, data_len)?]);
     Ok(write_region(memory, digest, hash.as_bytes())?)
 }
 
@@ -323,17 +330,17 @@ fn verify_signature(
     message_len: u32,
     signature: u32,
 ) -> wasmtime::Result<i32> {
-    charge(&mut caller, fuel::VERIFY + per_byte(fuel::HASH_PER_BYTE, &[message_len]))?;
+    charge(&mut caller, fuel::VERIFY + fuel_for_bytes(fuel::HASH_PER_BYTE, &[message_len]))?;
     let (memory, _) = memory_and_state(&mut caller);
-    let key = array(region(memory, key, 32)?);
-    let signature = array(region(memory, signature, 64)?);
-    let message = region(memory, message, message_len)?;
+    let key = to_array(read_region(memory, key, 32)?);
+    let signature = to_array(read_region(memory, signature, 64)?);
+    let message = read_region(memory, message, message_len)?;
     let valid = PublicKey::from_bytes(&key).is_ok_and(|key| key.verify(message, &signature));
     Ok(i32::from(valid))
 }
 
-fn array<const N: usize>(bytes: &[u8]) -> [u8; N] {
-    bytes.try_into().expect("a region has the length it was asked for")
+fn to_array<const N: usize>(bytes: &[u8]) -> [u8; N] {
+    bytes.try_into().expect("the caller read exactly N bytes")
 }
 
 /// Ends the call as a rejection with the contract's own code.
@@ -347,8 +354,8 @@ fn abort(
     charge(&mut caller, fuel::HOST_CALL)?;
     let (memory, _) = memory_and_state(&mut caller);
     let message_len = message_len.min(MAX_REJECTION_MESSAGE_BYTES as u32);
-    let message = String::from_utf8_lossy(region(memory, message, message_len)?);
-    let code = region(memory, code, code_len)?;
+    let message = String::from_utf8_lossy(read_region(memory, message, message_len)?);
+    let code = read_region(memory, code, code_len)?;
     Err(Stop::Failed(rejected(code, message.into_owned())).into())
 }
 
@@ -362,9 +369,12 @@ pub(crate) fn rejected(code: &[u8], mut message: String) -> Failure {
     Failure::Rejected { code: String::from_utf8_lossy(code).into_owned(), message }
 }
 
+/// Copies the buffered result of the last host call into the module's memory at `destination`, and
+/// clears the buffer.
 fn take(mut caller: Guest<'_>, destination: u32) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::HOST_CALL)?;
     let (memory, state) = memory_and_state(&mut caller);
-    let buffered = state.buffered.take().ok_or(Stop::Failed(Failure::NothingToTake))?;
-    Ok(write_region(memory, destination, &buffered)?)
+    let buffered_result =
+        state.buffered_result.take().ok_or(Stop::Failed(Failure::NothingToTake))?;
+    Ok(write_region(memory, destination, &buffered_result)?)
 }

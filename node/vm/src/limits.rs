@@ -1,5 +1,5 @@
-//! Limits of a contract's module and calls. The limits of admission and calls are part of the
-//! protocol: changing one requires a new protocol version.
+//! Limits of a contract's module and calls. The limits that are checked when a module is admitted
+//! or called are part of the protocol: changing one requires a new protocol version.
 
 /// Maximum number of functions in a module. A contract of a few thousand lines needs only a
 /// fraction of this.
@@ -39,7 +39,8 @@ pub const MAX_GLOBALS: u32 = 64;
 /// Maximum number of exports of a module.
 pub const MAX_EXPORTS: u32 = 64;
 
-/// Maximum number of table elements. The table has one for each function whose address is taken.
+/// Maximum number of table elements. The table has one element for each function whose address is
+/// taken.
 pub const MAX_TABLE_ELEMENTS: u64 = 4_096;
 
 /// Maximum number of data segments, and separately of element segments.

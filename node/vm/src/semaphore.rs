@@ -4,29 +4,31 @@ use parking_lot::{Condvar, Mutex};
 
 /// A counting semaphore: a call waits for a free instance instead of failing.
 pub(crate) struct Semaphore {
-    free: Mutex<u32>,
-    freed: Condvar,
+    free_permits: Mutex<u32>,
+    permit_released: Condvar,
 }
 
 impl Semaphore {
     pub(crate) fn new(permits: u32) -> Semaphore {
-        Semaphore { free: Mutex::new(permits), freed: Condvar::new() }
+        Semaphore { free_permits: Mutex::new(permits), permit_released: Condvar::new() }
     }
 
     /// Waits for a permit, which is released when the returned `Permit` is dropped.
     pub(crate) fn acquire(&self) -> Permit<'_> {
-        let mut free = self.free.lock();
-        self.freed.wait_while(&mut free, |free| *free == 0);
-        *free -= 1;
-        Permit(self)
+        let mut free_permits = self.free_permits.lock();
+        self.permit_released.wait_while(&mut free_permits, |count| *count == 0);
+        *free_permits -= 1;
+        Permit { semaphore: self }
     }
 }
 
-pub(crate) struct Permit<'a>(&'a Semaphore);
+pub(crate) struct Permit<'a> {
+    semaphore: &'a Semaphore,
+}
 
 impl Drop for Permit<'_> {
     fn drop(&mut self) {
-        *self.0.free.lock() += 1;
-        self.0.freed.notify_one();
+        *self.semaphore.free_permits.lock() += 1;
+        self.semaphore.permit_released.notify_one();
     }
 }

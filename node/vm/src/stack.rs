@@ -49,7 +49,7 @@ pub(crate) fn meter(
     let range = body.range();
     let start = operators.original_position();
     let mut metered = wasm[range.start..start].to_vec();
-    enter(&mut metered, frame);
+    emit_prologue(&mut metered, frame);
     let mut copied_until = start;
     // Number of open blocks around the current operator, not counting the function's own.
     let mut depth = 0;
@@ -68,11 +68,11 @@ pub(crate) fn meter(
         }
     }
     metered.extend_from_slice(&wasm[copied_until..range.end]);
-    leave(&mut metered, frame);
+    emit_epilogue(&mut metered, frame);
     Ok(metered)
 }
 
-fn enter(code: &mut Vec<u8>, frame: &Frame) {
+fn emit_prologue(code: &mut Vec<u8>, frame: &Frame) {
     InstructionSink::new(code)
         .global_get(frame.global)
         .i32_const(frame.bytes.cast_signed())
@@ -87,7 +87,7 @@ fn enter(code: &mut Vec<u8>, frame: &Frame) {
         .block(frame.result);
 }
 
-fn leave(code: &mut Vec<u8>, frame: &Frame) {
+fn emit_epilogue(code: &mut Vec<u8>, frame: &Frame) {
     InstructionSink::new(code)
         .global_get(frame.global)
         .i32_const(frame.bytes.cast_signed())

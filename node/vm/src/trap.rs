@@ -62,7 +62,7 @@ mod tests {
     /// Every trap of the engine with its class, in discriminant order. If an engine upgrade changes
     /// the list, the test fails, so that the new traps are reviewed.
     #[rustfmt::skip]
-    const TABLE: &[(&str, Class)] = &[
+    const EXPECTED_CLASSES: &[(&str, Class)] = &[
         ("StackOverflow", Class::Fatal),
         ("MemoryOutOfBounds", Class::Outcome(TrapCode::MemoryOutOfBounds)),
         ("HeapMisaligned", Class::Fatal),
@@ -118,10 +118,10 @@ mod tests {
     #[test]
     fn every_trap_of_the_engine_is_classified() {
         let traps = (0..=u8::MAX).map_while(Trap::from_u8);
-        let found: Vec<(String, Class)> =
+        let actual: Vec<(String, Class)> =
             traps.map(|trap| (format!("{trap:?}"), classify(trap))).collect();
         let expected: Vec<(String, Class)> =
-            TABLE.iter().map(|(name, class)| ((*name).to_owned(), *class)).collect();
-        assert_eq!(found, expected);
+            EXPECTED_CLASSES.iter().map(|(name, class)| ((*name).to_owned(), *class)).collect();
+        assert_eq!(actual, expected);
     }
 }

@@ -174,7 +174,8 @@ impl Client {
     }
 
     /// Like [`Client::aeo_batch`], but accepts any type that serializes to the API's row format.
-    /// Use it for fields that [`BatchRow`] lacks, such as `follows`.
+    /// Use it for fields that [`BatchRow`] lacks, such as `follows` (the version on which a change
+    /// is based).
     ///
     /// # Errors
     /// If the request as a whole was refused.
@@ -216,7 +217,8 @@ impl Client {
     }
 
     /// Returns a page of the history of the authorization that `member` granted under `number`,
-    /// starting at index `from`. The last page is empty.
+    /// starting at index `from`. The last page is empty. If `known` is set, only the changes
+    /// recorded by that time are returned.
     ///
     /// # Errors
     /// `unknown-authorization` if there is none.
@@ -344,8 +346,8 @@ impl Client {
         self.write(&[&MRAS[..], &[id, "accept"]].concat(), wait, &()).await
     }
 
-    /// Leaves an arrangement permanently, now or at `effective` ([`AmendRequest::effective`]).
-    /// Needs the role `supervisor`.
+    /// Leaves an arrangement permanently, now or at the time `effective`, which has the format of
+    /// [`AmendRequest::effective`]. Needs the role `supervisor`.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -41,13 +41,13 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         let (action, mut body) = match change {
-            BatchRow::Certify(it) => return self.aeo_certify(it, wait).await,
-            BatchRow::Amend(it) => ("amend", json!(it)),
-            BatchRow::Suspend(it) => ("suspend", json!(it)),
-            BatchRow::Reinstate(it) => ("reinstate", json!(it)),
-            BatchRow::Withdraw(it) => ("withdraw", json!(it)),
-            BatchRow::Revoke(it) => ("revoke", json!(it)),
-            BatchRow::Annul(it) => ("annul", json!(it)),
+            BatchRow::Certify(request) => return self.aeo_certify(request, wait).await,
+            BatchRow::Amend(request) => ("amend", json!(request)),
+            BatchRow::Suspend(request) => ("suspend", json!(request)),
+            BatchRow::Reinstate(request) => ("reinstate", json!(request)),
+            BatchRow::Withdraw(request) => ("withdraw", json!(request)),
+            BatchRow::Revoke(request) => ("revoke", json!(request)),
+            BatchRow::Annul(request) => ("annul", json!(request)),
         };
         if let Some(version) = guard.follows {
             body["follows"] = version.into();

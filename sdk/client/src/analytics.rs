@@ -66,8 +66,8 @@ impl Client {
         fetch_json(request.query(options).json(&Body { declarations })).await
     }
 
-    /// Compares the training data of the risk model `id` with the control results that may be used
-    /// now.
+    /// Compares the training data of the risk model `id` with the control results that the
+    /// agreements currently allow for training.
     ///
     /// # Errors
     /// `unknown-model`, `invalid-model`, and the retryable `rates-loading`.
@@ -101,16 +101,16 @@ impl Client {
     /// See [`ClientError`].
     #[doc(hidden)]
     pub async fn models(&self, cursor: Option<&str>) -> Result<RecordsAnswer, ClientError> {
-        let page = async |external: Option<&str>| {
+        let fetch_page = async |external: Option<&str>| {
             let query = [("external", external), ("cursor", cursor)];
-            let query = BTreeMap::from_iter(query.into_iter().filter(|it| it.1.is_some()));
+            let query = BTreeMap::from_iter(query.into_iter().filter(|(_, value)| value.is_some()));
             self.get(&["v1", "records", "model"], &query).await
         };
-        match page(Some("true")).await {
+        match fetch_page(Some("true")).await {
             // Retry without `external`: an older node has no external models, and refuses the
             // parameter.
-            Err(error) if error.code() == Some("invalid-parameter") => page(None).await,
-            page => page,
+            Err(error) if error.code() == Some("invalid-parameter") => fetch_page(None).await,
+            result => result,
         }
     }
 

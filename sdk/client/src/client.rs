@@ -31,8 +31,9 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// three keep-alive intervals of an event stream (15 s each).
 const READ_TIMEOUT: Duration = Duration::from_secs(50);
 
-/// Maximum idle time of a pooled connection. It is well below the ten seconds after which a node
-/// closes an idle connection, because a busy caller may not notice the closure in time.
+/// Maximum idle time of a pooled connection. A node closes an idle connection after ten seconds.
+/// This limit is much shorter, so that a busy client does not reuse a connection that the node has
+/// just closed.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Maximum number of retries after `overloaded`.
@@ -131,7 +132,8 @@ impl Client {
         transaction: Vec<u8>,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        let request = self.submission(wait).header(CONTENT_TYPE, "application/octet-stream");
+        let request =
+            self.submission_request(wait).header(CONTENT_TYPE, "application/octet-stream");
         fetch_json(request.body(transaction)).await
     }
 
@@ -147,7 +149,7 @@ impl Client {
         transaction: &Transaction,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        let request = self.submission(wait).query(&ENDORSE);
+        let request = self.submission_request(wait).query(&COLLECT_ENDORSEMENTS);
         let request = request.header(CONTENT_TYPE, "application/octet-stream");
         fetch_json(request.body(transaction.encode())).await
     }
@@ -162,7 +164,7 @@ impl Client {
         transactions: Vec<Vec<u8>>,
         wait: Option<Duration>,
     ) -> Result<Vec<ItemAnswer>, ClientError> {
-        submit_batch(self.submission(wait).query(&ENDORSE), transactions).await
+        submit_batch(self.submission_request(wait).query(&COLLECT_ENDORSEMENTS), transactions).await
     }
 
     /// Submits up to 1000 encoded transactions in one request. Returns one result each, in order.
@@ -174,10 +176,10 @@ impl Client {
         transactions: Vec<Vec<u8>>,
         wait: Option<Duration>,
     ) -> Result<Vec<ItemAnswer>, ClientError> {
-        submit_batch(self.submission(wait), transactions).await
+        submit_batch(self.submission_request(wait), transactions).await
     }
 
-    fn submission(&self, wait: Option<Duration>) -> RequestBuilder {
+    fn submission_request(&self, wait: Option<Duration>) -> RequestBuilder {
         self.request(Method::POST, &["v1", "transactions"]).query(&wait_params(wait))
     }
 
@@ -387,7 +389,7 @@ fn http_client(base: &Url, ca: Option<&[u8]>) -> reqwest::Result<reqwest::Client
 }
 
 /// The query parameter that makes the node collect endorsements before it submits a transaction.
-const ENDORSE: [(&str, &str); 1] = [("endorse", "collect")];
+const COLLECT_ENDORSEMENTS: [(&str, &str); 1] = [("endorse", "collect")];
 
 /// Sends `request` with the encoded transactions as its body.
 async fn submit_batch(
@@ -437,8 +439,9 @@ pub(crate) async fn fetch_json_with_retries<T: DeserializeOwned>(
 /// Returns a successful response unchanged, and converts any other into an error.
 pub(crate) async fn check_status(response: Response) -> Result<Response, ClientError> {
     let status = response.status();
-    // Look for the cut-off marker on 4xx responses too: an error such as `unknown-document` depends
-    // on the ledger, and may be outdated.
+    // A node that is cut off from its quorum marks its responses. Look for that marker on 4xx
+    // responses too: an error such as `unknown-document` depends on the ledger, and may be
+    // outdated.
     if !status.is_server_error() {
         crate::condition::observe(response.headers());
     }

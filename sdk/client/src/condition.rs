@@ -1,4 +1,4 @@
-//! A node's condition: whether it is cut off, and its problems.
+//! A node's condition: whether it is cut off from its quorum, and the problems that it reports.
 
 use std::time::Duration;
 
@@ -56,13 +56,14 @@ pub async fn on_cut_off<F: Future>(
 
 /// Reports the cut-off marker of a response, if the caller is within [`on_cut_off`].
 pub(crate) fn observe(headers: &HeaderMap) {
-    let Some(mark) = headers.get("precinto-cut-off") else { return };
-    let mut parts = mark.to_str().unwrap_or_default().split(';').map(str::trim);
-    let since_ms = parts.next().and_then(|it| it.parse().ok());
+    let Some(marker) = headers.get("precinto-cut-off") else { return };
+    let mut parts = marker.to_str().unwrap_or_default().split(';').map(str::trim);
+    let since_ms = parts.next().and_then(|part| part.parse().ok());
     // To be safe, a malformed marker counts as stale.
-    let stale = since_ms.is_none() || parts.clone().any(|it| it == "stale");
-    let now_ms = parts.find_map(|it| it.strip_prefix("now=")?.parse().ok()).unwrap_or(0);
-    let _ = OBSERVER.try_with(|it| it(CutOff { since_ms: since_ms.unwrap_or(0), now_ms, stale }));
+    let stale = since_ms.is_none() || parts.clone().any(|part| part == "stale");
+    let now_ms = parts.find_map(|part| part.strip_prefix("now=")?.parse().ok()).unwrap_or(0);
+    let _ = OBSERVER
+        .try_with(|observer| observer(CutOff { since_ms: since_ms.unwrap_or(0), now_ms, stale }));
 }
 
 impl Client {

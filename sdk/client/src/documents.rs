@@ -30,7 +30,8 @@ impl Client {
         Ok(self.detailed_document(document, at, consistency).await?.document)
     }
 
-    /// Like [`Client::document`], but also returns the movements of a carnet and any later status.
+    /// Like [`Client::document`], but also returns the movements of a carnet and any change of
+    /// status after `at`.
     ///
     /// # Errors
     /// `unknown-document` if no member has issued it.

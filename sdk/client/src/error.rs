@@ -75,7 +75,7 @@ fn describe(error: &reqwest::Error) -> String {
     }
 }
 
-/// Pause before a retry if the node specifies none. An election takes about as long.
+/// Pause before a retry if the node specifies none. A Raft leader election takes about as long.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Advice on whether and when to retry a failed request.

@@ -54,19 +54,19 @@ impl Client {
     /// Streams the events that match `filter`, and reconnects and resumes automatically. If the
     /// node refuses the request or stays unreachable, the stream ends with an error.
     pub fn events(&self, filter: EventFilter) -> EventStream {
-        let follower = Follower {
+        let reader = EventReader {
             client: self.clone(),
             filter,
             last_id: None,
             body: None,
             parser: Parser::default(),
-            waiting: VecDeque::new(),
-            failures: 0,
+            unhandled_messages: VecDeque::new(),
+            consecutive_failures: 0,
         };
-        unfold(Some(follower), |follower| async {
-            let mut follower = follower?;
-            match follower.next().await {
-                Ok(event) => Some((Ok(event), Some(follower))),
+        unfold(Some(reader), |reader| async {
+            let mut reader = reader?;
+            match reader.next().await {
+                Ok(event) => Some((Ok(event), Some(reader))),
                 Err(error) => Some((Err(error), None)),
             }
         })
@@ -76,25 +76,27 @@ impl Client {
 
 /// The message that the node sends before it closes a stream.
 #[derive(Deserialize)]
-struct Closed {
+struct ClosingMessage {
+    /// The position from which a new connection must start.
     resume: String,
 }
 
-struct Follower {
+/// The state of an event stream, which is preserved across connections.
+struct EventReader {
     client: Client,
     filter: EventFilter,
     /// Id of the last message received. A new connection resumes after it.
     last_id: Option<String>,
     body: Option<BoxStream<'static, reqwest::Result<Vec<u8>>>>,
     parser: Parser,
-    waiting: VecDeque<Message>,
-    failures: u32,
+    unhandled_messages: VecDeque<Message>,
+    consecutive_failures: u32,
 }
 
-impl Follower {
+impl EventReader {
     async fn next(&mut self) -> Result<Event, ClientError> {
         loop {
-            if let Some(message) = self.waiting.pop_front() {
+            if let Some(message) = self.unhandled_messages.pop_front() {
                 if let Some(event) = self.handle_message(message)? {
                     return Ok(event);
                 }
@@ -102,11 +104,11 @@ impl Follower {
             }
             if let Err(error) = self.read().await {
                 self.body = None;
-                self.failures += 1;
-                if !error.retryable() || self.failures > MAX_FAILURES {
+                self.consecutive_failures += 1;
+                if !error.retryable() || self.consecutive_failures > MAX_FAILURES {
                     return Err(error);
                 }
-                let backoff = FIRST_PAUSE.saturating_mul(1 << (self.failures - 1));
+                let backoff = FIRST_PAUSE.saturating_mul(1 << (self.consecutive_failures - 1));
                 tokio::time::sleep(backoff.min(LONGEST_PAUSE)).await;
             }
         }
@@ -120,10 +122,10 @@ impl Follower {
             self.body = Some(bytes.map(|bytes| bytes.map(|bytes| bytes.to_vec())).boxed());
             self.parser = Parser::default();
         }
-        let body = self.body.as_mut().expect("it was opened just now");
+        let body = self.body.as_mut().expect("the connection is open at this point");
         let bytes = body.next().await.ok_or(ClientError::StreamEnded)??;
-        self.waiting.extend(self.parser.push(&bytes)?);
-        self.failures = 0;
+        self.unhandled_messages.extend(self.parser.push(&bytes)?);
+        self.consecutive_failures = 0;
         Ok(())
     }
 
@@ -138,7 +140,7 @@ impl Follower {
     /// Handles a message, which holds either an event or only the position at which to resume.
     fn handle_message(&mut self, message: Message) -> Result<Option<Event>, ClientError> {
         if message.kind.as_deref() == Some("closed") {
-            let closed: Closed = parse(&message.data)?;
+            let closed: ClosingMessage = parse(&message.data)?;
             self.filter.from = Some(closed.resume);
             self.last_id = None;
             self.body = None;

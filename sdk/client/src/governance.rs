@@ -26,11 +26,11 @@ use crate::{
 #[derive(Deserialize)]
 struct ConfigurationAnswer {
     configuration: String,
-    checkpoint: LogEnd,
+    checkpoint: CheckpointFields,
 }
 
 #[derive(Deserialize)]
-struct LogEnd {
+struct CheckpointFields {
     epoch: u64,
     size: u64,
     #[serde(with = "as_text")]
@@ -71,13 +71,14 @@ struct Differences {
 }
 
 #[derive(Deserialize)]
-struct Histories {
-    nodes: Vec<History>,
+struct NodeHistories {
+    nodes: Vec<NodeHistory>,
 }
 
 #[derive(Deserialize)]
-struct History {
+struct NodeHistory {
     id: u64,
+    /// The height at which the node's stored blocks begin.
     history_from: Option<u64>,
 }
 
@@ -101,7 +102,7 @@ impl Client {
         let response: ConfigurationAnswer =
             self.get(&["v1", "governance", "configuration"], &()).await?;
         let configuration = decode_base64_cbor("configuration", &response.configuration)?;
-        let LogEnd { epoch, size, root } = response.checkpoint;
+        let CheckpointFields { epoch, size, root } = response.checkpoint;
         Ok((configuration, Checkpoint { genesis, epoch, size, root }))
     }
 
@@ -210,7 +211,8 @@ impl Client {
         self.write(&["v1", "governance", "root-calls"], None, &body).await
     }
 
-    /// Returns the pending seal with the cosignatures of nodes.
+    /// Returns the pending seal, with the signatures that nodes have added so far. A seal is the
+    /// proof with which one set of signers hands over to the next.
     ///
     /// # Errors
     /// `not-to-be-sealed`.
@@ -219,7 +221,8 @@ impl Client {
         decode_base64_cbor("seal", &response.seal)
     }
 
-    /// Submits a seal that root keys have completed, and waits for the commit.
+    /// Submits a seal whose missing signatures members have supplied with their root keys, and
+    /// waits for the commit.
     ///
     /// # Errors
     /// `not-to-be-sealed` and `bad-seal`.
@@ -302,8 +305,8 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn history_holders(&self) -> Result<BTreeMap<u64, u64>, ClientError> {
-        let response: Histories = self.get(&["v1", "nodes"], &()).await?;
-        Ok(response.nodes.iter().filter_map(|it| Some((it.id, it.history_from?))).collect())
+        let response: NodeHistories = self.get(&["v1", "nodes"], &()).await?;
+        Ok(response.nodes.iter().filter_map(|node| Some((node.id, node.history_from?))).collect())
     }
 }
 
@@ -311,7 +314,7 @@ fn decode_base64_cbor<T>(name: &str, text: &str) -> Result<T, ClientError>
 where
     T: for<'b> minicbor::Decode<'b, ()> + minicbor::Encode<()>,
 {
-    let value = Base64::decode_vec(text).ok().and_then(|it| cbor::decode(&it).ok());
+    let value = Base64::decode_vec(text).ok().and_then(|bytes| cbor::decode(&bytes).ok());
     value.ok_or_else(|| ClientError::Unexpected {
         status: 200,
         reason: format!("the {name} cannot be decoded"),
@@ -338,8 +341,8 @@ fn action_json(action: &Action) -> Value {
         Action::SetRole { node, role } => {
             json!({ "kind": "set-role", "node": node, "role": role.to_string() })
         }
-        Action::SetParameter(it) => {
-            json!({ "kind": "set-parameter", "name": it.name, "value": it.value })
+        Action::SetParameter(parameter) => {
+            json!({ "kind": "set-parameter", "name": parameter.name, "value": parameter.value })
         }
         Action::SetPolicy { contract, policy } => json!({
             "kind": "set-policy", "contract": contract, "method": policy.method, "policy": policy.policy,
@@ -348,7 +351,7 @@ fn action_json(action: &Action) -> Value {
             let policies: Vec<Value> = contract
                 .policies
                 .iter()
-                .map(|it| json!({ "method": it.method, "policy": it.policy }))
+                .map(|rule| json!({ "method": rule.method, "policy": rule.policy }))
                 .collect();
             json!({
                 "kind": "install-contract", "name": contract.name, "id": contract.id,

@@ -19,14 +19,14 @@ tokio::task_local! {
 pub async fn with_json<T>(
     call: impl Future<Output = Result<T, ClientError>>,
 ) -> Result<(T, Value), ClientError> {
-    let observed = async {
-        let typed = call.await?;
-        Ok((typed, serde_json::from_slice(&LAST_BODY.with(RefCell::take)).unwrap_or_default()))
+    let call_and_read_body = async {
+        let result = call.await?;
+        Ok((result, serde_json::from_slice(&LAST_BODY.with(RefCell::take)).unwrap_or_default()))
     };
-    LAST_BODY.scope(RefCell::default(), observed).await
+    LAST_BODY.scope(RefCell::default(), call_and_read_body).await
 }
 
 /// Retains a response body, if the caller is within [`with_json`].
 pub(crate) fn observe(body: &[u8]) {
-    let _ = LAST_BODY.try_with(|it| it.replace(body.to_vec()));
+    let _ = LAST_BODY.try_with(|last_body| last_body.replace(body.to_vec()));
 }

@@ -45,7 +45,7 @@ impl Client {
     /// nothing.
     ///
     /// # Errors
-    /// If a row is malformed; with `unknown-path` at a node before release 0.4.
+    /// If a row is malformed. A node before release 0.4 returns `unknown-path`.
     pub async fn aeo_plan(
         &self,
         rows: &[impl Serialize],
@@ -67,7 +67,7 @@ impl Client {
     /// Returns the member's authorizations that are missing from an import file. Changes nothing.
     ///
     /// # Errors
-    /// If a number is malformed; with `unknown-path` at a node before release 0.4.
+    /// If a number is malformed. A node before release 0.4 returns `unknown-path`.
     pub async fn aeo_missing(
         &self,
         list: &ListedNumbers,
@@ -89,8 +89,10 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         let mut body = serde_json::json!(request);
-        let action = body.as_object_mut().and_then(|it| it.remove("action"));
-        let action = action.as_ref().and_then(|it| it.as_str()).filter(|it| *it != "certify");
+        // Move the action from the body to the end of the path. `certify` has no path segment.
+        let action = body.as_object_mut().and_then(|fields| fields.remove("action"));
+        let action =
+            action.as_ref().and_then(|value| value.as_str()).filter(|name| *name != "certify");
         self.write(
             &Vec::from_iter(["v1", "aeo", "authorizations"].into_iter().chain(action)),
             wait,
@@ -99,11 +101,11 @@ impl Client {
         .await
     }
 
-    /// Sends an import file and its mapping to the node, and returns the import plan for the rows.
-    /// Changes nothing.
+    /// Sends an import file and its column mapping to the node, and returns the import plan for the
+    /// rows. Changes nothing.
     ///
     /// # Errors
-    /// If the node cannot read the file, or the mapping does not fit.
+    /// If the node cannot read the file, or the mapping does not match the file.
     pub async fn aeo_preview(
         &self,
         file: &[u8],
@@ -114,8 +116,8 @@ impl Client {
         let body =
             FileBody { file: Base64::encode_string(file), mapping, accept_irregular_rfc, options };
         match self.post(&["v1", "imports", "authorizations"], &body).await? {
-            ResponseBody { problem: Some(it), .. } => {
-                Err(ClientError::Unexpected { status: 200, reason: it.detail })
+            ResponseBody { problem: Some(problem), .. } => {
+                Err(ClientError::Unexpected { status: 200, reason: problem.detail })
             }
             ResponseBody { rows, .. } => Ok(rows),
         }

@@ -57,8 +57,8 @@ pub enum ProofOf<'a> {
     },
 }
 
-/// Options for creating a proof. They define the query that is stored in the proof along with its
-/// subject.
+/// Options for creating a proof. The proof stores them together with its subject, so that a
+/// verifier knows which query it answers.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct ProofOptions {
@@ -95,25 +95,25 @@ impl Client {
         subject: ProofOf<'_>,
         options: &ProofOptions,
     ) -> Result<Vec<u8>, ClientError> {
-        let get = |path: &[&str]| self.request(Method::GET, &[path, &["proof"]].concat());
+        let proof_request = |path: &[&str]| self.request(Method::GET, &[path, &["proof"]].concat());
         let request = match subject {
-            ProofOf::Transaction(id) => get(&["v1", "transactions", id]),
+            ProofOf::Transaction(id) => proof_request(&["v1", "transactions", id]),
             ProofOf::Operator { scheme, identifier } => {
-                get(&["v1", "aeo", "operators", scheme, identifier])
+                proof_request(&["v1", "aeo", "operators", scheme, identifier])
             }
             ProofOf::Authorization { member, number } => {
-                get(&["v1", "aeo", "numbers", member, number])
+                proof_request(&["v1", "aeo", "numbers", member, number])
             }
-            ProofOf::Benefit(question) => get(&["v1", "aeo", "benefit"]).query(question),
-            ProofOf::Mra(id) => get(&["v1", "aeo", "mras", id]),
+            ProofOf::Benefit(question) => proof_request(&["v1", "aeo", "benefit"]).query(question),
+            ProofOf::Mra(id) => proof_request(&["v1", "aeo", "mras", id]),
             ProofOf::Record { record_type, member, id, version, fields } => {
-                let fields = Some(fields).filter(|it| !it.is_empty());
-                get(&["v1", "records", record_type, id])
+                let fields = Some(fields).filter(|pointers| !pointers.is_empty());
+                proof_request(&["v1", "records", record_type, id])
                     .query(&[("member", Some(member)), ("fields", fields)])
                     .query(&[("version", version)])
             }
-            ProofOf::Document(document) => get(&["v1", "documents", &document.to_hex()]),
-            ProofOf::Table { owner, name } => get(&["v1", "tables", owner, name]),
+            ProofOf::Document(document) => proof_request(&["v1", "documents", &document.to_hex()]),
+            ProofOf::Table { owner, name } => proof_request(&["v1", "tables", owner, name]),
         };
         let (time_param, supports_names) = match subject {
             ProofOf::Benefit(_) => ("date", true),

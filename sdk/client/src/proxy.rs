@@ -22,8 +22,8 @@ pub(crate) fn through(url: Option<&Url>) -> String {
     let remote = url.filter(|url| !is_local(url)).and_then(|url| url.as_str().parse().ok());
     let proxy = remote.and_then(|uri| Matcher::from_env().intercept(&uri));
     // The address is safe to display, because the matcher has removed the user name and password.
-    let address = proxy.as_ref().and_then(|it| it.uri().authority());
-    address.map(|it| format!(" through the proxy {it}")).unwrap_or_default()
+    let address = proxy.as_ref().and_then(|proxy| proxy.uri().authority());
+    address.map(|address| format!(" through the proxy {address}")).unwrap_or_default()
 }
 
 #[cfg(test)]

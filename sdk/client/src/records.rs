@@ -86,13 +86,14 @@ impl Client {
         }
         // Nodes of earlier releases refuse options that they do not know, so unused ones are
         // omitted.
-        let follows = Some(&options.follows[..]).filter(|it| it.iter().any(Option::is_some));
+        let follows =
+            Some(&options.follows[..]).filter(|versions| versions.iter().any(Option::is_some));
         let request = self
             .request(Method::POST, &["v1", "records", record_type])
             .query(&wait_params(wait))
             .query(&[("complete", options.complete.then_some(true))])
             .json(&Body { records, mode: options.mode, follows });
-        self.send_write(request).await.map(|it: Response| it.results)
+        self.send_write(request).await.map(|response: Response| response.results)
     }
 
     /// Deprecated: use [`Client::find_records_with`].
@@ -154,7 +155,7 @@ impl Client {
         record: &KeptRecord,
     ) -> Result<bool, ClientError> {
         #[derive(Deserialize)]
-        struct Marked {
+        struct LossStatus {
             #[serde(default)]
             lost: bool,
         }
@@ -162,7 +163,7 @@ impl Client {
             return Ok(false);
         }
         let query = [("member", &record.member), ("version", &record.version.to_string())];
-        let response: Marked =
+        let response: LossStatus =
             self.get(&["v1", "records", record_type, &record.id], &query).await?;
         Ok(response.lost)
     }
@@ -182,7 +183,7 @@ impl Client {
         self.find_records_with(record_type, (filter, scope), None, cursor, limit).await
     }
 
-    /// Returns a page of the records that match `filter` and `scope`, newest first. `cursor` is The
+    /// Returns a page of the records that match `filter` and `scope`, newest first. `cursor` is the
     /// `next` value from the previous page. `withdrawn` selects whether to list withdrawn records.
     /// By default, they are listed unless the search has a `finding`, `irregularity`, `category` or
     /// `purpose`.
@@ -303,7 +304,7 @@ impl Client {
         proposals: &[(&str, &str)],
         wait: Option<Duration>,
     ) -> Result<FiledAnswer, ClientError> {
-        let proposals: Vec<_> = proposals.iter().map(proposal).collect();
+        let proposals: Vec<_> = proposals.iter().map(proposal_json).collect();
         let body = serde_json::json!({ "proposals": proposals });
         self.write(&["v1", "records", record_type, "approve"], wait, &body).await
     }
@@ -318,7 +319,7 @@ impl Client {
         declined: (&str, &str),
     ) -> Result<(), ClientError> {
         let path = ["v1", "records", record_type, "decline"];
-        let request = self.request(Method::POST, &path).json(&proposal(&declined));
+        let request = self.request(Method::POST, &path).json(&proposal_json(&declined));
         check_status(request.send().await?).await.map(drop)
     }
 
@@ -390,8 +391,8 @@ impl Client {
         self.write(&path, wait, &serde_json::json!({ "reason": reason })).await
     }
 
-    /// Like [`Client::withdraw_record`], on condition that `follows` is the record's newest
-    /// version.
+    /// Like [`Client::withdraw_record`], but only if the record's newest version number equals
+    /// `follows`.
     ///
     /// # Errors
     /// `not-newest`, `pending-exists`, `unknown-record`, `record-withdrawn`.
@@ -408,6 +409,6 @@ impl Client {
     }
 }
 
-fn proposal((id, proposal): &(&str, &str)) -> serde_json::Value {
+fn proposal_json((id, proposal): &(&str, &str)) -> serde_json::Value {
     serde_json::json!({ "id": id, "proposal": proposal })
 }

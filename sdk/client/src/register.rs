@@ -19,7 +19,7 @@ use crate::{
 /// Maximum time to wait while a restarted node indexes its register and the operators' names.
 const INDEXING_TIMEOUT: Duration = Duration::from_secs(300);
 
-const PAUSE: Duration = Duration::from_secs(1);
+const INDEXING_RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 fn dismissal_json(change: &StatusChange) -> Value {
     let member = &change.authorization.member;
@@ -47,7 +47,8 @@ impl Client {
 
     /// Returns a proof file for the results of [`Client::aeo_check`]. Read and verify it with
     /// [`ListProof`](precinto_protocol::proof::list::ListProof). Use [`ListCheck::at`] to prove an
-    /// earlier response. A `short` proof omits the seals.
+    /// earlier response. A `short` proof omits the seals (the proofs of changes of signers), so its
+    /// verifier needs a current trust file.
     ///
     /// # Errors
     /// `too-many-items`, `proof-too-large`, the retryable `not-attested`, and `node-outdated`
@@ -93,7 +94,8 @@ impl Client {
 
     /// Checks every operator of 1 to 1000 declarations, at the time of their acceptance. With
     /// `findings`, also returns partners' recent serious findings on each declaration's firms and
-    /// containers. These findings count as reads. A node before release 0.4 returns no findings.
+    /// containers. Each returned finding is reported to its owner as a read. A node before release
+    /// 0.4 returns no findings.
     ///
     /// # Errors
     /// `too-many-items`. The validation errors of a declaration are in the response.
@@ -141,21 +143,27 @@ impl Client {
         self.dismiss(json!({ "changes": changes, "until_ms": until_ms })).await
     }
 
-    /// Dismisses everything that a response lists, and nothing that came later.
+    /// Dismisses every notification in `listed`, a response of [`Client::aeo_changes`]. Later
+    /// notifications remain.
     ///
     /// # Errors
     /// `too-many-items` if the account has dismissed too many single changes.
     pub async fn aeo_dismiss_listed(&self, listed: &StatusChanges) -> Result<(), ClientError> {
-        let findings = listed.findings.iter().map(|it| &it.result);
-        let findings = findings
-            .map(|it| json!({ "member": it.member, "id": it.id, "recorded_ms": it.recorded_ms }));
+        let findings = listed.findings.iter().map(|notice| &notice.result);
+        let findings = findings.map(|finding| {
+            json!({
+                "member": finding.member, "id": finding.id, "recorded_ms": finding.recorded_ms,
+            })
+        });
         let arrangements = listed.arrangements.iter();
         let arrangements = arrangements
-            .map(|it| json!({ "mra": it.mra, "partner": it.partner, "changed_ms": it.changed_ms }));
-        let is_complete = listed.changes.len() == listed.total;
+            .map(|notice| {
+            json!({ "mra": notice.mra, "partner": notice.partner, "changed_ms": notice.changed_ms })
+        });
+        let lists_all_changes = listed.changes.len() == listed.total;
         let mut body = json!({
             "changes": Vec::from_iter(listed.changes.iter().map(dismissal_json)),
-            "until_ms": is_complete.then_some(listed.as_of.time_ms),
+            "until_ms": lists_all_changes.then_some(listed.as_of.time_ms),
         });
         // Send these fields only if the response shows that the node supports them. A node before
         // release 0.4 refuses them.
@@ -205,11 +213,14 @@ pub(crate) async fn json_when_indexed<T: DeserializeOwned>(
     decode(send_when_indexed(request).await?).await
 }
 
+/// Sends `request`, and repeats it while the node is still indexing, for up to `INDEXING_TIMEOUT`.
 async fn send_when_indexed(request: RequestBuilder) -> Result<Response, ClientError> {
     let deadline = Instant::now() + INDEXING_TIMEOUT;
     while let Some(attempt) = request.try_clone().filter(|_| Instant::now() < deadline) {
         match check_status(attempt.send().await?).await {
-            Err(error) if error.code() == Some("index-incomplete") => sleep(PAUSE).await,
+            Err(error) if error.code() == Some("index-incomplete") => {
+                sleep(INDEXING_RETRY_PAUSE).await
+            }
             outcome => return outcome,
         }
     }

@@ -12,8 +12,8 @@ use crate::{
 };
 
 impl Client {
-    /// Returns a page of the documents that have all words of `text`, or one of the operators in
-    /// `identifier`. Needs the role `supervisor` or `auditor`.
+    /// Returns a page of the documents that contain all words of `text`, or that mention an
+    /// operator specified in `identifier`. Needs the role `supervisor` or `auditor`.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -31,8 +31,8 @@ impl Client {
     /// Needs the role `supervisor`.
     ///
     /// # Errors
-    /// `nothing-replaced`, `contract-outdated`; `not-newest` if `follows` is not the newest
-    /// version.
+    /// `nothing-replaced`, `contract-outdated`; `not-newest` if the record's newest version number
+    /// differs from `follows`.
     pub async fn erase_replaced_versions(
         &self,
         record_type: &str,

@@ -14,8 +14,8 @@ use crate::{
 /// An operator's name comes from a private record, so reading it is reported to the record's owner.
 /// With an older node, the `*_with_names` methods return no names.
 impl Client {
-    /// Searches operators, records, transactions, blocks and documents, for up to `limit` (at
-    /// most 50) of each.
+    /// Searches operators, records, transactions, blocks and documents. Returns up to `limit`
+    /// matches (at most 50) of each kind.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -84,7 +84,7 @@ impl Client {
         identifier: &str,
         options: &Asked,
     ) -> Result<DetailedFound, ClientError> {
-        self.with_names(&["v1", "aeo", "operators", scheme, identifier], options).await
+        self.get_with_names(&["v1", "aeo", "operators", scheme, identifier], options).await
     }
 
     /// Like [`Client::aeo_number`], but also returns the operator's name.
@@ -97,7 +97,7 @@ impl Client {
         number: &str,
         options: &Asked,
     ) -> Result<DetailedNumber, ClientError> {
-        self.with_names(&["v1", "aeo", "numbers", member, number], options).await
+        self.get_with_names(&["v1", "aeo", "numbers", member, number], options).await
     }
 
     /// Like [`Client::aeo_list`], but also returns the operators' names.
@@ -110,7 +110,7 @@ impl Client {
         cursor: Option<&str>,
         limit: Option<u32>,
     ) -> Result<DetailedList, ClientError> {
-        self.with_names(&["v1", "aeo", "authorizations"], &Page { filter, cursor, limit }).await
+        self.get_with_names(&["v1", "aeo", "authorizations"], &Page { filter, cursor, limit }).await
     }
 
     /// Like [`Client::aeo_pending`], but also returns the operators' names.
@@ -122,10 +122,12 @@ impl Client {
         cursor: Option<&str>,
         limit: Option<u32>,
     ) -> Result<DetailedPending, ClientError> {
-        self.with_names(&["v1", "aeo", "pending"], &Page { filter: (), cursor, limit }).await
+        self.get_with_names(&["v1", "aeo", "pending"], &Page { filter: (), cursor, limit }).await
     }
 
-    async fn with_names<T: DeserializeOwned>(
+    /// Requests `path` with the operators' names. If an older node refuses the parameter `names`,
+    /// repeats the request without it.
+    async fn get_with_names<T: DeserializeOwned>(
         &self,
         path: &[&str],
         query: &impl Serialize,
@@ -137,7 +139,9 @@ impl Client {
             names: bool,
         }
         match self.get(path, &WithNames { query, names: true }).await {
-            Err(ClientError::Problem(it)) if it.detail.contains("unknown field `names`") => {
+            Err(ClientError::Problem(problem))
+                if problem.detail.contains("unknown field `names`") =>
+            {
                 self.get(path, query).await
             }
             result => result,

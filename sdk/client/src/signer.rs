@@ -29,8 +29,8 @@ pub struct NewCall {
     /// A value that distinguishes otherwise equal calls: random, or a hash of an operation that
     /// must happen only once.
     pub nonce: [u8; 16],
-    /// Ledger time after which the call must not be executed, Unix time in milliseconds: the
-    /// `time_ms` of [`crate::Client::status`] plus at most ten minutes (the channel's
+    /// Ledger time after which the call must not be executed, Unix time in milliseconds. Take the
+    /// `time_ms` of [`crate::Client::status`], and add at most ten minutes (the channel's
     /// `max-expiry-ms`).
     pub expires_ms: u64,
 }

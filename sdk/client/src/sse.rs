@@ -18,7 +18,7 @@ pub(crate) struct Message {
 #[derive(Debug, Default)]
 pub(crate) struct Parser {
     /// Bytes after the last complete line.
-    rest: Vec<u8>,
+    unparsed_bytes: Vec<u8>,
     /// The message being read.
     message: Message,
 }
@@ -26,11 +26,13 @@ pub(crate) struct Parser {
 impl Parser {
     /// Consumes the next bytes, and returns the messages that they complete.
     pub(crate) fn push(&mut self, bytes: &[u8]) -> Result<Vec<Message>, ClientError> {
-        self.rest.extend_from_slice(bytes);
+        self.unparsed_bytes.extend_from_slice(bytes);
         let mut messages = Vec::new();
         let mut start = 0;
-        while let Some(length) = self.rest[start..].iter().position(|&byte| byte == b'\n') {
-            let line = String::from_utf8_lossy(&self.rest[start..start + length]).into_owned();
+        while let Some(length) = self.unparsed_bytes[start..].iter().position(|&byte| byte == b'\n')
+        {
+            let line =
+                String::from_utf8_lossy(&self.unparsed_bytes[start..start + length]).into_owned();
             start += length + 1;
             let line = line.strip_suffix('\r').unwrap_or(&line);
             if !line.is_empty() {
@@ -39,8 +41,8 @@ impl Parser {
                 messages.push(std::mem::take(&mut self.message));
             }
         }
-        self.rest.drain(..start);
-        if self.rest.len() + self.message.data.len() > MAX_MESSAGE_BYTES {
+        self.unparsed_bytes.drain(..start);
+        if self.unparsed_bytes.len() + self.message.data.len() > MAX_MESSAGE_BYTES {
             return Err(ClientError::MessageTooLarge);
         }
         Ok(messages)
@@ -74,23 +76,23 @@ mod tests {
         b"id: 3-1\n\n: keep-alive\n\nid: 4-0\r\nevent: closed\r\ndata: a\r\ndata: b\r\n\r\n";
 
     #[test]
-    fn messages_are_the_same_however_the_bytes_are_cut() {
+    fn parsed_messages_do_not_depend_on_the_chunk_size() {
         let expected = vec![
             Message { id: Some("3-1".into()), ..Message::default() },
             Message { id: Some("4-0".into()), kind: Some("closed".into()), data: "a\nb".into() },
         ];
         for size in 1..=STREAM.len() {
             let mut parser = Parser::default();
-            let mut found = Vec::new();
+            let mut messages = Vec::new();
             for piece in STREAM.chunks(size) {
-                found.extend(parser.push(piece).unwrap());
+                messages.extend(parser.push(piece).unwrap());
             }
-            assert_eq!(found, expected, "pieces of {size} bytes");
+            assert_eq!(messages, expected, "pieces of {size} bytes");
         }
     }
 
     #[test]
-    fn an_endless_line_is_refused() {
+    fn a_line_over_the_size_limit_is_refused() {
         let mut parser = Parser::default();
         let bytes = vec![b'x'; MAX_MESSAGE_BYTES + 1];
         assert!(matches!(parser.push(&bytes), Err(ClientError::MessageTooLarge)));

@@ -88,8 +88,8 @@ impl Client {
     /// Downloads the file of a published version of a table, and checks the file against `digest`.
     ///
     /// # Errors
-    /// `unknown-table` if no version has this digest; `file-not-here` if no node that this node may
-    /// query has the file.
+    /// `unknown-table` if no version has this digest; `file-not-here` if the node cannot get the
+    /// file from any peer that it may query.
     pub async fn table_file(
         &self,
         owner: &str,

@@ -1,4 +1,4 @@
-//! Lookup tags.
+//! Lookup tags: the keyed hashes under which the ledger lists operators' identifiers.
 
 use precinto_protocol::hash::Hash;
 use serde::{Deserialize, Serialize};
@@ -15,7 +15,7 @@ struct RequestBody<'a> {
 }
 
 #[derive(Deserialize)]
-struct ResponseBody {
+struct TagsResponse {
     tags: Vec<Tag>,
 }
 
@@ -23,12 +23,13 @@ struct ResponseBody {
 struct Tag(#[serde(with = "as_text")] Hash);
 
 #[derive(Deserialize)]
-struct Firms {
-    linked: Vec<Linked>,
+struct FirmsResponse {
+    linked: Vec<LinkedIdentifier>,
 }
 
+/// An identifier that an alias links to a firm. `index` is its position in the request.
 #[derive(Deserialize)]
-struct Linked {
+struct LinkedIdentifier {
     index: usize,
     firm: Tag,
 }
@@ -44,14 +45,14 @@ impl Client {
         &self,
         identifiers: &[WrittenIdentifier],
     ) -> Result<Vec<Option<Hash>>, ClientError> {
-        let parsed: Firms =
+        let parsed: FirmsResponse =
             self.post(&["v1", "aeo", "firms"], &RequestBody { identifiers }).await?;
         let mut firms = vec![None; identifiers.len()];
-        for Linked { index, firm } in parsed.linked {
+        for LinkedIdentifier { index, firm: Tag(firm) } in parsed.linked {
             let reason = || format!("the request has no identifier at position {index}");
             let slot = firms.get_mut(index);
             *slot.ok_or_else(|| ClientError::Unexpected { status: 200, reason: reason() })? =
-                Some(firm.0);
+                Some(firm);
         }
         Ok(firms)
     }
@@ -65,12 +66,12 @@ impl Client {
         &self,
         identifiers: &[WrittenIdentifier],
     ) -> Result<Vec<Hash>, ClientError> {
-        let parsed: ResponseBody =
+        let parsed: TagsResponse =
             self.post(&["v1", "aeo", "tags"], &RequestBody { identifiers }).await?;
         if parsed.tags.len() != identifiers.len() {
             let reason = "the number of tags differs from the number of identifiers".into();
             return Err(ClientError::Unexpected { status: 200, reason });
         }
-        Ok(parsed.tags.into_iter().map(|tag| tag.0).collect())
+        Ok(parsed.tags.into_iter().map(|Tag(hash)| hash).collect())
     }
 }

@@ -1,5 +1,5 @@
-//! Proofs about the log in standard formats (COSE receipts, C2SP), and evidence of misconduct by
-//! nodes.
+//! Proofs about the ledger's Merkle log in standard formats (COSE receipts, C2SP), and evidence of
+//! misconduct by nodes.
 
 use precinto_protocol::{hash::Hash, transaction::TransactionId};
 use reqwest::Method;
@@ -18,7 +18,7 @@ impl Client {
     /// `no-checkpoint` until the node's checkpoint covers the transaction; `not-committed`,
     /// `history-not-held`.
     pub async fn receipt(&self, id: TransactionId) -> Result<Vec<u8>, ClientError> {
-        self.bytes(&["v1", "transactions", &id.to_string(), "receipt"], &[]).await
+        self.get_bytes(&["v1", "transactions", &id.to_string(), "receipt"], &[]).await
     }
 
     /// Like [`Client::receipt`], but also includes the receipts of every other node that the node
@@ -27,17 +27,18 @@ impl Client {
     /// # Errors
     /// As [`Client::receipt`], if no node has a receipt.
     pub async fn receipts(&self, id: TransactionId) -> Result<Vec<u8>, ClientError> {
-        self.bytes(&["v1", "transactions", &id.to_string(), "receipts"], &[]).await
+        self.get_bytes(&["v1", "transactions", &id.to_string(), "receipts"], &[]).await
     }
 
-    /// Like [`Client::receipts`], but also includes the seals, so that a verifier needs only the
-    /// genesis. Returns an encoded
+    /// Like [`Client::receipts`], but also includes the seals (the proofs of changes of signers),
+    /// so that a verifier needs only the genesis. Returns an encoded
     /// [`SealedStatement`](precinto_protocol::receipt::SealedStatement).
     ///
     /// # Errors
     /// As [`Client::receipts`].
     pub async fn sealed_receipts(&self, id: TransactionId) -> Result<Vec<u8>, ClientError> {
-        self.bytes(&["v1", "transactions", &id.to_string(), "receipts"], &[("seals", "true")]).await
+        self.get_bytes(&["v1", "transactions", &id.to_string(), "receipts"], &[("seals", "true")])
+            .await
     }
 
     /// Returns the current trust file, which is JSON. A node of an earlier release omits `seals`.
@@ -45,7 +46,7 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn trust_file(&self) -> Result<Vec<u8>, ClientError> {
-        self.bytes(&["v1", "trust"], &[("seals", "true")]).await
+        self.get_bytes(&["v1", "trust"], &[("seals", "true")]).await
     }
 
     /// Returns the consistency proof between two sizes of the log, for
@@ -62,7 +63,7 @@ impl Client {
         }
         let parsed: ResponseBody =
             self.get(&["v1", "consistency-proof"], &[("from", from), ("to", to)]).await?;
-        Ok(parsed.path.into_iter().map(|it| it.0).collect())
+        Ok(parsed.path.into_iter().map(|Hex(hash)| hash).collect())
     }
 
     /// Returns the statement of a committed transaction with its inclusion proof, as a C2SP
@@ -89,7 +90,7 @@ impl Client {
     /// # Errors
     /// `no-checkpoint` until the node has a newer checkpoint; `history-not-held`.
     pub async fn consistency(&self, from: u64) -> Result<Vec<u8>, ClientError> {
-        self.bytes(&["v1", "consistency"], &[("from", &from.to_string())]).await
+        self.get_bytes(&["v1", "consistency"], &[("from", &from.to_string())]).await
     }
 
     /// Lists the evidence of misconduct that the node stores.
@@ -106,14 +107,18 @@ impl Client {
     /// # Errors
     /// `unknown-evidence`.
     pub async fn evidence_file(&self, number: u64) -> Result<Vec<u8>, ClientError> {
-        self.bytes(&["v1", "evidence", &number.to_string()], &[]).await
+        self.get_bytes(&["v1", "evidence", &number.to_string()], &[]).await
     }
 
     pub(crate) async fn text(&self, path: &[&str]) -> Result<String, ClientError> {
         Ok(check_status(self.request(Method::GET, path).send().await?).await?.text().await?)
     }
 
-    async fn bytes(&self, path: &[&str], query: &[(&str, &str)]) -> Result<Vec<u8>, ClientError> {
+    async fn get_bytes(
+        &self,
+        path: &[&str],
+        query: &[(&str, &str)],
+    ) -> Result<Vec<u8>, ClientError> {
         let response = self.request(Method::GET, path).query(query).send().await?;
         Ok(check_status(response).await?.bytes().await?.into())
     }

@@ -29,7 +29,8 @@ pub(crate) fn build(
     };
     let roots = match Certificate::from_pem_bundle(ca) {
         Ok(roots) if !roots.is_empty() => roots,
-        // Not PEM: treat the bytes as one DER certificate. If they are not, `build` fails below.
+        // Not PEM: treat the bytes as one DER certificate. If they are not DER either, `build`
+        // fails below.
         _ => vec![Certificate::from_der(ca)?],
     };
     builder().tls_certs_only(roots).build()
@@ -72,8 +73,8 @@ pub(crate) fn failure(error: &reqwest::Error) -> Option<String> {
 fn rustls_cause(error: &reqwest::Error) -> Option<&rustls::Error> {
     let mut cause: &(dyn Error + 'static) = error;
     loop {
-        if let Some(found) = cause.downcast_ref::<rustls::Error>() {
-            return Some(found);
+        if let Some(tls_error) = cause.downcast_ref::<rustls::Error>() {
+            return Some(tls_error);
         }
         // Unwrap an `io::Error` with `get_ref`, because its `source` skips the wrapped error.
         if let Some(wrapper) = cause.downcast_ref::<io::Error>() {

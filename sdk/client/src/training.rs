@@ -15,7 +15,7 @@ use crate::{
 const TRAINING: [&str; 3] = ["v1", "analytics", "training"];
 
 #[derive(Deserialize)]
-struct Latest {
+struct LatestJob {
     job: Option<TrainingJob>,
 }
 
@@ -37,7 +37,7 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn training_job(&self) -> Result<Option<TrainingJob>, ClientError> {
-        Ok(self.get::<Latest>(&TRAINING, &()).await?.job)
+        Ok(self.get::<LatestJob>(&TRAINING, &()).await?.job)
     }
 
     /// Cancels the running training job, and returns the latest job. Needs the role `analyst`.
@@ -45,22 +45,23 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn cancel_training(&self) -> Result<Option<TrainingJob>, ClientError> {
-        Ok(fetch_json::<Latest>(self.request(Method::DELETE, &TRAINING)).await?.job)
+        Ok(fetch_json::<LatestJob>(self.request(Method::DELETE, &TRAINING)).await?.job)
     }
 
     /// Activates a model, and records a reason that only the caller's member can read.
     ///
     /// # Errors
-    /// Those of [`Client::activate_model`], `invalid-field`, `contract-outdated`, and
-    /// `unknown-path` from a node of an earlier release. The model is not activated then.
+    /// The errors of [`Client::activate_model`], `invalid-field`, `contract-outdated`, and
+    /// `unknown-path` from a node of an earlier release. In all these cases, the model is not
+    /// activated.
     pub async fn activate_model_with_reason(
         &self,
         id: &str,
         reason: &str,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        // Probe the training route first. A node that is too old to have it would activate the
-        // model and drop the reason.
+        // Probe the training route first. A node that is too old to have that route would activate
+        // the model and drop the reason.
         self.training_job().await.map_err(|error| match error {
             ClientError::Problem(mut problem) if problem.code == "unknown-path" => {
                 problem.detail =

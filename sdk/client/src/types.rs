@@ -176,13 +176,13 @@ pub struct TransactionAnswer {
     pub code: Option<String>,
     /// The contract's message about the rejection, or the explanation of `history-not-held`.
     pub message: Option<String>,
-    /// Height of its block.
+    /// Height of the transaction's block.
     pub height: Option<u64>,
-    /// Index in its block.
+    /// Index of the transaction in its block.
     pub index: Option<u32>,
-    /// Ledger time of its block.
+    /// Ledger time of the transaction's block.
     pub time_ms: Option<u64>,
-    /// Index of its outcome leaf in the log.
+    /// Index of the leaf that records the outcome in the ledger's Merkle log.
     pub leaf: Option<u64>,
     /// Fuel used.
     pub fuel: Option<u64>,
@@ -339,7 +339,8 @@ pub struct Node {
     pub id: u64,
     /// The member that runs the node.
     pub member: String,
-    /// `voter`, `learner`, or `joining`: a learner that holds a voter slot.
+    /// `voter`, `learner` or `joining`. A joining node is a learner for which a voter slot is
+    /// reserved.
     pub role: String,
     /// Ledger time at which the node's member retired it, Unix time in milliseconds; `None` while
     /// the node is active.
@@ -388,9 +389,9 @@ pub struct NodeStatus {
     pub commit: u64,
     /// Raft index of the last executed entry.
     pub applied: u64,
-    /// Number of leaves in the log.
+    /// Number of leaves in the ledger's Merkle log.
     pub log_size: u64,
-    /// Root of the log.
+    /// Root hash of the Merkle log.
     #[serde(with = "as_text")]
     pub log_root: Hash,
     /// Root of the state tree.
@@ -415,7 +416,8 @@ pub struct Integrity {
     /// Active nodes whose misconduct is proven.
     #[serde(default)]
     pub convicted: Vec<u64>,
-    /// The change of the signer set that awaits its seal.
+    /// The change of the signer set that awaits its seal: the proof with which the current signers
+    /// hand over to the next.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seal: Option<PendingSeal>,
 }
@@ -423,12 +425,13 @@ pub struct Integrity {
 /// The result of a node's readiness check.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Readiness {
-    /// Whether the node is ready: it knows a leader that has committed in its term, is not lagging,
-    /// has not halted, and has no disk or clock problem.
+    /// Whether the node is ready: it knows a leader that has committed a Raft entry in its term, is
+    /// not lagging, has not halted, and has no disk or clock problem.
     pub ready: bool,
     /// Whether a leader is known.
     pub leader_known: bool,
-    /// Whether the leader has committed in its term; until then linearizable reads wait.
+    /// Whether the leader has committed a Raft entry in its term; until then linearizable reads
+    /// wait.
     pub leader_settled: bool,
     /// Committed Raft entries not executed yet.
     pub lag: u64,

@@ -17,7 +17,8 @@ use crate::{
 /// More fuel than any recursion to the limit needs.
 const FUEL: u64 = 100_000_000;
 
-/// A contract whose `call` runs `body`, which leaves an i64, and succeeds.
+/// Builds a contract whose `call` runs `body` and then returns an empty result (the 4 bytes at
+/// address 16). `body` must leave one i64 on the operand stack.
 fn contract(definitions: &str, body: &str) -> Vec<u8> {
     let text = format!(
         r#"(module
@@ -30,15 +31,19 @@ fn contract(definitions: &str, body: &str) -> Vec<u8> {
             (func (export "call") (param i32 i32) (result i64)
                 {body} drop i64.const 0x1000000004))"#
     );
-    wat::parse_str(text).expect("the text of a test's module")
+    wat::parse_str(text).expect("the test module is valid WAT")
 }
 
 /// Runs a module with half of the native stack that nodes have.
 fn run(wasm: &[u8]) -> Result<Vec<u8>, Failure> {
-    let engine = Engine::with_native_stack(NATIVE_STACK_BYTES / 2).expect("an engine");
-    let module = engine.compile(&admit(wasm).expect("admitted")).expect("compiles");
+    let engine = Engine::with_native_stack(NATIVE_STACK_BYTES / 2).expect("the engine starts");
+    let module =
+        engine.compile(&admit(wasm).expect("the module is admitted")).expect("the module compiles");
     let input = ContractInput { method: "m".into(), args: Vec::new() };
-    engine.call(&module, Entry::Call, &input, FUEL, &mut NoHost).expect("not fatal").output
+    engine
+        .call(&module, Entry::Call, &input, FUEL, &mut NoHost)
+        .expect("the native stack does not overflow")
+        .output
 }
 
 #[track_caller]
@@ -47,7 +52,7 @@ fn assert_too_deep(definitions: &str, body: &str) {
 }
 
 #[test]
-fn the_smallest_frames_end_in_depth_exceeded() {
+fn recursion_with_minimal_frames_fails_with_depth_exceeded() {
     assert_too_deep("(func $f (result i64) call $f)", "call $f");
     assert_too_deep("(func $f (result i64) call $g) (func $g (result i64) call $f)", "call $f");
     assert_too_deep(
@@ -58,7 +63,7 @@ fn the_smallest_frames_end_in_depth_exceeded() {
 }
 
 #[test]
-fn frames_full_of_locals_end_in_depth_exceeded() {
+fn recursion_with_many_locals_fails_with_depth_exceeded() {
     for locals in [1, 10, 100, 1_000, MAX_FRAME_SLOTS - 8] {
         // Every local is live across the call: it is loaded before the call and added after it.
         let mut function =
@@ -77,7 +82,7 @@ fn frames_full_of_locals_end_in_depth_exceeded() {
 }
 
 #[test]
-fn frames_full_of_operands_end_in_depth_exceeded() {
+fn recursion_with_many_operands_fails_with_depth_exceeded() {
     for operands in [10, 100, 1_000, MAX_FRAME_SLOTS - 8] {
         let mut function = String::from("(func $f (result i64)\n");
         for operand in 0..operands {
@@ -91,18 +96,18 @@ fn frames_full_of_operands_end_in_depth_exceeded() {
 }
 
 #[test]
-fn frames_full_of_arguments_end_in_depth_exceeded() {
+fn recursion_with_many_arguments_fails_with_depth_exceeded() {
     let params = "(param i64) ".repeat(MAX_PARAMS);
     let arguments: String =
-        (0..MAX_PARAMS).map(|at| format!("local.get {at} i64.const 1 i64.add ")).collect();
-    let sum: String = (0..MAX_PARAMS).map(|at| format!("local.get {at} i64.add ")).collect();
+        (0..MAX_PARAMS).map(|index| format!("local.get {index} i64.const 1 i64.add ")).collect();
+    let sum: String = (0..MAX_PARAMS).map(|index| format!("local.get {index} i64.add ")).collect();
     let function = format!("(func $f {params} (result i64) {arguments} call $f {sum})");
     let body = format!("{} call $f", "i64.const 0 ".repeat(MAX_PARAMS));
     assert_too_deep(&function, &body);
 }
 
 #[test]
-fn frames_full_of_merges_end_in_depth_exceeded() {
+fn recursion_with_many_merges_fails_with_depth_exceeded() {
     // Each block writes every local in only one of its two branches, so that the compiler must
     // merge all locals.
     let locals = 100;
@@ -131,7 +136,7 @@ fn frames_full_of_merges_end_in_depth_exceeded() {
 }
 
 #[test]
-fn returning_gives_the_stack_back() {
+fn a_function_releases_its_metered_frame_when_it_returns() {
     // The frames add up to many times the limit, but the stack is never deep.
     let function = "(func $leaf (param i64) (result i64)
             local.get 0 i64.eqz if i64.const 1 return end
@@ -194,7 +199,7 @@ fn statements() -> impl Strategy<Value = String> {
         (local.clone(), local.clone(), local.clone())
             .prop_map(|(a, b, c)| format!("local.get {a} local.get {b} i64.add local.set {c}\n")),
         (local.clone(), 0..8_000_u32)
-            .prop_map(|(a, at)| format!("i32.const {at} i64.load local.set {a}\n")),
+            .prop_map(|(a, address)| format!("i32.const {address} i64.load local.set {a}\n")),
         local.clone().prop_map(|a| format!("call $f local.set {a}\n")),
         (local.clone(), local.clone(), local.clone()).prop_map(|(a, b, c)| {
             format!("local.get {a} local.get {b} call $f i64.xor i64.mul local.set {c}\n")
@@ -206,7 +211,8 @@ fn statements() -> impl Strategy<Value = String> {
             block.clone(),
             (0..LOCALS, block.clone(), block.clone())
                 .prop_map(|(a, yes, no)| format!("local.get {a} i64.eqz if\n{yes}else\n{no}end\n")),
-            // Runs at most twice: the condition's local becomes one.
+            // The loop always ends: the first pass sets the local `a` to 1, which is the exit
+            // condition.
             (0..LOCALS, block).prop_map(|(a, body)| format!(
                 "block loop local.get {a} i64.const 1 i64.eq br_if 1
                 {body} i64.const 1 local.set {a} br 0 end end\n"
@@ -220,7 +226,7 @@ proptest! {
 
     #[test]
     fn no_function_exhausts_the_native_stack(body in statements()) {
-        let sum: String = (0..LOCALS).map(|at| format!("local.get {at} i64.add ")).collect();
+        let sum: String = (0..LOCALS).map(|index| format!("local.get {index} i64.add ")).collect();
         let locals = "(local i64) ".repeat(LOCALS);
         let function = format!("(func $f (result i64) {locals} {body} call $f {sum})");
         // The real check is that `run` does not panic, as it would if the native stack overflowed.
@@ -231,42 +237,42 @@ proptest! {
 /// A host that is never called, because the modules of these tests import nothing.
 struct NoHost;
 
-const UNUSED: &str = "no import, no call of the host";
+const NEVER_CALLED: &str = "the test modules import nothing, so they cannot call the host";
 
 impl Host for NoHost {
     fn context(&self) -> &CallContext {
-        unreachable!("{UNUSED}")
+        unreachable!("{NEVER_CALLED}")
     }
 
     fn state_get(&mut self, _: &[u8]) -> Result<Option<Vec<u8>>, HostError> {
-        unreachable!("{UNUSED}")
+        unreachable!("{NEVER_CALLED}")
     }
 
     fn state_set(&mut self, _: &[u8], _: &[u8]) -> Result<(), HostError> {
-        unreachable!("{UNUSED}")
+        unreachable!("{NEVER_CALLED}")
     }
 
     fn state_remove(&mut self, _: &[u8]) -> Result<(), HostError> {
-        unreachable!("{UNUSED}")
+        unreachable!("{NEVER_CALLED}")
     }
 
     fn state_scan(&mut self, _: &[u8], _: &[u8], _: u32) -> Result<Vec<StateItem>, HostError> {
-        unreachable!("{UNUSED}")
+        unreachable!("{NEVER_CALLED}")
     }
 
     fn log_append(&mut self, _: &[u8], _: &[u8]) -> Result<u64, HostError> {
-        unreachable!("{UNUSED}")
+        unreachable!("{NEVER_CALLED}")
     }
 
     fn log_read(&mut self, _: &[u8], _: u64) -> Result<Option<Vec<u8>>, HostError> {
-        unreachable!("{UNUSED}")
+        unreachable!("{NEVER_CALLED}")
     }
 
     fn log_len(&mut self, _: &[u8]) -> Result<u64, HostError> {
-        unreachable!("{UNUSED}")
+        unreachable!("{NEVER_CALLED}")
     }
 
     fn emit(&mut self, _: &str, _: &[u8]) -> Result<(), HostError> {
-        unreachable!("{UNUSED}")
+        unreachable!("{NEVER_CALLED}")
     }
 }

@@ -49,7 +49,7 @@ pub struct Terms {
     pub valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad.
     pub consent: bool,
-    /// The operator's identifier, present if the member's law publishes it.
+    /// The operator's identifier, present if the member's national law makes it public.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identifier: Option<Identifier>,
     /// Commitment of the private record, if there is one.
@@ -125,7 +125,8 @@ pub struct FoundOperator {
 pub struct Via {
     /// The member that declared the alias.
     pub member: String,
-    /// `receiver`, `sender`, `adopted` or `common`.
+    /// The identity model (see [`super::AliasRequest::mode`]): `receiver`, `sender`, `adopted` or
+    /// `common`.
     pub mode: String,
 }
 
@@ -178,7 +179,7 @@ pub struct Transition {
     pub action: String,
     /// Effective time of the change, as stated by the member.
     pub effective_ms: u64,
-    /// The reason class; absent for `certify` and `amend`.
+    /// The category of the reason, such as `infringement`; absent for `certify` and `amend`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub class: Option<String>,
     /// The member's reference for its decision; may be empty.
@@ -241,7 +242,7 @@ pub struct PendingAction {
     /// Effective time; if absent, the action takes effect on approval.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective_ms: Option<u64>,
-    /// The reason class.
+    /// The category of the reason, such as `infringement`.
     pub class: String,
     /// The member's reference for its decision; may be empty.
     pub reference: String,
@@ -279,9 +280,10 @@ pub struct Alias {
     pub operator: String,
     /// The member that declared the alias.
     pub member: String,
-    /// `receiver`, `sender`, `adopted` or `common`, as last declared.
+    /// The identity model (see [`super::AliasRequest::mode`]): `receiver`, `sender`, `adopted` or
+    /// `common`, as last declared.
     pub mode: String,
-    /// The alias in plaintext, if the member's law publishes it.
+    /// The alias in plaintext, if the member's national law makes it public.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identifier: Option<Identifier>,
     /// The periods in which the declaration was in force, in ledger time, oldest first.
@@ -298,7 +300,8 @@ pub struct Period {
     /// Time at which the declaration was retired, if it was.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until_ms: Option<u64>,
-    /// `receiver`, `sender`, `adopted` or `common`.
+    /// The identity model (see [`super::AliasRequest::mode`]): `receiver`, `sender`, `adopted` or
+    /// `common`.
     pub mode: String,
 }
 

@@ -27,7 +27,7 @@ pub struct CertifyRequest {
     pub valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad.
     pub consent: bool,
-    /// Whether the member's law publishes the identifier.
+    /// Whether the member's national law makes the identifier public.
     pub publish: bool,
     /// Commitment of the private record, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -55,7 +55,7 @@ pub struct AmendRequest {
     pub valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad.
     pub consent: bool,
-    /// Whether the member's law publishes the identifier.
+    /// Whether the member's national law makes the identifier public.
     pub publish: bool,
     /// Commitment of the private record, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -155,20 +155,24 @@ pub struct WrittenIdentifier {
 /// A request to declare an identifier as an alias of an operator.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AliasRequest {
-    /// The other identifier.
+    /// The operator's alternative identifier.
     pub alias: WrittenIdentifier,
     /// The identifier under which the operator was authorized.
     pub operator: WrittenIdentifier,
-    /// `receiver`, `sender`, `adopted` or `common`.
+    /// The identity model, which says how two members identify the same operator. With `receiver`,
+    /// the receiving member translates the sender's identifier into its own. With `sender`, the
+    /// granting member translates its identifier into the partner's. With `adopted`, the granting
+    /// member uses an identifier that a partner assigned. With `common`, both use one identifier,
+    /// such as a DUNS number.
     pub mode: String,
-    /// Whether the member's law publishes the alias.
+    /// Whether the member's national law makes the alias public.
     pub publish: bool,
 }
 
 /// A request to retire an alias declaration.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RetireRequest {
-    /// The other identifier.
+    /// The operator's alternative identifier.
     pub alias: WrittenIdentifier,
     /// The identifier under which the operator was authorized.
     pub operator: WrittenIdentifier,
@@ -181,9 +185,9 @@ pub struct NewMra {
     pub id: String,
     /// Two or more members' ids.
     pub parties: Vec<String>,
-    /// Types that are recognized.
+    /// The AEO types that the parties recognize.
     pub types: Vec<String>,
-    /// Roles that get benefits.
+    /// The supply chain roles that get benefits.
     pub roles: Vec<String>,
     /// Whether the holder's consent is needed.
     pub needs_consent: bool,

@@ -21,8 +21,8 @@ pub struct AuthorizationVersions {
     pub as_of: AsOf,
 }
 
-/// A time span that keeps its old status although the last day of validity was changed, because the
-/// amendment took effect only after the span.
+/// A time span whose status an amendment did not change. The amendment moved the last day of
+/// validity, but took effect only after the span, so the old status still applies to the span.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeptStatus {
@@ -45,7 +45,8 @@ pub struct AuthorizationVersion {
     pub action: String,
     /// Effective time, Unix time in milliseconds.
     pub effective_ms: u64,
-    /// `applied`, `scheduled`, `replaced` or `cancellation`.
+    /// The state of the change: `applied`, `scheduled`, `replaced` (before it took effect) or
+    /// `cancellation` (this version only cancels a scheduled change).
     pub phase: String,
     /// The terms that were recorded with this version.
     pub terms: Terms,
@@ -69,7 +70,8 @@ pub struct ChangedTerm {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct ChangeGuard {
-    /// The version that the authorization must have.
+    /// The expected number of the authorization's newest version. If the actual number differs, the
+    /// change is refused.
     pub follows: Option<u32>,
     /// The terms that this amendment may overwrite even if another amendment changes them at a
     /// later effective time. See [`ChangedTerm::term`] for their names.

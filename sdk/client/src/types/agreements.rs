@@ -36,8 +36,8 @@ pub struct SharingTerms {
     /// sign the new agreement.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaces: Option<String>,
-    /// Permitted onward transfer: `with-consent` of the owner, or to `national-authorities`; none
-    /// if absent.
+    /// The receiver's permission to pass records on: `with-consent` (if the owner consents) or
+    /// `national-authorities` (to such authorities). If absent, onward transfer is forbidden.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub onward: Option<String>,
     /// Whether each party needs two supervisors: the first gives preliminary approval (initials the
@@ -92,7 +92,7 @@ pub struct Agreement {
 pub struct Party {
     /// The member.
     pub member: String,
-    /// Time at which the first of two supervisors initialled the agreement; present until the
+    /// Time at which the first of two supervisors gave preliminary approval; present until the
     /// second one signs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub initialled_ms: Option<u64>,

@@ -43,7 +43,8 @@ pub struct TrainingResult {
     pub recorded_ms: u64,
     /// The agreement that allows training; absent if the node's member owns the result.
     pub agreement: Option<String>,
-    /// Whether the agreement shares findings only.
+    /// Whether the agreement shares only control results that have a finding. If so, do not use
+    /// this result to compute rates of findings.
     pub findings_only: bool,
     /// The document without withheld fields; absent if [`ResultsQuery::outline`] was set.
     pub record: Option<Box<RawValue>>,

@@ -55,7 +55,8 @@ pub struct BlockDetail {
     /// The block.
     #[serde(flatten)]
     pub block: Block,
-    /// The executed transactions, in order. Void items and duplicates are omitted.
+    /// The executed transactions, in order. Duplicates and void items (which failed a check before
+    /// execution) are omitted.
     pub transactions: Vec<BlockItem>,
 }
 
@@ -83,7 +84,7 @@ pub struct CheckpointsAnswer {
     pub as_of: AsOf,
 }
 
-/// A node's signature over the log.
+/// A node's signature over the ledger's Merkle log.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Checkpoint {
     /// The node that signed the checkpoint.

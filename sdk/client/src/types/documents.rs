@@ -36,7 +36,7 @@ pub struct IssueRequest {
 pub struct NewHolder {
     /// The holder's Ed25519 public key.
     pub key: String,
-    /// The holder's signature over transfer number 0
+    /// The holder's signature over the initial transfer, which has the number 0
     /// ([`HandOver`](precinto_protocol::documents::HandOver)).
     pub acceptance: String,
 }
@@ -81,7 +81,7 @@ pub struct Goods {
 /// The ledger's entry for a document.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DocumentAnswer {
-    /// SHA-256 of the file. A file with this digest is unchanged.
+    /// SHA-256 of the file. A presented file with this digest is identical to the issued file.
     #[serde(with = "as_text")]
     pub document: Hash,
     /// The kind of document, as [`IssueRequest::kind`].
@@ -188,8 +188,8 @@ impl From<RecordedMovement> for CarnetMovement {
 /// The filter of a list of documents. A document must meet every condition that is set.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize)]
 pub struct DocumentFilter {
-    /// Only documents that this member issued. If `issuer`, `holder` and `text` are all absent: the
-    /// node's member.
+    /// Only documents that this member issued. If `issuer`, `holder` and `text` are all absent, the
+    /// default is the node's member.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     /// Only documents whose title holder has this public key.

@@ -73,7 +73,7 @@ pub struct RootStatementSummary {
     pub action: String,
     /// The epoch in which the statement was signed.
     pub epoch: u64,
-    /// Size of the log to which the statement refers.
+    /// Size of the ledger's Merkle log, as specified in the statement.
     pub size: u64,
     /// Root of that log.
     #[serde(with = "as_text")]
@@ -153,23 +153,23 @@ pub struct Proposal {
     pub status: String,
     /// Ledger time at which the proposal was opened.
     pub created_ms: u64,
-    /// Time at which it expires unless it has taken effect.
+    /// Time at which the proposal expires unless it has taken effect.
     pub expires_ms: u64,
-    /// Earliest time at which it takes effect.
+    /// Earliest time at which the proposal takes effect.
     pub not_before_ms: Option<u64>,
-    /// Earliest height at which it takes effect.
+    /// Earliest height at which the proposal takes effect.
     pub not_before_height: Option<u64>,
-    /// Ledger time at which its status became final.
+    /// Ledger time at which the proposal's status became final.
     pub closed_ms: Option<u64>,
     /// The reason why an accepted proposal failed or expired.
     pub failure: Option<String>,
     /// The effect on which members vote.
     pub changes: Vec<ProposalChange>,
-    /// The modules that it installs.
+    /// The modules that the proposal installs.
     pub modules: Vec<ProposalModule>,
-    /// The keys that it registers.
+    /// The keys that the proposal registers.
     pub new_keys: Vec<NewKey>,
-    /// The addresses of the nodes that it registers.
+    /// The addresses of the nodes that the proposal registers.
     pub new_addresses: Vec<NewAddresses>,
     /// The members that may vote.
     pub electorate: Vec<String>,
@@ -259,7 +259,7 @@ pub struct Ballot {
 pub struct Installs {
     /// Number of members whose nodes have all installed the proposal.
     pub installed: u32,
-    /// Number of such members needed.
+    /// The value that `installed` must reach.
     pub needed: u32,
     /// The active nodes.
     pub nodes: Vec<NodeInstall>,
@@ -289,7 +289,8 @@ pub struct ProposalWarning {
     pub message: String,
 }
 
-/// A change of the signer set that awaits its seal.
+/// A change of the signer set that awaits its seal: the proof with which the current signers hand
+/// over to the next.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PendingSeal {
@@ -302,7 +303,8 @@ pub struct PendingSeal {
     pub signing: Vec<String>,
     /// Members whose nodes in the current signer set are not connected.
     pub offline: Vec<String>,
-    /// Members whose nodes in the current signer set are all retired.
+    /// Members whose nodes in the current signer set are all retired. These members can sign only
+    /// with their root keys.
     pub root_key_only: Vec<String>,
     /// Whether the seal is overdue.
     pub stuck: bool,

@@ -10,7 +10,8 @@ pub struct ScanQuery {
     /// Owner of the scans.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<String>,
-    /// `real`, `staged` or `synthetic`.
+    /// Origin of the images: `real`, `staged` (the goods were arranged for the scan) or
+    /// `synthetic`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub nature: Option<String>,
     /// Category of a threat, or `none` for scans without threats.
@@ -65,7 +66,8 @@ pub struct ScanOutline {
     /// Time of capture, RFC 3339; absent if withheld.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub captured: Option<String>,
-    /// `real`, `staged` or `synthetic`.
+    /// Origin of the images: `real`, `staged` (the goods were arranged for the scan) or
+    /// `synthetic`.
     pub nature: String,
     /// Permitted uses.
     pub licence: String,
@@ -168,7 +170,7 @@ pub struct LibraryReport {
     pub members: Vec<LibraryCount>,
     /// Counts by scanner; the name is empty if withheld.
     pub scanners: Vec<LibraryCount>,
-    /// Counts by nature.
+    /// Counts by [`ScanOutline::nature`].
     pub natures: Vec<LibraryCount>,
     /// Counts by review state.
     pub reviews: Vec<LibraryCount>,

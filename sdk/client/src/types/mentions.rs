@@ -28,7 +28,8 @@ pub struct Mention {
     pub member: String,
     /// The record's id.
     pub id: String,
-    /// `current`, `uncovered`, `withdrawn`, `replaced` or `draft`.
+    /// The state of this copy: `current`, `uncovered` (no agreement in force covers it),
+    /// `withdrawn`, `replaced` or `draft`.
     pub state: String,
     /// The record version that contains this document; `None` for a draft.
     pub version: Option<u32>,

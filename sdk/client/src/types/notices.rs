@@ -8,7 +8,8 @@ use super::{AsOf, AuthorizationRow, MraDecision};
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct StatusChanges {
-    /// The changes: losses first, then those of watched operators, then the newest.
+    /// The changes. Losses of validity or benefits sort first. Within each group, watched operators
+    /// sort first, and then newer changes.
     pub changes: Vec<StatusChange>,
     /// Number of changes, including those beyond the limit.
     pub total: usize,
@@ -26,8 +27,8 @@ pub struct StatusChanges {
     pub total_findings: Option<usize>,
     /// Whether names are missing because the node is still indexing them.
     pub indexing: bool,
-    /// The next time at which any authorization changes without a transaction, Unix time in
-    /// milliseconds.
+    /// The next time at which any authorization changes without a transaction (for example, because
+    /// it expires), Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changes_ms: Option<u64>,
     /// The ledger state that was read.
@@ -41,7 +42,7 @@ pub struct StatusChanges {
 pub struct StatusChange {
     /// The authorization with its present status.
     pub authorization: AuthorizationRow,
-    /// Whether the change is a loss.
+    /// Whether validity or benefits were lost, rather than gained.
     pub lost: bool,
     /// The cause: `status`, `eligibility`, `scheduled` or `backdated`. `backdated` means that
     /// validity or benefits were lost retroactively. A node before release 0.4 omits the cause, and
@@ -54,7 +55,7 @@ pub struct StatusChange {
     /// If all benefits were lost: the reason at `changed_ms`, such as `no-consent`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// With the cause `scheduled`: the status to come.
+    /// With the cause `scheduled`: the future status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scheduled: Option<ScheduledStatus>,
     /// The present eligibility.

@@ -9,7 +9,8 @@ use super::{AuthorizationRow, Comparison};
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct ImportOptions {
-    /// The reason class for the status changes that the import file causes.
+    /// If set, the statuses in the import file are applied. The value is the reason class to record
+    /// for these changes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub statuses: Option<String>,
     /// Whether a row may return to the terms of an earlier version.
@@ -18,8 +19,8 @@ pub struct ImportOptions {
     /// If true, terms and names that differ from the stored ones are reported, but not amended.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub no_amend: bool,
-    /// `renew` or `correct`. Selects how to treat a row that changes the first day of validity
-    /// without extending the last day.
+    /// The treatment of a row that changes the first day of validity without extending the last
+    /// day: `renew` grants a new period, and `correct` replaces a mistyped day.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_day: Option<String>,
     /// The same reason class as in [`ListedNumbers::suspend_missing`]. If set, an authorization
@@ -86,14 +87,14 @@ pub struct PlannedRow {
     /// `new`, `amend`, `unchanged`, `conflict`, or `status` for a row that has only a
     /// `status_change`.
     pub verdict: Option<String>,
-    /// With `amend`: `renewal`, `extension`, `correction` or `consent`; absent for other
+    /// If `verdict` is `amend`: `renewal`, `extension`, `correction` or `consent`; absent for other
     /// amendments.
     pub amendment: Option<String>,
-    /// With `amend`: the time spans that keep their old status, although they are after the row's
-    /// last day of validity.
+    /// If `verdict` is `amend`: the time spans that keep their old status, although they are after
+    /// the row's last day of validity.
     #[serde(default)]
     pub kept: Vec<super::KeptStatus>,
-    /// With `new`: another member that has granted this number to this operator.
+    /// If `verdict` is `new`: another member that has granted this number to this operator.
     pub partner: Option<String>,
     /// The terms and the name that differ from the ledger.
     #[serde(default)]
@@ -109,7 +110,7 @@ pub struct PlannedRow {
     pub document: Option<Box<RawValue>>,
     /// The comparison of `document` with its record.
     pub comparison: Option<Comparison>,
-    /// `proposed` if the name already awaits approval, or `not-stored`.
+    /// The state of the operator's name: `proposed` (it already awaits approval) or `not-stored`.
     pub name_status: Option<String>,
     /// The reason why the name is not stored.
     pub name_refusal: Option<PlannedRefusal>,
@@ -175,7 +176,8 @@ pub struct PlannedStatus {
     pub request: Option<Box<RawValue>>,
 }
 
-/// The reason why a name is not stored, or why nothing is suspended.
+/// The reason why an operator's name is not stored, or why missing authorizations are not
+/// suspended.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[non_exhaustive]
 pub struct PlannedRefusal {

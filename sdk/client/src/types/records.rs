@@ -11,8 +11,8 @@ use crate::error::Problem;
 /// The outcomes of filing documents.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct FiledAnswer {
-    /// Number of valid documents. Unless the request was only a check, they are on the ledger or on
-    /// their way to it.
+    /// Number of valid documents. Unless the request was only a check, they are on the ledger or
+    /// still pending.
     pub good: usize,
     /// Number of documents that were refused.
     pub refused: usize,
@@ -88,8 +88,8 @@ pub struct Comparison {
     pub verdict: String,
     /// The newest version number; 0 if the record is new.
     pub newest: u32,
-    /// For `earlier`: the repeated version; `None` if the node cannot compare with all earlier
-    /// versions.
+    /// If `verdict` is `earlier`: the repeated version; `None` if the node cannot compare with all
+    /// earlier versions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repeats: Option<u32>,
     /// Up to 20 differences from the newest version.
@@ -169,8 +169,8 @@ pub struct RecordScope {
     /// affected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub purpose: Option<String>,
-    /// Deprecated: use the feed. Only records that changed or arrived since a date, a time or an
-    /// earlier `resume`.
+    /// Deprecated: use the feed. Only records that changed or arrived since a date, a time or the
+    /// [`RecordsAnswer::resume`] value of an earlier response.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changed_since: Option<String>,
 }
@@ -299,7 +299,7 @@ pub struct RecordVersion {
     #[serde(flatten)]
     pub version: KeptRecord,
     /// The `author` field of the document, which says who produced its content and by which method;
-    /// absent if the document omits them, or the node lacks the document.
+    /// absent if the document omits the field, or the node lacks the document.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub author: Option<Value>,
     /// The differences from the previous version; absent if the node does not have both documents.

@@ -294,8 +294,8 @@ pub struct RegisterPage {
     pub next: Option<String>,
     /// Whether names are missing because the node is still indexing them.
     pub indexing: bool,
-    /// The next time at which any authorization changes without a transaction, Unix time in
-    /// milliseconds.
+    /// The next time at which any authorization changes without a transaction (for example, because
+    /// it expires), Unix time in milliseconds.
     pub changes_ms: Option<u64>,
     /// The ledger state, effective time and recorded time to which the response refers.
     #[serde(flatten)]

@@ -17,7 +17,8 @@ pub struct DetailedScores {
     /// Warnings about the model and the tables that it uses.
     #[serde(default)]
     pub warnings: Vec<ModelWarning>,
-    /// Whether the model still works; `None` from a node of an earlier release.
+    /// The model's performance on the controls since it was trained; `None` from a node of an
+    /// earlier release.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since_training: Option<ModelStanding>,
     /// One entry for each declaration, in the order of the request.
@@ -51,7 +52,7 @@ pub struct DetailedScore {
     /// Fields on which the model relies, and which the declaration lacks.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub absent: Vec<String>,
-    /// Fields that are stated, but cannot be compared with earlier results.
+    /// Fields that the declaration has, but that cannot be compared with earlier control results.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unchecked: Vec<String>,
     /// Whether the score is based on controls that took place after the day of the declaration.
@@ -107,7 +108,8 @@ pub struct AtStake {
     pub basis: String,
 }
 
-/// A model's training data, compared with the control results that may be used now.
+/// A model's training data, compared with the control results that the agreements currently allow
+/// for training.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ModelHealth {
@@ -120,7 +122,8 @@ pub struct ModelHealth {
     pub new_members: Vec<String>,
     /// Warnings for the approvers and users of the model.
     pub warnings: Vec<ModelWarning>,
-    /// Whether the model still works; `None` from a node of an earlier release.
+    /// The model's performance on the controls since it was trained; `None` from a node of an
+    /// earlier release.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since_training: Option<ModelStanding>,
 }

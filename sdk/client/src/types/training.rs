@@ -81,7 +81,7 @@ pub struct ModelHistory {
     pub next: Option<u32>,
 }
 
-/// A version of a model's record, without the card.
+/// A version of a model's record, without the model card.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ModelVersion {
