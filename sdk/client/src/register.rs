@@ -156,9 +156,10 @@ impl Client {
             })
         });
         let arrangements = listed.arrangements.iter();
-        let arrangements = arrangements
-            .map(|notice| {
-            json!({ "mra": notice.mra, "partner": notice.partner, "changed_ms": notice.changed_ms })
+        let arrangements = arrangements.map(|notice| {
+            json!({
+                "mra": notice.mra, "partner": notice.partner, "changed_ms": notice.changed_ms,
+            })
         });
         let lists_all_changes = listed.changes.len() == listed.total;
         let mut body = json!({
