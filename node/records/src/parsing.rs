@@ -17,8 +17,8 @@ const MAX_INTEGER: u64 = (1 << 53) - 1;
 /// Maximum length of a field name, in bytes. All names in our schemas are shorter.
 const MAX_NAME_BYTES: usize = 64;
 
-/// Maximum number of JSON values in one record. It allows one value for every 16 bytes of the size
-/// limit. Without it, a text of empty objects would produce a million validation errors.
+/// Maximum number of JSON values in one record: one value for every 16 bytes of the size limit.
+/// Without this maximum, a text full of empty objects would produce a million validation errors.
 const MAX_VALUES: usize = MAX_RECORD_BYTES / 16;
 
 /// Parses a text and adds its errors to `problems`. After an error, the returned value is useful
@@ -59,7 +59,7 @@ struct ValueParser<'p> {
 }
 
 impl ValueParser<'_> {
-    fn add(&mut self, code: Fault, hint: impl Into<String>) {
+    fn report(&mut self, code: Fault, hint: impl Into<String>) {
         self.problems.add(self.path.pointer(), code, hint);
     }
 
@@ -67,9 +67,9 @@ impl ValueParser<'_> {
         ValueParser { path, problems: self.problems, value_count: self.value_count }
     }
 
-    fn integer(mut self, magnitude: u64, number: serde_json::Number) -> Value {
+    fn check_integer(mut self, magnitude: u64, number: serde_json::Number) -> Value {
         if magnitude > MAX_INTEGER {
-            self.add(
+            self.report(
                 Fault::NotInteger,
                 format!("is too large: the maximum integer is {MAX_INTEGER}"),
             );
@@ -106,25 +106,25 @@ impl<'de> Visitor<'de> for ValueParser<'_> {
     }
 
     fn visit_u64<E: Error>(self, value: u64) -> Result<Value, E> {
-        Ok(self.integer(value, value.into()))
+        Ok(self.check_integer(value, value.into()))
     }
 
     fn visit_i64<E: Error>(self, value: i64) -> Result<Value, E> {
-        Ok(self.integer(value.unsigned_abs(), value.into()))
+        Ok(self.check_integer(value.unsigned_abs(), value.into()))
     }
 
     fn visit_f64<E: Error>(mut self, _: f64) -> Result<Value, E> {
-        self.add(Fault::NotInteger, "is not an integer: write decimals as text, like \"12.50\"");
+        self.report(Fault::NotInteger, "is not an integer: write decimals as text, like \"12.50\"");
         Ok(Value::Null)
     }
 
     fn visit_str<E: Error>(mut self, text: &str) -> Result<Value, E> {
         if let Some(character) = first_invisible(text) {
             let hint = format!("contains the invisible character {character:?}: retype the value");
-            self.add(Fault::Invisible, hint);
+            self.report(Fault::Invisible, hint);
         }
         if !text.is_empty() && text.trim().is_empty() {
-            self.add(Fault::TooShort, "contains only whitespace: omit the field");
+            self.report(Fault::TooShort, "contains only whitespace: omit the field");
         }
         Ok(Value::String(text.into()))
     }
@@ -145,7 +145,7 @@ impl<'de> Visitor<'de> for ValueParser<'_> {
         while let Some(name) = source.next_key::<String>()? {
             let is_valid_name = name.len() <= MAX_NAME_BYTES && first_invisible(&name).is_none();
             if !is_valid_name {
-                self.add(Fault::BadName, format!("{} is not a valid field name", quoted(&name)));
+                self.report(Fault::BadName, format!("{} is not a valid field name", quoted(&name)));
             }
             let path = if is_valid_name { JsonPath::Field(self.path, &name) } else { *self.path };
             if fields.contains_key(&name) {
@@ -174,6 +174,7 @@ pub fn first_invisible(text: &str) -> Option<char> {
 /// and for characters that change the display order of text (Unicode bidirectional embeddings,
 /// overrides and isolates).
 fn is_invisible(character: char) -> bool {
-    let control = character.is_control() && !matches!(character, '\n' | '\r' | '\t');
-    control || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{feff}')
+    let is_forbidden_control = character.is_control() && !matches!(character, '\n' | '\r' | '\t');
+    is_forbidden_control
+        || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{feff}')
 }

@@ -101,6 +101,8 @@ faults! {
 pub(crate) struct Problems(BTreeMap<String, Problem>);
 
 impl Problems {
+    /// Adds an error. Each pointer retains only the error whose [`Fault`] is declared first. Once
+    /// there are [`MAX_PROBLEMS`] errors, errors at new pointers are dropped.
     pub(crate) fn add(&mut self, pointer: impl Into<String>, code: Fault, hint: impl Into<String>) {
         let problem = Problem { pointer: pointer.into(), code, hint: hint.into() };
         let existing = self.0.get(&problem.pointer);

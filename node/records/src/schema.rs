@@ -70,7 +70,7 @@ impl Schema {
     /// If the type has no schema.
     pub fn newest(record_type: RecordType) -> &'static Schema {
         let newest = Schema::ALL.iter().rfind(|schema| schema.record_type == record_type);
-        newest.expect("callers ask for types that have one")
+        newest.expect("the requested record type has a schema")
     }
 
     /// Returns whether the control result schema with this hash allows photos. Every version but
@@ -94,7 +94,7 @@ impl Schema {
     /// Returns whether the schema has a field at `pointer`, a JSON pointer in which `*` matches the
     /// entries of an array.
     pub fn has(&self, pointer: &str) -> bool {
-        let root: Value = serde_json::from_str(self.text).expect("schemas are tested");
+        let root: Value = serde_json::from_str(self.text).expect("built-in schemas are valid JSON");
         let mut node = &root;
         for name in pointer.split('/').skip(1) {
             let child = match name {
@@ -103,8 +103,9 @@ impl Schema {
             };
             let Some(child) = child else { return false };
             // Every `$ref` points to a definition in the same file.
-            let definition =
-                child.get("$ref").and_then(|it| root.pointer(it.as_str()?.strip_prefix('#')?));
+            let definition = child
+                .get("$ref")
+                .and_then(|target| root.pointer(target.as_str()?.strip_prefix('#')?));
             node = definition.unwrap_or(child);
         }
         !pointer.is_empty()
@@ -121,8 +122,9 @@ impl Schema {
 
     /// Returns the schema's index in [`Schema::ALL`].
     pub(crate) fn index(&self) -> usize {
-        let is_match =
-            |it: &Schema| (it.record_type, it.version) == (self.record_type, self.version);
-        Schema::ALL.iter().position(is_match).expect("there are no others")
+        let is_match = |schema: &Schema| {
+            (schema.record_type, schema.version) == (self.record_type, self.version)
+        };
+        Schema::ALL.iter().position(is_match).expect("every schema is listed in Schema::ALL")
     }
 }

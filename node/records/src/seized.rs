@@ -15,8 +15,13 @@ pub struct Amount(pub u128);
 
 impl fmt::Display for Amount {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let one = decimal::from_integer(1);
-        let text = format!("{}.{:0width$}", self.0 / one, self.0 % one, width = decimal::PLACES);
+        let billionths_per_unit = decimal::from_integer(1);
+        let text = format!(
+            "{}.{:0width$}",
+            self.0 / billionths_per_unit,
+            self.0 % billionths_per_unit,
+            width = decimal::PLACES
+        );
         f.write_str(text.trim_end_matches('0').trim_end_matches('.'))
     }
 }
@@ -38,20 +43,20 @@ pub struct Seized<'a> {
 }
 
 impl<'a> Seized<'a> {
-    /// Returns the seized quantities of a result. Returns `None` if the result has quantities, but
+    /// Returns the seized quantities of a control result. Returns `None` if it has quantities, but
     /// does not say whether the goods were seized: its measures are absent or withheld.
     pub fn all(document: &'a Value) -> Option<Vec<Seized<'a>>> {
         let irregularities = document["irregularities"].as_array().into_iter().flatten();
-        let quantities: Vec<_> = irregularities.filter_map(Seized::read).collect();
+        let quantities: Vec<_> = irregularities.filter_map(Seized::from_irregularity).collect();
         let Some(measures) = document["measures"].as_array() else {
             return quantities.is_empty().then_some(quantities);
         };
         let is_seized =
-            measures.iter().any(|it| SEIZING_MEASURES.iter().any(|measure| it == measure));
+            measures.iter().any(|measure| SEIZING_MEASURES.iter().any(|code| measure == code));
         Some(if is_seized { quantities } else { Vec::new() })
     }
 
-    fn read(irregularity: &'a Value) -> Option<Seized<'a>> {
+    fn from_irregularity(irregularity: &'a Value) -> Option<Seized<'a>> {
         let amount = decimal::parse(irregularity["quantity"]["amount"].as_str()?)?;
         let (unit, amount) = match irregularity["quantity"]["unit"].as_str()? {
             "TNE" => ("KGM", amount * 1000),
@@ -78,8 +83,9 @@ mod tests {
 
     #[test]
     fn only_seized_goods_count_and_masses_are_in_kilograms() {
-        let found = |amount: &str, unit: &str| json!({ "type": "tobacco", "quantity": { "amount": amount, "unit": unit } });
-        let irregularities = [found("1.5", "TNE"), found("250", "GRM"), found("200", "NAR")];
+        let irregularity = |amount: &str, unit: &str| json!({ "type": "tobacco", "quantity": { "amount": amount, "unit": unit } });
+        let irregularities =
+            [irregularity("1.5", "TNE"), irregularity("250", "GRM"), irregularity("200", "NAR")];
         let amounts = |measures: Value| {
             let document = json!({ "irregularities": irregularities, "measures": measures });
             let all = Seized::all(&document)?;

@@ -20,10 +20,11 @@ impl Record {
     pub fn shown(disclosure: &Disclosure) -> Option<Record> {
         let schema = Schema::with_hash(disclosure.schema)?;
         let mut root = Value::Object(Map::new());
-        for shown in &disclosure.fields {
-            let field = &shown.field;
+        for disclosed in &disclosure.fields {
+            let field = &disclosed.field;
             let names = field.pointer.split('/').skip(1);
-            *names.fold(&mut root, |node, name| member(node, name)) = value(&field.value);
+            *names.fold(&mut root, |node, name| get_or_insert_member(node, name)) =
+                to_json(&field.value);
         }
         Some(Record::unchecked(schema, restore_arrays(root)))
     }
@@ -31,15 +32,15 @@ impl Record {
 
 /// Returns the object member with this escaped name, and creates it if necessary. A disclosed field
 /// is never nested in another one, so no value is overwritten.
-fn member<'v>(node: &'v mut Value, name: &str) -> &'v mut Value {
+fn get_or_insert_member<'v>(node: &'v mut Value, name: &str) -> &'v mut Value {
     if !node.is_object() {
         *node = Value::Object(Map::new());
     }
-    let members = node.as_object_mut().expect("it is one now");
+    let members = node.as_object_mut().expect("any other value was just replaced with an object");
     members.entry(name.replace("~1", "/").replace("~0", "~")).or_insert(Value::Null)
 }
 
-fn value(value: &commitment::Value) -> Value {
+fn to_json(value: &commitment::Value) -> Value {
     match value {
         commitment::Value::Text(text) => Value::String(text.to_string()),
         commitment::Value::Bool(flag) => Value::Bool(*flag),

@@ -115,17 +115,19 @@ fn missing_hint(table: &str) -> String {
 }
 
 impl TablesInForce<'_> {
-    fn version(&self, list: &str) -> Option<&Option<Codes>> {
+    /// Returns the codes of the list version that is in force. Returns `None` if no version is in
+    /// force, and `Some(None)` if the file of that version is missing.
+    fn version_in_force(&self, list: &str) -> Option<&Option<Codes>> {
         let versions = self.tables.lists.get(list)?;
         // Apply an HS edition's first version to earlier days too, because the record chose that
         // edition explicitly.
-        let first = || versions.first_key_value().filter(|_| list.starts_with("hs-"));
-        Some(versions.range(..=self.day).next_back().or_else(first)?.1)
+        let first_hs_version = || versions.first_key_value().filter(|_| list.starts_with("hs-"));
+        Some(versions.range(..=self.day).next_back().or_else(first_hs_version)?.1)
     }
 
     /// Returns a hint if the file of a list is missing.
     pub(crate) fn missing(&self, list: &str) -> Option<String> {
-        self.version(list)?.is_none().then(|| missing_hint(list))
+        self.version_in_force(list)?.is_none().then(|| missing_hint(list))
     }
 
     /// Returns a hint if the file of a taxonomy's version is missing.
@@ -139,12 +141,13 @@ impl TablesInForce<'_> {
     pub(crate) fn refusal(&self, list: &str, code: &str) -> Option<String> {
         /// Maximum number of codes in a hint. A longer list would not help the reader.
         const MAX_SHOWN: usize = 20;
-        let known = self.version(list)?.as_ref()?;
-        if known.contains(code) {
+        let known_codes = self.version_in_force(list)?.as_ref()?;
+        if known_codes.contains(code) {
             return None;
         }
-        let listing = known.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
-        let listing = if known.len() <= MAX_SHOWN { format!(": {listing}") } else { String::new() };
+        let listing = known_codes.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
+        let listing =
+            if known_codes.len() <= MAX_SHOWN { format!(": {listing}") } else { String::new() };
         let is_built_in = CodeList::NAMES.contains(&list);
         let command_hint =
             if is_built_in { format!("; see precinto record codes {list}") } else { String::new() };
@@ -187,7 +190,7 @@ mod tests {
         let tables = tables.with("hs-2022", day("2026-01-01"), codes("080390"));
         let tables = tables.with("hs-2022", day("2030-01-01"), codes("080399"));
         let is_known = |date| {
-            ["080390", "080399"].map(|it| tables.on(day(date)).refusal("hs-2022", it).is_none())
+            ["080390", "080399"].map(|code| tables.on(day(date)).refusal("hs-2022", code).is_none())
         };
         let days = ["2025-12-31", "2029-12-31", "2030-01-01"];
         assert_eq!(days.map(is_known), [[true, false], [true, false], [false, true]]);

@@ -29,7 +29,7 @@ use serde_json::Value;
 use crate::{Record, RecordType, facts::finding, json_node::JsonNode, tables::CATEGORIES};
 
 /// Fields whose text is indexed word by word.
-const TEXTS: [&str; 15] = [
+const TEXT_FIELDS: [&str; 15] = [
     "arrangement",
     "caption",
     "concealment",
@@ -94,8 +94,11 @@ impl Coded {
 /// The set of terms of a record or of a query.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Terms {
+    /// Terms that the index stores. A matching record must have all of them.
     indexed: BTreeSet<String>,
+    /// Operator terms, which the index also stores. A matching record needs only one of them.
     operators: BTreeSet<String>,
+    /// Words that are too short or too long to index. They are compared with the record itself.
     unindexed: BTreeSet<String>,
     /// Groups of alternative subqueries. A record must match one subquery of each group. Empty in
     /// the terms of a record.
@@ -162,11 +165,11 @@ impl Terms {
     /// Returns three queries: for `country` as the country of dispatch, of transit and of
     /// destination.
     pub fn of_route_through(country: &str) -> Vec<Terms> {
-        let mut parts = vec![Terms::default(); 3];
-        parts[0].route(Some(country), None);
-        parts[1].coded(Coded::Via, country);
-        parts[2].route(None, Some(country));
-        parts
+        let mut queries = vec![Terms::default(); 3];
+        queries[0].route(Some(country), None);
+        queries[1].coded(Coded::Via, country);
+        queries[2].route(None, Some(country));
+        queries
     }
 
     /// Restricts this query to records that also match at least one of `queries`.
@@ -176,11 +179,11 @@ impl Terms {
 
     /// Returns whether a query has exactly one reference and no other term except the member.
     pub fn is_by_reference(&self) -> bool {
-        let mut kinds = self.indexed.iter().map(|it| kind(it)).filter(|it| *it != "member");
-        let has_others = !self.operators.is_empty()
+        let mut kinds = self.indexed.iter().map(|term| kind(term)).filter(|name| *name != "member");
+        let has_other_terms = !self.operators.is_empty()
             || !self.unindexed.is_empty()
             || !self.alternatives.is_empty();
-        (kinds.next(), kinds.next(), has_others) == (Some("reference"), None, false)
+        (kinds.next(), kinds.next(), has_other_terms) == (Some("reference"), None, false)
     }
 
     /// Adds the words of a text, ignoring case and the accents of Spanish and Portuguese.
@@ -216,8 +219,10 @@ impl Terms {
     pub fn lookups(&self) -> Vec<Vec<String>> {
         let mut lookups = vec![Vec::from_iter(self.indexed.iter().cloned())];
         if self.indexed.iter().any(|it| is_goods_term(it)) {
-            let others = self.indexed.iter().filter(|it| !is_goods_term(it)).cloned();
-            lookups.push([OVERFLOW.to_owned()].into_iter().chain(others).collect());
+            // A record with too many terms may lack its goods terms in the index. Add a second
+            // lookup that finds these records by their `overflow` term.
+            let non_goods_terms = self.indexed.iter().filter(|it| !is_goods_term(it)).cloned();
+            lookups.push([OVERFLOW.to_owned()].into_iter().chain(non_goods_terms).collect());
         }
         if !self.operators.is_empty() {
             let operators = self.operators.iter().map(|it| vec![it.clone()]);
@@ -239,9 +244,9 @@ impl Terms {
     /// Returns the oldest vault format whose index has all the terms that this query needs.
     pub fn index_format(&self) -> u32 {
         let is_route_or_code =
-            |it: &String| kind(it) == "route" || Coded::KINDS.contains(&kind(it));
-        // A CNPJ query needs format 3, because format 2 does not index a branch under its head
-        // office's number.
+            |term: &String| kind(term) == "route" || Coded::KINDS.contains(&kind(term));
+        // A query for a CNPJ (a Brazilian company number) needs format 3, because format 2 does not
+        // index a branch under its head office's number.
         if self.indexed.iter().any(is_route_or_code) || !self.alternatives.is_empty() {
             4
         } else if self.operators.iter().any(|it| it.starts_with(Scheme::BrCnpj.name())) {
@@ -346,8 +351,8 @@ impl Record {
     /// Returns the time of the record's event as Unix time in milliseconds, or 0 if it has none.
     pub fn time_ms(&self) -> u64 {
         let time = EVENT_TIME_FIELDS.into_iter().find_map(|name| self.root().text(name));
-        let day = time.and_then(|time| Some(Date::parse(time)?.start_ms()));
-        day.or_else(|| crate::time::parse(time?)).unwrap_or(0)
+        let day_start_ms = time.and_then(|time| Some(Date::parse(time)?.start_ms()));
+        day_start_ms.or_else(|| crate::time::parse(time?)).unwrap_or(0)
     }
 
     /// Returns all search terms of the record.
@@ -376,7 +381,7 @@ impl Record {
         if self.schema().record_type == RecordType::ControlResult {
             add_codes(&record, &mut terms);
         }
-        walk(record, &mut terms);
+        add_nested_terms(record, &mut terms);
         terms
     }
 }
@@ -389,7 +394,7 @@ fn add_codes(result: &JsonNode<'_>, terms: &mut Terms) {
     terms.route(None, destination);
     terms.route(departure, destination);
     let mut add =
-        |field, code: &Value| code.as_str().into_iter().for_each(|it| terms.coded(field, it));
+        |field, code: &Value| code.as_str().into_iter().for_each(|code| terms.coded(field, code));
     route["via"].as_array().into_iter().flatten().for_each(|it| add(Coded::Via, it));
     add(Coded::Place, &result.value["place"]);
     add(Coded::TransportMode, &result.value["transport_mode"]);
@@ -402,7 +407,7 @@ fn add_codes(result: &JsonNode<'_>, terms: &mut Terms) {
 }
 
 /// Adds the terms for codes and texts at any depth.
-fn walk(node: JsonNode<'_>, terms: &mut Terms) {
+fn add_nested_terms(node: JsonNode<'_>, terms: &mut Terms) {
     let Some(fields) = node.value.as_object() else { return };
     for (name, value) in fields {
         match (name.as_str(), value) {
@@ -411,8 +416,8 @@ fn walk(node: JsonNode<'_>, terms: &mut Terms) {
                 [2, 4, 6].into_iter().filter_map(|end| code.get(..end)).for_each(|it| terms.hs(it));
             }
             ("irregularities", Value::Array(list)) => {
-                let code = |it: &Value| {
-                    it.as_str().or_else(|| it.get("type")?.as_str()).map(str::to_owned)
+                let code = |entry: &Value| {
+                    entry.as_str().or_else(|| entry.get("type")?.as_str()).map(str::to_owned)
                 };
                 for code in list.iter().filter_map(code) {
                     terms.irregularity(&code);
@@ -420,11 +425,11 @@ fn walk(node: JsonNode<'_>, terms: &mut Terms) {
                 }
             }
             ("drug", drug) => drug["type"].as_str().into_iter().for_each(|it| terms.words(it)),
-            (name, Value::String(text)) if TEXTS.contains(&name) => terms.words(text),
+            (name, Value::String(text)) if TEXT_FIELDS.contains(&name) => terms.words(text),
             _ => {}
         }
         let parts = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-        parts.iter().for_each(|value| walk(JsonNode::root(value), terms));
+        parts.iter().for_each(|value| add_nested_terms(JsonNode::root(value), terms));
     }
 }
 
@@ -439,14 +444,16 @@ mod tests {
     }
 
     #[test]
-    fn a_route_matches_in_its_direction_and_a_country_in_any_part() {
+    fn a_route_query_respects_direction_and_a_country_query_matches_any_leg() {
         let text = r#"{"route": {"departure": "PY", "via": ["AR"], "destination": "BR"}}"#;
         let schema = crate::Schema::newest(RecordType::ControlResult).hash();
         let record = Record::stored(schema, text).unwrap().terms();
         let stored = record.clone().into_sorted();
         let finds = |query: &Terms| {
-            let is_looked_up =
-                query.lookups().iter().any(|all| all.iter().all(|it| stored.contains(it)));
+            let is_looked_up = query
+                .lookups()
+                .iter()
+                .any(|lookup| lookup.iter().all(|term| stored.contains(term)));
             assert_eq!([query.matches(&record), query.matches_stored(&stored)], [is_looked_up; 2]);
             assert_eq!(query.index_format(), 4);
             is_looked_up
@@ -473,12 +480,12 @@ mod tests {
 
     #[test]
     fn the_establishments_of_a_company_have_one_term_from_format_3_on() {
-        let head = operator_terms(Scheme::BrCnpj, "47318265000104");
-        assert_eq!(operator_terms(Scheme::BrCnpj, "47318265000287"), head);
-        assert_eq!(operator_terms(Scheme::Tin, "BR47318265000368"), head);
-        assert!(!operator_terms(Scheme::BrCnpj, "12ABC34501DE35").matches(&head));
-        assert_eq!(head.index_format(), 3);
-        // Any other operator keeps the term that vaults of format 2 have.
+        let head_office = operator_terms(Scheme::BrCnpj, "47318265000104");
+        assert_eq!(operator_terms(Scheme::BrCnpj, "47318265000287"), head_office);
+        assert_eq!(operator_terms(Scheme::Tin, "BR47318265000368"), head_office);
+        assert!(!operator_terms(Scheme::BrCnpj, "12ABC34501DE35").matches(&head_office));
+        assert_eq!(head_office.index_format(), 3);
+        // An operator without a CNPJ has the same term in vault formats 2 and 3.
         let other = operator_terms(Scheme::Tin, "UY214033020011");
         assert_eq!((other.index_format(), Terms::default().index_format()), (2, 1));
         assert_eq!(other.into_sorted(), ["uy-rut:214033020011"]);

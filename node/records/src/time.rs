@@ -1,4 +1,4 @@
-//! Times as records write them.
+//! Parses the timestamps in records.
 
 use precinto_protocol::aeo::Date;
 
@@ -10,7 +10,8 @@ pub fn parse(text: &str) -> Option<u64> {
     }
     let day = Date::parse(&text[..10])?;
     let clock = text[10..19].strip_prefix('T')?;
-    let seconds = clock_seconds(&clock[..5])? + digits(clock[5..].strip_prefix(':')?, 59)?;
+    let seconds =
+        clock_seconds(&clock[..5])? + parse_two_digits(clock[5..].strip_prefix(':')?, 59)?;
     let zone_seconds = match text[19..].split_at(1) {
         ("Z", "") => 0,
         ("+", zone) => clock_seconds(zone)?,
@@ -23,11 +24,11 @@ pub fn parse(text: &str) -> Option<u64> {
 /// Parses `HH:MM` into seconds.
 fn clock_seconds(text: &str) -> Option<i64> {
     let (hours, minutes) = text.split_once(':')?;
-    Some(digits(hours, 23)? * 3600 + digits(minutes, 59)? * 60)
+    Some(parse_two_digits(hours, 23)? * 3600 + parse_two_digits(minutes, 59)? * 60)
 }
 
 /// Parses exactly two digits whose value is at most `max`.
-fn digits(text: &str, max: i64) -> Option<i64> {
+fn parse_two_digits(text: &str, max: i64) -> Option<i64> {
     let is_two_digits = text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|number| is_two_digits && *number <= max)
 }

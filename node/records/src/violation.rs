@@ -12,14 +12,15 @@ use crate::{
 /// Adds the validation errors that explain a violation of `schema`.
 pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems: &mut Problems) {
     let pointer = violation.instance_path().as_str();
-    let rule = violation.schema_path().as_str();
-    let node = rule.rsplit_once('/').and_then(|(node, _)| schema.pointer(node)).unwrap_or(schema);
-    let expected = || expected(node);
+    let keyword_path = violation.schema_path().as_str();
+    let node =
+        keyword_path.rsplit_once('/').and_then(|(node, _)| schema.pointer(node)).unwrap_or(schema);
+    let expected = || describe_expected(node);
     let value = violation.instance();
     let (code, hint) = match violation.kind() {
         Kind::Required { property } => {
             let name = property.as_str().unwrap_or_default();
-            let hint = format!("missing: {}", title(schema, rule, name));
+            let hint = format!("missing: {}", title(schema, keyword_path, name));
             return problems.add(child_pointer(pointer, name), Fault::Missing, hint);
         }
         Kind::AdditionalProperties { unexpected } => {
@@ -54,11 +55,11 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
         }
         Kind::MaxLength { limit } | Kind::MaxItems { limit } | Kind::MaxProperties { limit } => (
             Fault::TooLong,
-            format!("has too many {} (at most {limit}): {}", unit(value), expected()),
+            format!("has too many {} (at most {limit}): {}", length_unit(value), expected()),
         ),
         Kind::MinLength { limit } | Kind::MinItems { limit } | Kind::MinProperties { limit } => (
             Fault::TooShort,
-            format!("has too few {} (at least {limit}): {}", unit(value), expected()),
+            format!("has too few {} (at least {limit}): {}", length_unit(value), expected()),
         ),
         Kind::Minimum { limit } => {
             (Fault::OutOfRange, format!("must be at least {limit}: {}", expected()))
@@ -79,16 +80,18 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
 /// write 1900-01-01 for "unknown".
 fn is_before_1970(value: &Value) -> bool {
     let year = value.as_str().and_then(|it| it.split_once('-')).map(|(year, _)| year);
-    year.is_some_and(|it| it.len() == 4 && it.parse().is_ok_and(|year: u16| year < 1970))
+    year.is_some_and(|digits| {
+        digits.len() == 4 && digits.parse().is_ok_and(|year: u16| year < 1970)
+    })
 }
 
 /// Returns the unit in which the length of a value is counted.
-fn unit(value: &Value) -> &'static str {
+fn length_unit(value: &Value) -> &'static str {
     if value.is_string() { "characters" } else { "entries" }
 }
 
 /// Describes the value that a schema node expects, with an example if the node has one.
-fn expected(node: &Value) -> String {
+fn describe_expected(node: &Value) -> String {
     let words = node["description"].as_str().or(node["title"].as_str()).unwrap_or("see the schema");
     match node["examples"][0].as_str() {
         Some(example) => format!("{words}; for example {example:?}"),
@@ -98,8 +101,8 @@ fn expected(node: &Value) -> String {
 
 /// Returns the title of a required field. Searches from the schema node that requires the field up
 /// to the root, and falls back to the field's name.
-fn title<'s>(schema: &'s Value, rule: &str, name: &'s str) -> &'s str {
-    let nodes = rule.match_indices('/').map(|(end, _)| &rule[..end]).rev();
+fn title<'s>(schema: &'s Value, keyword_path: &str, name: &'s str) -> &'s str {
+    let nodes = keyword_path.match_indices('/').map(|(end, _)| &keyword_path[..end]).rev();
     let titles =
         nodes.filter_map(|node| schema.pointer(node)?["properties"][name]["title"].as_str());
     titles.into_iter().next().unwrap_or(name)

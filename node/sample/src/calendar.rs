@@ -4,15 +4,16 @@ use precinto_protocol::aeo::Date;
 
 use crate::rng::Rng;
 
-const MINUTE: u64 = 60;
-const HOUR: u64 = 60 * MINUTE;
-const DAY: u64 = 24 * HOUR;
+const MINUTE_SECS: u64 = 60;
+const HOUR_SECS: u64 = 60 * MINUTE_SECS;
+const DAY_SECS: u64 = 24 * HOUR_SECS;
 
 /// The period of a sample. All moments are Unix times in seconds.
 #[derive(Debug)]
 pub(crate) struct Calendar {
-    /// The first day of the period. `until` is the day after its last day.
+    /// The first day of the period.
     pub(crate) from: Date,
+    /// The day after the last day of the period.
     pub(crate) until: Date,
     /// Hours that the administration's clocks are ahead of UTC.
     pub(crate) utc_offset_hours: i64,
@@ -26,16 +27,16 @@ impl Calendar {
         let days = u128::from(self.until.0 - self.from.0);
         let elapsed_days = (days * u128::from(number) / u128::from(count)) as u32;
         let day_start = Date(self.from.0 + elapsed_days).start_ms() / 1_000;
-        let local_time = day_start + rng.between(7 * HOUR, 18 * HOUR - 1);
-        local_time.saturating_add_signed(-self.utc_offset_hours * HOUR as i64)
+        let local_time = day_start + rng.between(7 * HOUR_SECS, 18 * HOUR_SECS - 1);
+        local_time.saturating_add_signed(-self.utc_offset_hours * HOUR_SECS as i64)
     }
 
     /// Draws the time at which goods are controlled: a few hours or days after `declared_at`.
     pub(crate) fn controlled(&self, declared_at: u64, rng: &mut Rng) -> u64 {
         let delay = if rng.chance(700) {
-            rng.between(20 * MINUTE, 5 * HOUR)
+            rng.between(20 * MINUTE_SECS, 5 * HOUR_SECS)
         } else {
-            DAY * rng.between(1, 4) + rng.below(3 * HOUR)
+            DAY_SECS * rng.between(1, 4) + rng.below(3 * HOUR_SECS)
         };
         self.clamp_to_period(declared_at + delay)
     }
@@ -44,16 +45,16 @@ impl Calendar {
     /// hours, and rarely after up to 30 days.
     pub(crate) fn entered(&self, moment: u64, rng: &mut Rng) -> u64 {
         let delay = match rng.below(100) {
-            0..75 => rng.between(2 * MINUTE, HOUR),
-            75..95 => rng.between(HOUR, 10 * HOUR),
-            _ => rng.between(DAY, 30 * DAY),
+            0..75 => rng.between(2 * MINUTE_SECS, HOUR_SECS),
+            75..95 => rng.between(HOUR_SECS, 10 * HOUR_SECS),
+            _ => rng.between(DAY_SECS, 30 * DAY_SECS),
         };
         self.clamp_to_period(moment + delay)
     }
 
     /// Returns a time 3 to 60 days after `moment`, but within the period.
     pub(crate) fn weeks_after(&self, moment: u64, rng: &mut Rng) -> u64 {
-        self.clamp_to_period(moment + rng.between(3 * DAY, 60 * DAY))
+        self.clamp_to_period(moment + rng.between(3 * DAY_SECS, 60 * DAY_SECS))
     }
 
     /// Returns the first day of the second half of the period.
@@ -68,11 +69,11 @@ impl Calendar {
 
     /// Formats a moment as RFC 3339, in the administration's time zone.
     pub(crate) fn text(&self, moment: u64) -> String {
-        let local = moment.saturating_add_signed(self.utc_offset_hours * HOUR as i64);
+        let local = moment.saturating_add_signed(self.utc_offset_hours * HOUR_SECS as i64);
         let date = Date::of_ms(local * 1_000);
-        let hour = local / HOUR % 24;
-        let minute = local / MINUTE % 60;
-        let second = local % MINUTE;
+        let hour = local / HOUR_SECS % 24;
+        let minute = local / MINUTE_SECS % 60;
+        let second = local % MINUTE_SECS;
         format!("{date}T{hour:02}:{minute:02}:{second:02}{:+03}:00", self.utc_offset_hours)
     }
 

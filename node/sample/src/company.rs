@@ -25,6 +25,7 @@ pub struct Company {
 /// Parts of company names and addresses in one language.
 struct Words {
     brands: [&'static str; 31],
+    /// Lines of business, with which a company name starts.
     trades: [&'static str; 14],
     broker: &'static str,
     streets: [&'static str; 6],
@@ -78,21 +79,21 @@ const PORTUGUESE: Words = Words {
 
 /// Returns the language, the legal forms and some cities of a country.
 fn locale(country: &str) -> (&'static Words, [&'static str; 2], &'static [&'static str]) {
-    const COMMON: [&str; 2] = ["S.A.", "S.R.L."];
+    const COMMON_LEGAL_FORMS: [&str; 2] = ["S.A.", "S.R.L."];
     match country {
-        "AR" => (&SPANISH, COMMON, &["Buenos Aires", "Córdoba", "Neuquén"]),
-        "BO" => (&SPANISH, COMMON, &["La Paz", "Potosí", "Cochabamba"]),
+        "AR" => (&SPANISH, COMMON_LEGAL_FORMS, &["Buenos Aires", "Córdoba", "Neuquén"]),
+        "BO" => (&SPANISH, COMMON_LEGAL_FORMS, &["La Paz", "Potosí", "Cochabamba"]),
         "BR" => (&PORTUGUESE, ["S.A.", "Ltda."], &["São Paulo", "Paranaguá", "Itajaí", "Santos"]),
         "CL" => (&SPANISH, ["SpA", "Ltda."], &["Santiago", "Valparaíso", "Concepción", "Arica"]),
         "CO" => (&SPANISH, ["S.A.S.", "Ltda."], &["Bogotá", "Medellín", "Cartagena"]),
-        "CR" => (&SPANISH, COMMON, &["San José", "Limón"]),
+        "CR" => (&SPANISH, COMMON_LEGAL_FORMS, &["San José", "Limón"]),
         "EC" => (&SPANISH, ["S.A.", "Cía. Ltda."], &["Quito", "Guayaquil"]),
-        "GT" => (&SPANISH, COMMON, &["Ciudad de Guatemala", "Cobán"]),
+        "GT" => (&SPANISH, COMMON_LEGAL_FORMS, &["Ciudad de Guatemala", "Cobán"]),
         "MX" => (&SPANISH, ["S.A. de C.V.", "S. de R.L."], &["Querétaro", "Mérida", "Veracruz"]),
         "PE" => (&SPANISH, ["S.A.C.", "E.I.R.L."], &["Lima", "Callao", "Huánuco", "Arequipa"]),
-        "PY" => (&SPANISH, COMMON, &["Asunción", "Encarnación"]),
-        "UY" => (&SPANISH, COMMON, &["Montevideo", "Paysandú", "Tacuarembó", "Rivera"]),
-        _ => (&SPANISH, COMMON, &["Puerto Nuevo"]),
+        "PY" => (&SPANISH, COMMON_LEGAL_FORMS, &["Asunción", "Encarnación"]),
+        "UY" => (&SPANISH, COMMON_LEGAL_FORMS, &["Montevideo", "Paysandú", "Tacuarembó", "Rivera"]),
+        _ => (&SPANISH, COMMON_LEGAL_FORMS, &["Puerto Nuevo"]),
     }
 }
 
@@ -105,16 +106,19 @@ pub(crate) fn companies(sample: &Sample, additional: usize) -> Vec<Company> {
     let operators = sample.world.operators(sample.country);
     let authorized_operators = operators.iter().filter(|it| it.aeo.is_some()).enumerate();
     let mut companies: Vec<Company> = authorized_operators
-        .map(|(index, it)| company(sample, index, it.identifier.clone(), None, it.is_broker))
+        .map(|(index, operator)| {
+            company(sample, index, operator.identifier.clone(), None, operator.is_broker)
+        })
         .collect();
     for index in companies.len()..companies.len() + additional {
         let mut rng = sample.rng("company-identifier", index as u64);
-        let is_free = |it: &str| {
+        let is_unused = |candidate: &str| {
             let taken = operators.iter().map(|it| &it.identifier);
-            !taken.chain(companies.iter().map(|it| &it.identifier)).any(|taken| taken == it)
+            !taken.chain(companies.iter().map(|it| &it.identifier)).any(|taken| taken == candidate)
         };
-        let identifier =
-            generate(&mut rng, template, |it| scheme.normalize(it).is_ok() && is_free(it));
+        let identifier = generate(&mut rng, template, |candidate| {
+            scheme.normalize(candidate).is_ok() && is_unused(candidate)
+        });
         // The prefix 98 avoids collisions with the shared operators, whose D-U-N-S numbers start
         // with 99.
         let duns = generate(&mut rng, "98#######", |it| Scheme::Duns.normalize(it).is_ok());
@@ -131,7 +135,7 @@ fn company(
     is_broker: bool,
 ) -> Company {
     let country = sample.country.code;
-    let scheme = sample.country.register.0.name();
+    let scheme = sample.country.register_scheme().name();
     let (words, legal_forms, cities) = locale(country);
     let mut rng = sample.rng("company", index as u64);
     // When the brands run out, reuse each with the next line of business, so that names stay

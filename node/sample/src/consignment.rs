@@ -31,25 +31,25 @@ pub(crate) struct Consignment<'w> {
     pub(crate) cents: u64,
     /// The actual irregularity, whether or not a control detects it.
     pub(crate) irregularity: Option<&'static Irregularity>,
-    /// The irregularity that the risk system suspects. `suspicion` is its risk score, in
-    /// thousandths.
+    /// The irregularity that the risk system suspects.
     pub(crate) suspected: &'static Irregularity,
+    /// The risk system's score for the consignment, in thousandths.
     pub(crate) suspicion: u64,
 }
 
 impl<'w> Consignment<'w> {
-    /// Generates a consignment at the border of `member`. `late` is true in the second half of the
-    /// period.
+    /// Generates a consignment at the border of `member`. Some patterns occur only in the second
+    /// half of the sample's period, which `is_second_half` indicates.
     pub(crate) fn draw(
         world: &'w World,
         member: &'static Country,
-        late: bool,
+        is_second_half: bool,
         rng: &mut Rng,
     ) -> Consignment<'w> {
-        let pattern = pattern::drawn(rng.below(1_000), member, late);
+        let pattern = pattern::drawn(rng.below(1_000), member, is_second_half);
         let from = pattern.and_then(|it| Country::of(it.from)).unwrap_or_else(|| {
-            let exported = rng.chance(300);
-            if exported { member } else { draw_other_country(&[member], rng) }
+            let is_export = rng.chance(300);
+            if is_export { member } else { draw_other_country(&[member], rng) }
         });
         let leaves_country = from.code == member.code || pattern.is_none() && rng.chance(70);
         let to = if leaves_country { draw_other_country(&[member, from], rng) } else { member };
@@ -60,16 +60,16 @@ impl<'w> Consignment<'w> {
         };
         let importer = world.any_operator(to, rng);
         let declarant = world.any_broker(member, rng);
-        let trusted = exporter.aeo.is_some() || importer.aeo.is_some();
-        let ordinary_rate = if trusted { ORDINARY_RATE / 3 } else { ORDINARY_RATE };
+        let involves_aeo = exporter.aeo.is_some() || importer.aeo.is_some();
+        let ordinary_rate = if involves_aeo { ORDINARY_RATE / 3 } else { ORDINARY_RATE };
         let rate = offender::rate(world, member, importer, declarant).unwrap_or(ordinary_rate);
-        let irregular = rng.chance(pattern.map_or(rate, |it| it.rate));
+        let is_irregular = rng.chance(pattern.map_or(rate, |it| it.rate));
         let pattern_irregularity = pattern.map(|it| it.irregularity);
         let mut draw_irregularity =
             || pattern_irregularity.unwrap_or_else(|| Irregularity::any(goods.class, rng));
-        let possible = draw_irregularity();
-        let other = draw_irregularity();
-        let irregularity = irregular.then_some(possible);
+        let potential_irregularity = draw_irregularity();
+        let guessed_irregularity = draw_irregularity();
+        let irregularity = is_irregular.then_some(potential_irregularity);
         let price_percent = match (pattern, irregularity.and_then(Irregularity::field)) {
             (None, Some(Field::Value)) => 65,
             (None, _) => 100,
@@ -78,13 +78,13 @@ impl<'w> Consignment<'w> {
         let kilograms = goods.kilograms * rng.between(40, 120) / 100;
         // Raise the risk score of an irregular consignment: officers notice signs that the declared
         // fields do not show.
-        let visible_signs_score = if irregular { 80 } else { 0 };
+        let visible_signs_score = if is_irregular { 80 } else { 0 };
         Consignment {
             direction: direction(member, from, to),
             from,
-            via: pattern.and_then(|it| it.via).or_else(|| route(from, to, rng)),
+            via: pattern.and_then(|it| it.via).or_else(|| draw_transit_country(from, to, rng)),
             to,
-            office: office(member, goods, rng),
+            office: draw_office(member, goods, rng),
             exporter,
             importer,
             declarant,
@@ -93,7 +93,11 @@ impl<'w> Consignment<'w> {
             kilograms,
             cents: kilograms * goods.cents * price_percent * rng.between(70, 130) / 10_000,
             irregularity,
-            suspected: if irregular && rng.chance(600) { possible } else { other },
+            suspected: if is_irregular && rng.chance(600) {
+                potential_irregularity
+            } else {
+                guessed_irregularity
+            },
             suspicion: pattern.map_or(0, |it| it.suspicion) + visible_signs_score + rng.below(250),
         }
     }
@@ -101,8 +105,12 @@ impl<'w> Consignment<'w> {
 
 /// Draws a country that is not in `excluded`, weighted by trade.
 fn draw_other_country(excluded: &[&Country], rng: &mut Rng) -> &'static Country {
-    let is_allowed = |it: &Country| excluded.iter().all(|country| country.code != it.code);
-    rng.pick_weighted(COUNTRIES, |it| if is_allowed(it) { it.weight } else { 0 })
+    let is_allowed =
+        |candidate: &Country| excluded.iter().all(|country| country.code != candidate.code);
+    rng.pick_weighted(
+        COUNTRIES,
+        |candidate| if is_allowed(candidate) { candidate.weight } else { 0 },
+    )
 }
 
 fn direction(member: &Country, from: &Country, to: &Country) -> &'static str {
@@ -115,12 +123,13 @@ fn direction(member: &Country, from: &Country, to: &Country) -> &'static str {
 
 /// Draws the country of transit, if any. Some consignments are transshipped in Panama, more often
 /// if they cross an ocean.
-fn route(from: &Country, to: &Country, rng: &mut Rng) -> Option<&'static str> {
+fn draw_transit_country(from: &Country, to: &Country, rng: &mut Rng) -> Option<&'static str> {
+    // Only Latin American countries have offices in the table. All others count as overseas.
     let crosses_ocean = from.offices.is_empty() != to.offices.is_empty();
     rng.chance(if crosses_ocean { 300 } else { 60 }).then_some("PA")
 }
 
-fn office(member: &'static Country, goods: &Goods, rng: &mut Rng) -> &'static Office {
+fn draw_office(member: &'static Country, goods: &Goods, rng: &mut Rng) -> &'static Office {
     rng.pick_weighted(member.offices, |Office(_, mode)| {
         u64::from(*mode != AIR || goods.is_air_freight())
     })

@@ -15,8 +15,9 @@ use crate::{
 pub(crate) struct Control<'w> {
     /// Index of the control, starting at 0.
     pub(crate) number: u64,
-    /// Unix time in seconds.
+    /// The end of the control, as Unix time in seconds.
     pub(crate) ended: u64,
+    /// The time at which the officer entered the result, as Unix time in seconds.
     pub(crate) entered: u64,
     pub(crate) declaration: Declaration<'w>,
     pub(crate) reason: Reason,
@@ -84,7 +85,7 @@ impl<'w> Control<'w> {
     pub(crate) fn draw(sample: &'w Sample, number: u64) -> Control<'w> {
         let mut rng = sample.rng("control", number);
         let (reason, _) = *rng.pick_weighted(&REASONS, |(_, weight)| *weight);
-        let declaration = select(sample, number, reason, &mut rng);
+        let declaration = select_declaration(sample, number, reason, &mut rng);
         let check = match rng.pick_weighted(&CHECKS, |(_, weight)| *weight).0 {
             // Check the documents instead: without a suspicion, there is nothing to dismiss.
             Check::Nothing if !reason.suspects() => Check::Documents,
@@ -111,19 +112,24 @@ impl<'w> Control<'w> {
     /// beyond those of the sample's ordinary controls and declarations.
     pub(crate) fn after_scan(
         sample: &Sample,
-        scan: u64,
-        captured: u64,
+        scan_index: u64,
+        captured_at: u64,
         consignment: Consignment<'w>,
     ) -> Control<'w> {
         let Options { declarations, control_results, .. } = sample.options;
-        let mut rng = sample.rng("confirmation", scan);
-        let ended = sample.calendar.controlled(captured, &mut rng);
+        let mut rng = sample.rng("confirmation", scan_index);
+        let ended = sample.calendar.controlled(captured_at, &mut rng);
         Control {
-            number: control_results + scan,
+            number: control_results + scan_index,
             ended,
             entered: sample.calendar.entered(ended, &mut rng),
             found: consignment.irregularity,
-            declaration: Declaration::of(sample, declarations + scan, captured, consignment),
+            declaration: Declaration::of(
+                sample,
+                declarations + scan_index,
+                captured_at,
+                consignment,
+            ),
             reason: Reason::Officer,
             check: Check::Goods,
             settled: false,
@@ -135,7 +141,7 @@ impl<'w> Control<'w> {
     /// corrections withdraw the finding, and the others confirm it.
     pub(crate) fn corrected(mut self, sample: &Sample) -> Option<Control<'w>> {
         let mut rng = sample.rng("correction", self.number);
-        self.found.filter(|it| it.severity != Severity::Minor && rng.chance(400))?;
+        self.found.filter(|finding| finding.severity != Severity::Minor && rng.chance(400))?;
         if rng.chance(200) {
             self.found = None;
         }
@@ -178,7 +184,12 @@ impl Check {
 /// Selects the declaration for a control. The declarations are split evenly into one range per
 /// control, so no two controls select the same one. A random control takes any declaration in its
 /// range.
-fn select<'w>(sample: &'w Sample, number: u64, reason: Reason, rng: &mut Rng) -> Declaration<'w> {
+fn select_declaration<'w>(
+    sample: &'w Sample,
+    number: u64,
+    reason: Reason,
+    rng: &mut Rng,
+) -> Declaration<'w> {
     let Options { declarations, control_results, .. } = sample.options;
     let range_start = |control: u64| {
         (u128::from(control) * u128::from(declarations) / u128::from(control_results)) as u64
@@ -186,7 +197,7 @@ fn select<'w>(sample: &'w Sample, number: u64, reason: Reason, rng: &mut Rng) ->
     let range_end = range_start(number + 1) - 1;
     let mut draw = || Declaration::draw(sample, rng.between(range_start(number), range_end));
     let targeting = if reason.suspects() { sample.targeting(number) } else { Targeting::Blind };
-    let candidates = if targeting == Targeting::Blind { 1 } else { CANDIDATES };
+    let candidate_count = if targeting == Targeting::Blind { 1 } else { CANDIDATES };
     let more_suspicious = |most_suspicious: Declaration<'w>, next: Declaration<'w>| {
         if next.consignment.suspicion > most_suspicious.consignment.suspicion {
             next
@@ -195,12 +206,11 @@ fn select<'w>(sample: &'w Sample, number: u64, reason: Reason, rng: &mut Rng) ->
         }
     };
     let first_candidate = draw();
-    let most_suspicious = (1..candidates).map(|_| draw()).fold(first_candidate, more_suspicious);
-    let tipped = (range_start(number)..=range_end).take(if targeting == Targeting::Tip {
-        MAX_TIP_DECLARATIONS
-    } else {
-        0
-    });
-    let mut tipped = tipped.map(|number| Declaration::draw(sample, number));
-    tipped.find(|it| it.consignment.irregularity.is_some()).unwrap_or(most_suspicious)
+    let most_suspicious =
+        (1..candidate_count).map(|_| draw()).fold(first_candidate, more_suspicious);
+    // A tip-off reveals the first irregular declaration near the start of the range, if any.
+    let tip_count = if targeting == Targeting::Tip { MAX_TIP_DECLARATIONS } else { 0 };
+    let tip_indexes = (range_start(number)..=range_end).take(tip_count);
+    let mut tip_candidates = tip_indexes.map(|index| Declaration::draw(sample, index));
+    tip_candidates.find(|it| it.consignment.irregularity.is_some()).unwrap_or(most_suspicious)
 }

@@ -15,7 +15,7 @@ const MULTI_LINE_PER_MILLE: u64 = 200;
 pub(crate) struct Declaration<'w> {
     /// Index of the declaration, starting at 0.
     pub(crate) number: u64,
-    /// Unix time in seconds.
+    /// The time at which customs accepted the declaration, as Unix time in seconds.
     pub(crate) accepted: u64,
     pub(crate) consignment: Consignment<'w>,
     /// The declared lines, numbered from 1.
@@ -39,8 +39,9 @@ impl<'w> Declaration<'w> {
     pub(crate) fn draw(sample: &'w Sample, number: u64) -> Declaration<'w> {
         let mut rng = sample.rng("declaration", number);
         let accepted = sample.calendar.event(number, sample.options.declarations, &mut rng);
-        let late = sample.calendar.is_late(accepted);
-        let consignment = Consignment::draw(&sample.world, sample.country, late, &mut rng);
+        let is_second_half = sample.calendar.is_late(accepted);
+        let consignment =
+            Consignment::draw(&sample.world, sample.country, is_second_half, &mut rng);
         Declaration::of(sample, number, accepted, consignment)
     }
 
@@ -51,7 +52,7 @@ impl<'w> Declaration<'w> {
         accepted: u64,
         consignment: Consignment<'w>,
     ) -> Declaration<'w> {
-        let (items, main_line) = items(&consignment, &mut sample.rng("lines", number));
+        let (items, main_line) = draw_items(&consignment, &mut sample.rng("lines", number));
         Declaration { number, accepted, consignment, items, main_line }
     }
 
@@ -71,25 +72,28 @@ impl<'w> Declaration<'w> {
 /// Additional lines hold other exports of the country of departure that suit the mode of transport;
 /// there are fewer lines if the country has too few such exports. Neither the position nor the mass
 /// of a line reveals the main line.
-fn items(consignment: &Consignment<'_>, rng: &mut Rng) -> (Vec<Item>, u32) {
+fn draw_items(consignment: &Consignment<'_>, rng: &mut Rng) -> (Vec<Item>, u32) {
     let Consignment { goods, kilograms, cents, from, office, .. } = *consignment;
     let extra_line_count = if rng.chance(MULTI_LINE_PER_MILLE) { rng.between(1, 3) } else { 0 };
     let exports = from.exports.iter().map(|hs| Goods::of(hs));
-    let mut other_goods: Vec<_> =
-        exports.filter(|it| *it != goods && (office.1 != AIR || it.is_air_freight())).collect();
-    let count = 1 + extra_line_count.min(other_goods.len() as u64);
+    let mut other_goods: Vec<_> = exports
+        .filter(|export| {
+            *export != goods && (office.transport_mode() != AIR || export.is_air_freight())
+        })
+        .collect();
+    let line_count = 1 + extra_line_count.min(other_goods.len() as u64);
     let draw_extra_line = |_| {
         let goods = other_goods.swap_remove(rng.below(other_goods.len() as u64) as usize);
         let kilograms = goods.kilograms * rng.between(40, 120) / 100;
         Item { goods, kilograms, cents: kilograms * goods.cents * rng.between(70, 130) / 100 }
     };
-    let mut items: Vec<Item> = (1..count).map(draw_extra_line).collect();
-    let position = rng.below(count) as usize;
+    let mut items: Vec<Item> = (1..line_count).map(draw_extra_line).collect();
+    let position = rng.below(line_count) as usize;
     items.insert(position, Item { goods, kilograms, cents });
     // Scale each line down, so that all lines together are the size of one consignment.
     for item in &mut items {
-        item.kilograms /= count;
-        item.cents /= count;
+        item.kilograms /= line_count;
+        item.cents /= line_count;
     }
     (items, position as u32 + 1)
 }

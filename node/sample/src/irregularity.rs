@@ -58,9 +58,9 @@ pub(crate) struct HiddenGoods {
 use Class::{Consumer, Food, Fresh, Industrial};
 use Severity::{Major, Minor, Serious};
 
-const ANY: &[Class] = &[Fresh, Food, Consumer, Industrial];
+const ALL_CLASSES: &[Class] = &[Fresh, Food, Consumer, Industrial];
 
-const fn declared(
+const fn misdeclaration(
     code: &'static str,
     severity: Severity,
     weight: u64,
@@ -70,7 +70,7 @@ const fn declared(
     Irregularity { code, severity, weight, classes, trace: Trace::Declared(field) }
 }
 
-const fn hidden(
+const fn smuggling(
     code: &'static str,
     weight: u64,
     classes: &'static [Class],
@@ -80,12 +80,12 @@ const fn hidden(
 }
 
 pub(crate) const UNDERVALUATION: &Irregularity =
-    &declared("undervaluation", Major, 20, ANY, Field::Value);
+    &misdeclaration("undervaluation", Major, 20, ALL_CLASSES, Field::Value);
 pub(crate) const WRONG_ORIGIN: &Irregularity =
-    &declared("wrong-origin", Major, 8, ANY, Field::Origin);
+    &misdeclaration("wrong-origin", Major, 8, ALL_CLASSES, Field::Origin);
 pub(crate) const MISSING_CERTIFICATE: &Irregularity =
-    &declared("missing-certificate", Major, 8, &[Fresh, Food], Field::Documents);
-pub(crate) const COCAINE_IN_REEFER: &Irregularity = &hidden(
+    &misdeclaration("missing-certificate", Major, 8, &[Fresh, Food], Field::Documents);
+pub(crate) const COCAINE_IN_REEFER: &Irregularity = &smuggling(
     "drugs",
     3,
     &[Fresh],
@@ -97,10 +97,10 @@ pub(crate) const COCAINE_IN_REEFER: &Irregularity = &hidden(
         drug: Some(("cocaine", "powder", "1 kg bricks in vacuum foil")),
     },
 );
-pub(crate) const COCAINE_AMONG_CARTONS: &Irregularity = &hidden(
+pub(crate) const COCAINE_AMONG_CARTONS: &Irregularity = &smuggling(
     "drugs",
     3,
-    ANY,
+    ALL_CLASSES,
     HiddenGoods {
         goods: "Bricks in a carton among the others",
         hs: "293972",
@@ -109,10 +109,10 @@ pub(crate) const COCAINE_AMONG_CARTONS: &Irregularity = &hidden(
         drug: Some(("cocaine", "powder", "1 kg bricks with an embossed star")),
     },
 );
-pub(crate) const CIGARETTES: &Irregularity = &hidden(
+pub(crate) const CIGARETTES: &Irregularity = &smuggling(
     "tobacco",
     6,
-    ANY,
+    ALL_CLASSES,
     HiddenGoods {
         goods: "Cigarettes without tax stamps",
         hs: "240220",
@@ -121,7 +121,7 @@ pub(crate) const CIGARETTES: &Irregularity = &hidden(
         drug: None,
     },
 );
-pub(crate) const FIREARMS: &Irregularity = &hidden(
+pub(crate) const FIREARMS: &Irregularity = &smuggling(
     "firearms",
     1,
     &[Consumer, Industrial],
@@ -133,7 +133,7 @@ pub(crate) const FIREARMS: &Irregularity = &hidden(
         drug: None,
     },
 );
-pub(crate) const COUNTERFEITS: &Irregularity = &hidden(
+pub(crate) const COUNTERFEITS: &Irregularity = &smuggling(
     "counterfeit",
     12,
     &[Consumer],
@@ -145,7 +145,7 @@ pub(crate) const COUNTERFEITS: &Irregularity = &hidden(
         drug: None,
     },
 );
-const SMARTPHONES: &Irregularity = &hidden(
+const SMARTPHONES: &Irregularity = &smuggling(
     "undeclared-goods",
     5,
     &[Consumer, Industrial],
@@ -157,7 +157,7 @@ const SMARTPHONES: &Irregularity = &hidden(
         drug: None,
     },
 );
-const CANNABIS: &Irregularity = &hidden(
+const CANNABIS: &Irregularity = &smuggling(
     "drugs",
     2,
     &[Food, Consumer, Industrial],
@@ -182,15 +182,17 @@ pub(crate) const IRREGULARITIES: &[&Irregularity] = &[
     COUNTERFEITS,
     SMARTPHONES,
     CANNABIS,
-    &declared("wrong-hs", Minor, 16, ANY, Field::Hs),
-    &declared("wrong-weight", Minor, 12, ANY, Field::NetMass),
-    &declared("wrong-condition", Minor, 4, &[Consumer, Industrial], Field::Description),
+    &misdeclaration("wrong-hs", Minor, 16, ALL_CLASSES, Field::Hs),
+    &misdeclaration("wrong-weight", Minor, 12, ALL_CLASSES, Field::NetMass),
+    &misdeclaration("wrong-condition", Minor, 4, &[Consumer, Industrial], Field::Description),
 ];
 
 impl Irregularity {
     /// Draws, by weight, an irregularity that occurs with this class of goods.
     pub(crate) fn any(class: Class, rng: &mut Rng) -> &'static Irregularity {
-        let weight = |it: &&Irregularity| if it.classes.contains(&class) { it.weight } else { 0 };
+        let weight = |candidate: &&Irregularity| {
+            if candidate.classes.contains(&class) { candidate.weight } else { 0 }
+        };
         rng.pick_weighted::<&Irregularity>(IRREGULARITIES, weight)
     }
 

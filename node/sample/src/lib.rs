@@ -12,8 +12,8 @@
 //! suspicions, undetected irregularities, late entries, and findings that are corrected later.
 //!
 //! About a fifth of the declarations have 2 to 4 lines, each with other goods of the same exporter.
-//! At most one line is misdeclared, at any position, and the finding and the truth name that line.
-//! Hidden goods concern the whole consignment and name no line.
+//! At most one line is misdeclared, at any position, and the finding and the ground truth name that
+//! line. Hidden goods concern the whole consignment and name no line.
 //!
 //! # Planted patterns
 //! Of 1,000 ordinary consignments, 12 are irregular, or 4 if an AEO is involved. A sample also
@@ -40,7 +40,7 @@
 //!
 //! Each member also has repeat offenders in its own country, which [`Sample::repeat_offenders`]
 //! lists. Their rate applies to any goods and any type of irregularity, unless the consignment
-//! belongs to a pattern. The selection of controls does not know the offenders.
+//! belongs to a pattern. The selection of controls does not target the offenders.
 //!
 //! | repeat offenders | share of the member's consignments | irregular |
 //! |---|---|---|
@@ -65,8 +65,8 @@
 //!   goods.
 //! * `absent-fields`: Importer, exporter, declarant, departure, place, origin, net mass, the
 //!   amounts, and the last two digits of the HS code are each absent from 5 % of the declarations
-//!   and from their results, independently of each other and of the truth.
-//! * `late-entry`: Every result is entered at the start (UTC) of the day after the last.
+//!   and from their results, independently of each other and of the ground truth.
+//! * `late-entry`: Every result is entered at the start (UTC) of the day after the period ends.
 //! * `details-with-findings`: Uruguay's results without a finding have no lines. Other members are
 //!   not affected.
 //!
@@ -121,7 +121,7 @@ pub enum SampleError {
     EmptyTime {
         /// The first day.
         from: Date,
-        /// The day after the last.
+        /// The day after the last day of the period.
         until: Date,
     },
     /// There are fewer declarations than controls. Each control needs its own declaration.

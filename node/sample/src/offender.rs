@@ -7,15 +7,15 @@ use crate::world::{Operator, World, countries::Country};
 
 /// Indexes of the offending importers among their country's operators. All are medium-sized, and
 /// none is an AEO.
-const IMPORTERS: [u64; 6] = [12, 21, 34, 45, 58, 76];
+const IMPORTER_INDEXES: [u64; 6] = [12, 21, 34, 45, 58, 76];
 /// Out of 1,000 consignments of these importers, this many are irregular.
-const IMPORTER_RATE: u64 = 150;
+const IMPORTER_IRREGULAR_PER_MILLE: u64 = 150;
 
 /// Index of the offending declarant among its country's operators. It is a broker and not an AEO.
-const DECLARANT: u64 = 390;
+const DECLARANT_INDEX: u64 = 390;
 /// Out of 1,000 consignments of this declarant, this many are irregular. The rate is lower because
 /// the declarant also serves honest traders.
-const DECLARANT_RATE: u64 = 50;
+const DECLARANT_IRREGULAR_PER_MILLE: u64 = 50;
 
 /// A planted repeat offender, as the manifest of a sample lists it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -33,9 +33,13 @@ fn offenders<'w>(
     world: &'w World,
     member: &Country,
 ) -> impl Iterator<Item = (&'static str, &'w Operator, u64)> + use<'w> {
-    let importers =
-        IMPORTERS.map(|number| ("importer", world.operator(member, number), IMPORTER_RATE));
-    importers.into_iter().chain([("declarant", world.operator(member, DECLARANT), DECLARANT_RATE)])
+    let importers = IMPORTER_INDEXES
+        .map(|number| ("importer", world.operator(member, number), IMPORTER_IRREGULAR_PER_MILLE));
+    importers.into_iter().chain([(
+        "declarant",
+        world.operator(member, DECLARANT_INDEX),
+        DECLARANT_IRREGULAR_PER_MILLE,
+    )])
 }
 
 /// If the importer or the declarant is a repeat offender, returns that offender's irregularity
@@ -47,15 +51,15 @@ pub(crate) fn rate(
     declarant: &Operator,
 ) -> Option<u64> {
     // Compare pointers, not identifiers: two countries may issue the same identifier.
-    let takes_part =
-        |operator| [importer, declarant].into_iter().any(|it| std::ptr::eq(it, operator));
-    offenders(world, member).find_map(|(_, operator, rate)| takes_part(operator).then_some(rate))
+    let is_involved =
+        |operator| [importer, declarant].into_iter().any(|party| std::ptr::eq(party, operator));
+    offenders(world, member).find_map(|(_, operator, rate)| is_involved(operator).then_some(rate))
 }
 
 /// Lists the repeat offenders of a member.
 pub(crate) fn listed(world: &World, member: &Country) -> Vec<RepeatOffender> {
-    let listed = offenders(world, member).map(|(role, operator, irregular_per_mille)| {
+    let entries = offenders(world, member).map(|(role, operator, irregular_per_mille)| {
         RepeatOffender { role, identifier: operator.identifier.clone(), irregular_per_mille }
     });
-    listed.collect()
+    entries.collect()
 }

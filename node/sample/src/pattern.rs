@@ -28,7 +28,7 @@ pub(crate) struct Pattern {
     pub(crate) price: u64,
     pub(crate) irregularity: &'static Irregularity,
     /// Consignments per thousand that belong to the pattern.
-    share: u64,
+    share_per_mille: u64,
     /// Out of 1,000 consignments that match the pattern, this many are irregular.
     pub(crate) rate: u64,
     /// Amount that the pattern adds to a consignment's risk score, in thousandths.
@@ -46,7 +46,7 @@ const DEFAULTS: Pattern = Pattern {
     exporter: None,
     price: 100,
     irregularity: UNDERVALUATION,
-    share: 8,
+    share_per_mille: 8,
     rate: 350,
     suspicion: 100,
 };
@@ -129,19 +129,23 @@ const PATTERNS: &[Pattern] = &[
 /// Out of 1,000 consignments that match no pattern, this many are irregular.
 pub(crate) const ORDINARY_RATE: u64 = 12;
 
-/// Returns the pattern that a random `ticket` from 0 to 999 selects for `member`. Most tickets
-/// select none. `late` is true in the second half of the period.
-pub(crate) fn drawn(mut ticket: u64, member: &Country, late: bool) -> Option<&'static Pattern> {
-    let pattern = PATTERNS.iter().filter(|it| it.concerns(member)).find(|it| {
-        let is_selected = ticket < it.share;
-        ticket = ticket.wrapping_sub(it.share);
+/// Returns the pattern that `ticket`, a random number from 0 to 999, selects for `member`. Most
+/// numbers select no pattern. `is_second_half` refers to the sample's period.
+pub(crate) fn drawn(
+    mut ticket: u64,
+    member: &Country,
+    is_second_half: bool,
+) -> Option<&'static Pattern> {
+    let pattern = PATTERNS.iter().filter(|pattern| pattern.is_seen_by(member)).find(|pattern| {
+        let is_selected = ticket < pattern.share_per_mille;
+        ticket = ticket.wrapping_sub(pattern.share_per_mille);
         is_selected
     });
-    pattern.filter(|it| late || !it.starts_late)
+    pattern.filter(|pattern| is_second_half || !pattern.starts_late)
 }
 
 impl Pattern {
-    fn concerns(&self, member: &Country) -> bool {
+    fn is_seen_by(&self, member: &Country) -> bool {
         self.only_country.is_none_or(|only_country| only_country == member.code)
     }
 }
@@ -174,23 +178,23 @@ pub struct PlantedPattern {
 
 /// Lists the patterns that are planted in a member's sample.
 pub(crate) fn planted(world: &World, member: &Country, calendar: &Calendar) -> Vec<PlantedPattern> {
-    let patterns = PATTERNS.iter().filter(|it| it.concerns(member));
-    let planted = |it: &Pattern| PlantedPattern {
-        name: it.name,
-        shared: it.only_country.is_none(),
-        since: if it.starts_late { calendar.middle() } else { calendar.from }.to_string(),
-        departure: it.from,
-        via: it.via,
-        hs: it.hs,
-        exporter: it.exporter.map(|number| exporter(world, it.from, number)),
-        price_percent: it.price,
-        irregularity: it.irregularity.code,
-        irregular_per_mille: it.rate,
+    let patterns = PATTERNS.iter().filter(|pattern| pattern.is_seen_by(member));
+    let describe = |pattern: &Pattern| PlantedPattern {
+        name: pattern.name,
+        shared: pattern.only_country.is_none(),
+        since: if pattern.starts_late { calendar.middle() } else { calendar.from }.to_string(),
+        departure: pattern.from,
+        via: pattern.via,
+        hs: pattern.hs,
+        exporter: pattern.exporter.map(|number| exporter_identifier(world, pattern.from, number)),
+        price_percent: pattern.price,
+        irregularity: pattern.irregularity.code,
+        irregular_per_mille: pattern.rate,
     };
-    patterns.map(planted).collect()
+    patterns.map(describe).collect()
 }
 
-fn exporter(world: &World, country: &str, number: u64) -> String {
-    let country = Country::of(country).expect("patterns are between countries of the table");
+fn exporter_identifier(world: &World, country: &str, number: u64) -> String {
+    let country = Country::of(country).expect("every pattern's country is listed in COUNTRIES");
     world.operator(country, number).identifier.clone()
 }

@@ -6,8 +6,8 @@
 pub(crate) struct Rng(u64);
 
 impl Rng {
-    /// Creates the generator for one item of a sample. Each item has its own, so that it can be
-    /// generated without the items before it.
+    /// Creates the generator for one item of a sample. Each item has its own generator, so an item
+    /// can be generated without generating the earlier items.
     pub(crate) fn of(seed: u64, item_kind: &str, index: u64) -> Rng {
         let parts = item_kind.bytes().map(u64::from).chain([index]);
         Rng(parts.fold(seed, |state, part| mix(state ^ part)))
@@ -54,7 +54,7 @@ impl Rng {
             }
             None => true,
         });
-        chosen.expect("what is left is below the sum of the weights")
+        chosen.expect("the drawn number is less than the sum of the weights")
     }
 }
 

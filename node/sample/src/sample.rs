@@ -24,7 +24,8 @@ const OFFICERS: u64 = 12;
 /// The parameters of a sample.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
-    /// Seed of the world. Samples of different members are consistent if they have the same seed.
+    /// Seed of all random choices. Samples of different members share their operators and
+    /// containers if they have the same seed.
     pub seed: u64,
     /// Id of the member, which starts with its country code, such as `uy-dna`.
     pub member: String,
@@ -54,7 +55,7 @@ pub struct Sample {
 }
 
 impl Sample {
-    /// Prepares the world of a sample.
+    /// Creates the generator, with the operators and containers that the seed determines.
     ///
     /// # Errors
     /// If the member's country is not supported, the period is empty, or there are fewer
@@ -91,8 +92,8 @@ impl Sample {
     /// Returns the authorizations of the member's AEOs, as rows of a JSON Lines import file.
     pub fn authorizations(&self) -> impl Iterator<Item = String> + '_ {
         let operators = self.world.operators(self.country).iter();
-        let authorized = operators.filter_map(|it| Some((it, it.aeo.as_deref()?)));
-        (0..).zip(authorized).map(|(number, it)| document::authorization(self, number, it))
+        let aeos = operators.filter_map(|operator| Some((operator, operator.aeo.as_deref()?)));
+        (0..).zip(aeos).map(|(index, aeo)| document::authorization(self, index, aeo))
     }
 
     /// Returns the company that holds each authorization, in the order of
@@ -110,25 +111,25 @@ impl Sample {
 
     /// Returns the declarations as JSON documents without line breaks, ordered by day.
     pub fn declarations(&self) -> impl Iterator<Item = String> + '_ {
-        self.declared().map(|it| document::declaration(self, &it))
+        self.draw_declarations().map(|it| document::declaration(self, &it))
     }
 
     /// Returns the ground truth: every irregular declaration, whether or not a control detected it.
     /// No real administration has this data. Use it to evaluate models, never to train them.
     pub fn truth(&self) -> impl Iterator<Item = String> + '_ {
-        self.declared().filter_map(|it| document::truth(self, &it))
+        self.draw_declarations().filter_map(|it| document::truth(self, &it))
     }
 
     /// Returns the control results as JSON documents without line breaks, in the order of their
     /// declarations.
     pub fn control_results(&self) -> impl Iterator<Item = String> + '_ {
-        self.controls().map(|control| document::control_result(self, &control))
+        self.draw_controls().map(|control| document::control_result(self, &control))
     }
 
     /// Returns corrected versions of some control results, with the same references. Submit them
     /// after the originals from [`Sample::control_results`].
     pub fn corrections(&self) -> impl Iterator<Item = String> + '_ {
-        let corrected = self.controls().filter_map(|control| control.corrected(self));
+        let corrected = self.draw_controls().filter_map(|control| control.corrected(self));
         corrected.map(|control| document::control_result(self, &control))
     }
 
@@ -156,11 +157,11 @@ impl Sample {
         offender::listed(&self.world, self.country)
     }
 
-    fn declared(&self) -> impl Iterator<Item = Declaration<'_>> {
+    fn draw_declarations(&self) -> impl Iterator<Item = Declaration<'_>> {
         (0..self.options.declarations).map(|number| Declaration::draw(self, number))
     }
 
-    fn controls(&self) -> impl Iterator<Item = Control<'_>> {
+    fn draw_controls(&self) -> impl Iterator<Item = Control<'_>> {
         (0..self.options.control_results).map(|number| Control::draw(self, number))
     }
 

@@ -125,7 +125,8 @@ impl Sample {
 
     /// Returns the currency of the member's amounts.
     pub(crate) fn currency(&self) -> Currency {
-        let national = CURRENCIES.into_iter().find(|it| it.0.starts_with(self.country.code));
+        let national =
+            CURRENCIES.into_iter().find(|Currency(code, _)| code.starts_with(self.country.code));
         national.filter(|_| self.has(Shape::NationalCurrencies)).unwrap_or(DOLLAR)
     }
 
@@ -142,10 +143,10 @@ impl Sample {
     /// Returns the kind of check for a declaration. `plain` is the check that it would get without
     /// shapes.
     pub(crate) fn check(&self, declaration: &Declaration<'_>, plain: Check) -> Check {
-        let mut affected = GOODS.iter().skip((self.options.seed % 3) as usize).step_by(3);
+        let mut affected_goods = GOODS.iter().skip((self.options.seed % 3) as usize).step_by(3);
         let is_replaced = self.has(Shape::DocumentaryChecks)
             && matches!(plain, Check::Goods | Check::Images)
-            && affected.any(|it| it == declaration.consignment.goods)
+            && affected_goods.any(|it| it == declaration.consignment.goods)
             && self.rng("documentary", declaration.number).chance(DOCUMENTARY_PER_MILLE);
         if is_replaced { Check::Documents } else { plain }
     }

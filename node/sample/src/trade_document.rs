@@ -24,14 +24,60 @@ pub struct TradeDocument {
     pub record: String,
 }
 
-/// Kind, title, prefix of the number, age in days, and days of validity.
-const DOCUMENTS: [(DocumentKind, &str, &str, u32, Option<u32>); 6] = [
-    (DocumentKind::CertificateOfOrigin, "Certificate of origin", "CO", 48, Some(180)),
-    (DocumentKind::CertificateOfOrigin, "Certificate of origin", "CO", 33, Some(180)),
-    (DocumentKind::AtaCarnet, "ATA carnet", "ATA", 26, Some(364)),
-    (DocumentKind::Phytosanitary, "Phytosanitary certificate", "PHY", 12, Some(60)),
-    (DocumentKind::BillOfLading, "Bill of lading", "BL", 9, None),
-    (DocumentKind::Other, "Export licence", "LIC", 4, Some(90)),
+/// The properties of a sample document that are the same for every member.
+struct Template {
+    kind: DocumentKind,
+    title: &'static str,
+    number_prefix: &'static str,
+    /// Days from the date of issue to the end of the sample's period.
+    age_days: u32,
+    /// `None` if the document does not expire.
+    validity_days: Option<u32>,
+}
+
+const DOCUMENTS: [Template; 6] = [
+    Template {
+        kind: DocumentKind::CertificateOfOrigin,
+        title: "Certificate of origin",
+        number_prefix: "CO",
+        age_days: 48,
+        validity_days: Some(180),
+    },
+    Template {
+        kind: DocumentKind::CertificateOfOrigin,
+        title: "Certificate of origin",
+        number_prefix: "CO",
+        age_days: 33,
+        validity_days: Some(180),
+    },
+    Template {
+        kind: DocumentKind::AtaCarnet,
+        title: "ATA carnet",
+        number_prefix: "ATA",
+        age_days: 26,
+        validity_days: Some(364),
+    },
+    Template {
+        kind: DocumentKind::Phytosanitary,
+        title: "Phytosanitary certificate",
+        number_prefix: "PHY",
+        age_days: 12,
+        validity_days: Some(60),
+    },
+    Template {
+        kind: DocumentKind::BillOfLading,
+        title: "Bill of lading",
+        number_prefix: "BL",
+        age_days: 9,
+        validity_days: None,
+    },
+    Template {
+        kind: DocumentKind::Other,
+        title: "Export licence",
+        number_prefix: "LIC",
+        age_days: 4,
+        validity_days: Some(90),
+    },
 ];
 
 /// The description and piece count of each item on the ATA carnet.
@@ -40,10 +86,11 @@ const EQUIPMENT: [(&str, u32); 2] = [("Film cameras", 2), ("Studio lights", 6)];
 /// See [`Sample::documents`].
 pub(crate) fn documents(sample: &Sample) -> Vec<TradeDocument> {
     let country = sample.country.code;
-    let document = |(index, ((kind, title, prefix, age, days), holder)): (usize, (_, String))| {
-        let number = format!("{country}-{prefix}-{:04}", index + 1);
-        let issued = Date(sample.options.until.0.saturating_sub(age));
-        let valid_until = Option::map(days, |days: u32| Date(issued.0 + days));
+    let document = |(index, (template, holder)): (usize, (Template, String))| {
+        let Template { kind, title, number_prefix, age_days, validity_days } = template;
+        let number = format!("{country}-{number_prefix}-{:04}", index + 1);
+        let issued = Date(sample.options.until.0.saturating_sub(age_days));
+        let valid_until = validity_days.map(|days| Date(issued.0 + days));
         let issuer = format!("Sample issuing office ({country})");
         let file = format!(
             "{title} {number}\n\nIssued by: {issuer}\nIssued to: {holder}\nIssued on: {issued}\n\n\
@@ -56,14 +103,14 @@ pub(crate) fn documents(sample: &Sample) -> Vec<TradeDocument> {
         record["number"] = json!(number);
         record["issuer"] = json!(issuer);
         record["issued"] = json!(issued.to_string());
-        if let Some(last) = valid_until {
-            record["valid_until"] = json!(last.to_string());
+        if let Some(last_day) = valid_until {
+            record["valid_until"] = json!(last_day.to_string());
         }
         record["parties"] = json!([{ "role": role, "name": holder, "country": country }]);
         let digest = sha256(&[file.as_bytes()]).to_hex();
         record["file"] =
             json!({ "sha256": digest, "bytes": file.len(), "media_type": "text/plain" });
-        let pieces = if is_carnet { EQUIPMENT.map(|it| it.1).into() } else { Vec::new() };
+        let pieces = if is_carnet { EQUIPMENT.map(|(_, count)| count).into() } else { Vec::new() };
         TradeDocument {
             kind,
             number,
@@ -110,7 +157,7 @@ fn fields_of_kind(sample: &Sample, kind: DocumentKind, index: usize) -> Value {
         }),
         DocumentKind::BillOfLading => json!({
             "identifiers": [{ "scheme": "container", "value": sample.world.any_container(&mut rng) }],
-            "loading": sample.country.offices[0].0,
+            "loading": sample.country.offices[0].locode(),
             "discharge": port,
         }),
         DocumentKind::Other => json!({ "items": goods("Sawn timber") }),

@@ -19,7 +19,7 @@ pub struct Manifest {
     pub member: String,
     /// The first day of the period (`YYYY-MM-DD`).
     pub from: String,
-    /// The day after the last one.
+    /// The day after the last day of the period.
     pub until: String,
     /// Names of the sample's shapes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -34,7 +34,7 @@ pub struct Manifest {
     /// Number of documents in `control-results.jsonl`.
     pub control_results: u64,
     /// Number of documents in `corrections.jsonl`. They are new versions of some control results,
-    /// and must be filed after those.
+    /// and must be filed after the original versions.
     pub corrections: u64,
     /// Number of documents in `reference-data.jsonl`. Their files are in `images`, named by their
     /// digests.
@@ -61,7 +61,7 @@ pub fn write(options: Options, folder: &Path) -> Result<Manifest, SampleError> {
 /// # Errors
 /// If the directory is not empty, or cannot be written to.
 pub fn write_sample(sample: &Sample, folder: &Path) -> Result<Manifest, SampleError> {
-    write_with(sample, sample.scans(), folder)
+    write_with_scans(sample, sample.scans(), folder)
 }
 
 /// Like [`write()`], but takes the scans from [`Sample::demo_scans`]. Also writes the control
@@ -72,13 +72,13 @@ pub fn write_sample(sample: &Sample, folder: &Path) -> Result<Manifest, SampleEr
 pub fn write_demo(sample: &Sample, folder: &Path) -> Result<Manifest, SampleError> {
     let mut confirmations = Vec::new();
     let scans = sample.demo_scans().inspect(|it| confirmations.extend(it.confirmation.clone()));
-    let manifest = write_with(sample, scans, folder)?;
+    let manifest = write_with_scans(sample, scans, folder)?;
     write_json_lines(folder, "confirmations", confirmations.into_iter().map(Ok))
         .map_err(|error| SampleError::Files { folder: folder.into(), error })?;
     Ok(manifest)
 }
 
-fn write_with(
+fn write_with_scans(
     sample: &Sample,
     scans: impl Iterator<Item = Scan>,
     folder: &Path,

@@ -30,6 +30,8 @@ pub fn layout() -> (&'static str, String) {
 pub fn read(path: &Path, genesis: &Hash) -> Result<LedgerView, StorageError> {
     let store = Store::new(RocksEngine::open_read_only(path, LEDGER_TABLES)?);
     let identity = StorageIdentity::read(&store, Table::Meta)?;
+    // An archive may come from any node. Pass the archive's own node id, so that only the genesis
+    // is compared.
     identity.check(identity.node, genesis, path)?;
     Ok(LedgerView::new(store.view()))
 }

@@ -38,10 +38,10 @@ use crate::{
     volume::{DiskVolume, Volume},
 };
 
-const RAFT: &str = "raft";
-const RAFT_TEMPORARY: &str = "raft.tmp";
+const RAFT_DIRECTORY: &str = "raft";
+const RAFT_TEMPORARY_DIRECTORY: &str = "raft.tmp";
 pub(crate) const CURRENT: &str = "ledger.current";
-const SNAPSHOTS: &str = "snapshots";
+const SNAPSHOTS_DIRECTORY: &str = "snapshots";
 pub(crate) const LEDGER_PREFIX: &str = "ledger-";
 
 /// The result of opening each of a channel's two stores.
@@ -78,12 +78,12 @@ impl ChannelDirectory {
 
     /// Returns the directory of the snapshots that are served to peers.
     pub fn snapshots(&self) -> PathBuf {
-        self.volume.path().join(SNAPSHOTS)
+        self.volume.path().join(SNAPSHOTS_DIRECTORY)
     }
 
     /// Returns the directory of the Raft log, whose lock a running node holds.
     pub fn raft_path(&self) -> PathBuf {
-        self.path().join(RAFT)
+        self.path().join(RAFT_DIRECTORY)
     }
 
     /// Returns the directory of the ledger in use.
@@ -98,7 +98,7 @@ impl ChannelDirectory {
     /// Whether the directory holds a node's storage. Checks for the Raft log, which is created
     /// last.
     pub fn exists(&self) -> bool {
-        self.volume.exists(RAFT)
+        self.volume.exists(RAFT_DIRECTORY)
     }
 
     /// Creates the storage of a new node, and replaces any leftovers of an interrupted creation.
@@ -138,14 +138,16 @@ impl ChannelDirectory {
     ) -> Result<(RaftLog, Ledger), StorageError> {
         let volume = &self.volume;
         self.use_ledger(&ledger_name(0))?;
-        volume.remove_directory(RAFT_TEMPORARY)?;
-        let raft_log =
-            RaftLog::create_on(volume.create_store(RAFT_TEMPORARY, RAFT_TABLES)?, identity)?;
+        volume.remove_directory(RAFT_TEMPORARY_DIRECTORY)?;
+        let raft_log = RaftLog::create_on(
+            volume.create_store(RAFT_TEMPORARY_DIRECTORY, RAFT_TABLES)?,
+            identity,
+        )?;
         if mark.is_some() {
             raft_log.append(&[LogBatch { snapshot: mark, sync: true, ..LogBatch::default() }])?;
         }
         drop(raft_log);
-        volume.publish(RAFT_TEMPORARY, RAFT)?;
+        volume.publish(RAFT_TEMPORARY_DIRECTORY, RAFT_DIRECTORY)?;
         self.open(identity.node, &identity.genesis)
     }
 
@@ -167,10 +169,10 @@ impl ChannelDirectory {
         let name = current
             .ok_or_else(|| StorageError::Missing { path: self.volume.path().join(CURRENT) })?;
         let raft_log = self.open_raft_log(node, genesis)?;
-        // No other process has the log open, so the leftovers are unused. Remove them first, to
-        // free the disk space that is needed to open the ledger.
+        // Opening the Raft log took its lock, so no other process uses the leftover ledgers. Remove
+        // them first, to free the disk space that is needed to open the current ledger.
         self.remove_leftovers()?;
-        self.volume.remove_directory(&format!("{SNAPSHOTS}/{UNFINISHED}"))?;
+        self.volume.remove_directory(&format!("{SNAPSHOTS_DIRECTORY}/{UNFINISHED}"))?;
         let ledger = self.open_ledger(&name, raft_log.identity())?;
         if let Some(mark) = raft_log.announced_install()? {
             if name == ledger_name(mark.index) && !log_covers(&raft_log, mark)? {
@@ -233,7 +235,7 @@ impl ChannelDirectory {
         if !self.exists() && matches!(current, Ok(None)) {
             return Err(StorageError::Missing { path: self.path().into() });
         }
-        let raft = self.volume.open_store(RAFT, RAFT_TABLES);
+        let raft = self.volume.open_store(RAFT_DIRECTORY, RAFT_TABLES);
         let missing = || StorageError::Missing { path: self.path().join(CURRENT) };
         let ledger = current
             .and_then(|name| self.volume.open_store(&name.ok_or_else(missing)?, LEDGER_TABLES));
@@ -246,8 +248,8 @@ impl ChannelDirectory {
     }
 
     fn open_raft_log(&self, node: NodeId, genesis: &Hash) -> Result<RaftLog, StorageError> {
-        let store = self.volume.open_store(RAFT, RAFT_TABLES)?;
-        RaftLog::open(store, &self.path().join(RAFT), node, genesis)
+        let store = self.volume.open_store(RAFT_DIRECTORY, RAFT_TABLES)?;
+        RaftLog::open(store, &self.path().join(RAFT_DIRECTORY), node, genesis)
     }
 
     /// Atomically makes the ledger `name` the ledger in use.
@@ -269,8 +271,9 @@ impl ChannelDirectory {
     }
 }
 
-/// Whether the log holds the snapshot's last entry, or starts after it. If so, the later entries
-/// were acknowledged to peers and must stay. Otherwise the snapshot supersedes the whole log.
+/// Whether the Raft log holds the snapshot's last entry, or starts after that entry. If so, the
+/// later entries were acknowledged to peers and must stay. Otherwise the snapshot supersedes the
+/// whole Raft log.
 fn log_covers(raft_log: &RaftLog, mark: SnapshotMark) -> Result<bool, StorageError> {
     match raft_log.term(mark.index) {
         Ok(term) => Ok(term == mark.term),
@@ -340,6 +343,8 @@ impl StagedLedger {
         swap.directory.open_ledger(&ledger_name(swap.mark.index), raft_log.identity())
     }
 
+    /// Copies the node's local data from `old` to the new ledger, and closes the new ledger.
+    /// Returns the remaining steps, which put the new ledger into use.
     pub(crate) fn complete(self, raft_log: &RaftLog, old: &Ledger) -> Result<Swap, StorageError> {
         let StagedLedger { directory, loaded, store } = self;
         let mark = loaded.mark();
@@ -351,7 +356,10 @@ impl StagedLedger {
         }
         loaded.copy_local_data_from(old)?;
         directory.retain_current(old)?;
-        assert!(store.is_last_handle(), "no view of the new ledger is kept while it is moved");
+        assert!(
+            store.is_last_handle(),
+            "all views of the new ledger must be dropped before its directory is renamed"
+        );
         drop(store);
         Ok(Swap { directory, raft_log: raft_log.clone(), mark })
     }
@@ -369,6 +377,7 @@ pub(crate) type SwapStep = fn(&Swap) -> Result<(), StorageError>;
 pub(crate) const SWAP_STEPS: [SwapStep; 3] = [Swap::announce, Swap::publish, Swap::switch_ledger];
 
 impl Swap {
+    /// Runs the first `steps` of [`SWAP_STEPS`].
     pub(crate) fn run(&self, steps: usize) -> Result<(), StorageError> {
         SWAP_STEPS.iter().take(steps).try_for_each(|step| step(self))
     }

@@ -54,7 +54,8 @@ pub(crate) fn parse_page(key: &[u8]) -> Option<(&[u8], u64)> {
 
 /// Returns a record log entry's key: the state key's length, the state key, then the entry's index.
 pub(crate) fn record_entry(state_key: &[u8], index: u64) -> Vec<u8> {
-    let length = u8::try_from(state_key.len()).expect("callers hold state keys, bounded above");
+    let length =
+        u8::try_from(state_key.len()).expect("a state key has at most MAX_STATE_KEY_BYTES bytes");
     let mut key = Vec::with_capacity(1 + state_key.len() + 8);
     key.push(length);
     key.extend_from_slice(state_key);
@@ -135,7 +136,7 @@ mod tests {
         }
 
         #[test]
-        fn no_record_log_reaches_into_another(a in state_key(), b in state_key(), i: u64) {
+        fn key_ranges_of_record_logs_do_not_overlap(a in state_key(), b in state_key(), i: u64) {
             prop_assume!(a != b);
             let entry = record_entry(&b, i);
             prop_assert!(entry < record_entry(&a, 0) || entry > record_entry(&a, u64::MAX));

@@ -1,4 +1,7 @@
 //! Deliberate bugs, which exist only with the feature `mutations`.
+//!
+//! Mutation tests enable one bug by name, to check that the test suite detects it. `mutated(name)`
+//! returns whether that bug is enabled.
 
 #[cfg(feature = "mutations")]
 pub(crate) use precinto_mutation::active as mutated;

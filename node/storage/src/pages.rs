@@ -1,9 +1,9 @@
 //! Stores sequences of consecutive items (*runs*) in pages.
 //!
-//! A put costs about 3 us regardless of its size, and a block appends hundreds of leaves, node
-//! hashes, outcomes and events. Consecutive items therefore share one value, a *page*, whose key is
-//! the run's prefix and the index of the page's first item. Pages are immutable. An item is in the
-//! page with the greatest key that is not above the item's key.
+//! A database put costs about 3 us regardless of its size, and a block appends hundreds of leaves,
+//! node hashes, outcomes and events. Consecutive items therefore share one value, a *page*, whose
+//! key is the run's prefix and the index of the page's first item. Pages are immutable. An item is
+//! in the page with the greatest key that is not above the item's key.
 //!
 //! A page is a CBOR sequence (RFC 8742) of byte strings.
 
@@ -42,8 +42,8 @@ pub(crate) fn put<T: AsRef<[u8]>>(
             page.clear();
             page_first = index;
         }
-        let written = Encoder::new(&mut page).bytes(item.as_ref()).is_ok();
-        assert!(written, "encoding into a vector does not fail");
+        let is_encoded = Encoder::new(&mut page).bytes(item.as_ref()).is_ok();
+        assert!(is_encoded, "encoding into a vector does not fail");
     }
     if !page.is_empty() {
         batch.put(table, keys::page(prefix, page_first), &page);
@@ -82,7 +82,7 @@ pub(crate) fn adjacent(
     (index, count): (u64, u64),
 ) -> Result<Vec<Vec<u8>>, StorageError> {
     let index_range = index..index + count;
-    let mut found = Vec::new();
+    let mut selected_items = Vec::new();
     for pair in view.descend(table, &keys::page(prefix, index_range.end - 1)) {
         let (key, page) = pair?;
         let (page_prefix, first) = parse_key(table, &key)?;
@@ -92,15 +92,15 @@ pub(crate) fn adjacent(
         for (index, bytes) in (first..index_range.end).zip(items(table, &key, &page)) {
             let bytes = bytes?;
             if index_range.contains(&index) {
-                found.push(Item { prefix: Vec::new(), index, bytes: bytes.to_vec() });
+                selected_items.push(Item { prefix: Vec::new(), index, bytes: bytes.to_vec() });
             }
         }
         if first <= index {
             break;
         }
     }
-    found.sort_unstable_by_key(|item| item.index);
-    Ok(consecutive(found, index).collect())
+    selected_items.sort_unstable_by_key(|item| item.index);
+    Ok(consecutive(selected_items, index).collect())
 }
 
 /// Returns up to `limit` items, starting at `from` (a run's prefix and an index). Continues through
@@ -112,28 +112,29 @@ pub(crate) fn read(
     upper: Option<Vec<u8>>,
     limit: usize,
 ) -> Result<Vec<Item>, StorageError> {
-    let start = keys::page(from.0, from.1);
+    let (start_prefix, start_index) = from;
+    let start = keys::page(start_prefix, start_index);
     // Start the scan at the page that holds the first requested item. That page may begin at an
     // earlier index.
     let lower = match view.floor(table, &start)? {
-        Some((key, _)) if parse_key(table, &key)?.0 == from.0 => key,
+        Some((key, _)) if parse_key(table, &key)?.0 == start_prefix => key,
         _ => start,
     };
-    let mut found = Vec::new();
+    let mut selected_items = Vec::new();
     for pair in view.scan(table, lower, upper) {
         let (key, page) = pair?;
         let (prefix, first) = parse_key(table, &key)?;
         for (index, bytes) in (first..).zip(items(table, &key, &page)) {
-            if found.len() == limit {
-                return Ok(found);
+            if selected_items.len() == limit {
+                return Ok(selected_items);
             }
             let bytes = bytes?;
-            if prefix != from.0 || index >= from.1 {
-                found.push(Item { prefix: prefix.to_vec(), index, bytes: bytes.to_vec() });
+            if prefix != start_prefix || index >= start_index {
+                selected_items.push(Item { prefix: prefix.to_vec(), index, bytes: bytes.to_vec() });
             }
         }
     }
-    Ok(found)
+    Ok(selected_items)
 }
 
 /// Returns the consecutive items that start at `index`, up to the first gap.
@@ -205,12 +206,12 @@ mod tests {
                 let item = get(&view, Table::Leaves, &[7], index as u64).unwrap();
                 prop_assert_eq!(item.as_ref(), all.get(index), "index {}", index);
                 let from = (&[7][..], index as u64);
-                let some = read(&view, Table::Leaves, from, Some(vec![8]), limit).unwrap();
+                let scanned = read(&view, Table::Leaves, from, Some(vec![8]), limit).unwrap();
                 let expected = all.iter().skip(index).take(limit);
-                prop_assert!(some.iter().map(|item| &item.bytes).eq(expected.clone()));
-                let few = adjacent(&view, Table::Leaves, &[7], (index as u64, limit as u64)).unwrap();
-                prop_assert!(few.iter().eq(expected));
-                prop_assert!(some.iter().map(|item| item.index).eq((index as u64..).take(some.len())));
+                prop_assert!(scanned.iter().map(|item| &item.bytes).eq(expected.clone()));
+                let nearby = adjacent(&view, Table::Leaves, &[7], (index as u64, limit as u64)).unwrap();
+                prop_assert!(nearby.iter().eq(expected));
+                prop_assert!(scanned.iter().map(|item| item.index).eq((index as u64..).take(scanned.len())));
             }
             prop_assert!(get(&view, Table::Leaves, &[8], 0).unwrap().is_none());
         }

@@ -9,7 +9,8 @@ use crate::{
 /// partners show it beside the authorization number.
 pub(super) fn check(record: &JsonNode<'_>, problems: &mut Problems) {
     let first = record.entries("names").next();
-    if let Some(first) = first.filter(|it| it.text("kind").is_some_and(|kind| kind != "legal")) {
+    if let Some(first) = first.filter(|name| name.text("kind").is_some_and(|kind| kind != "legal"))
+    {
         problems.add(
             first.at("kind"),
             Fault::Contradiction,

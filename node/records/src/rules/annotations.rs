@@ -33,7 +33,9 @@ pub(super) fn check(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems)
     check_consensus(record, now_ms, problems);
 }
 
-/// Checks that a list of answers has each annotator once, because the review counts its entries.
+/// Checks the optional `answers` list, which has one entry per annotator. No annotator may appear
+/// twice, because the review counts the entries. The author of every annotation must be listed,
+/// unless the author is the adjudicator.
 fn check_answers(record: &JsonNode<'_>, problems: &mut Problems) {
     if record.field("answers").is_none() {
         return;
@@ -47,10 +49,11 @@ fn check_answers(record: &JsonNode<'_>, problems: &mut Problems) {
     }
 }
 
+/// Checks that an annotation's box or polygon has an area and is inside the image.
 fn check_shape(annotation: &JsonNode<'_>, image: &JsonNode<'_>, problems: &mut Problems) {
     let Some(shape) = annotation.field("shape") else { return };
-    let sides = image.number("width").zip(image.number("height"));
-    let Some((width, height)) = sides else { return };
+    let image_size = image.number("width").zip(image.number("height"));
+    let Some((width, height)) = image_size else { return };
     let is_inside =
         |x: u128, y: u128| x <= decimal::from_integer(width) && y <= decimal::from_integer(height);
     let outside_hint = format!("is outside the image, which is {width} by {height} pixels");
@@ -86,11 +89,12 @@ fn check_shape(annotation: &JsonNode<'_>, image: &JsonNode<'_>, problems: &mut P
 fn are_on_one_line(points: &[(i128, i128)]) -> bool {
     let (x, y) = points[0];
     let from_first = points.iter().map(|point| (point.0 - x, point.1 - y));
-    let mut others = from_first.filter(|it| *it != (0, 0));
-    let Some((dx, dy)) = others.next() else { return true };
-    others.all(|offset| {
+    let mut offsets = from_first.filter(|it| *it != (0, 0));
+    let Some((dx, dy)) = offsets.next() else { return true };
+    offsets.all(|offset| {
+        // Two offsets are parallel if their cross product is zero.
         let products = dx.checked_mul(offset.1).zip(dy.checked_mul(offset.0));
-        products.is_some_and(|(one, other)| one == other)
+        products.is_some_and(|(left, right)| left == right)
     })
 }
 
@@ -99,11 +103,11 @@ fn are_on_one_line(points: &[(i128, i128)]) -> bool {
 /// the contested annotations.
 fn check_consensus(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems) {
     let ids = check_unique(record.entries("annotations"), "id", problems);
-    let by_id = record.entries("annotations").filter_map(|it| Some((it.text("id")?, it)));
+    let by_id = record.entries("annotations").filter_map(|entry| Some((entry.text("id")?, entry)));
     let by_id: BTreeMap<&str, JsonNode<'_>> = by_id.collect();
-    let annotation = |id: &JsonNode<'_>| by_id.get(id.value.as_str()?);
+    let find_annotation = |id: &JsonNode<'_>| by_id.get(id.value.as_str()?);
     for id in record.entries("consensus") {
-        if annotation(&id).is_some_and(|it| it.text("review") == Some("rejected")) {
+        if find_annotation(&id).is_some_and(|it| it.text("review") == Some("rejected")) {
             problems.add(id.pointer.as_str(), Fault::Contradiction, "this annotation was rejected");
         }
         check_known(Some(id), &ids, "annotations", problems);
@@ -112,7 +116,7 @@ fn check_consensus(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems) 
     check_past(&adjudication, "decided", now_ms, problems);
     check_order(adjudication.field("decided"), ("captured", record.text("captured")), problems);
     for id in adjudication.entries("contested") {
-        if let Some(contested) = annotation(&id) {
+        if let Some(contested) = find_annotation(&id) {
             if contested.text("review") == Some("proposed") {
                 let hint = "must be accepted or rejected, because the annotation was adjudicated";
                 problems.add(contested.at("review"), Fault::Contradiction, hint);

@@ -85,8 +85,9 @@ fn check_hs(
     tables: &TablesInForce<'_>,
     problems: &mut Problems,
 ) {
-    // In a verdict on a declared code, `found` holds the correct code.
-    let code = node.field("hs").map(|it| it.field("found").unwrap_or(it));
+    // The `hs` field is either a code, or an officer's verdict on a declared code. A verdict holds
+    // the correct code in its `found` field.
+    let code = node.field("hs").map(|hs| hs.field("found").unwrap_or(hs));
     let Some(JsonNode { value: Value::String(code), pointer }) = code else { return };
     let Some(edition) = edition else {
         let hint = "missing: the HS edition, which is required when HS codes are used";
@@ -94,8 +95,9 @@ fn check_hs(
     };
     let chapter = code.get(..2).unwrap_or(code);
     let table = ["hs-", edition].concat();
-    let refusal = tables.refusal("hs-chapters", chapter).or_else(|| tables.refusal(&table, code));
-    if refusal.is_some() {
+    let unknown_code_hint =
+        tables.refusal("hs-chapters", chapter).or_else(|| tables.refusal(&table, code));
+    if unknown_code_hint.is_some() {
         let hint = format!("{} is not in the Harmonized System of {edition}", quoted(code));
         problems.add(pointer, Fault::UnknownCode, hint);
     } else if let Some(hint) = tables.missing(&table) {

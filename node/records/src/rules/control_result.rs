@@ -13,11 +13,11 @@ use crate::{
     tables::CATEGORIES,
 };
 
-/// Control types (CL716) that inspect the goods themselves.
-const PHYSICAL: &[&str] = &["40", "41", "42", "43", "44", "45"];
+/// Control types (EU code list CL716) that inspect the goods themselves.
+const PHYSICAL_CONTROLS: &[&str] = &["40", "41", "42", "43", "44", "45"];
 
 /// The control type that inspects images of the goods.
-const NON_INTRUSIVE: &[&str] = &["30"];
+const NON_INTRUSIVE_CONTROLS: &[&str] = &["30"];
 
 /// Measures that are taken only after an irregularity.
 const CONSEQUENCES: [&str; 6] =
@@ -25,13 +25,13 @@ const CONSEQUENCES: [&str; 6] =
 
 /// Fields of a line whose declared value and `found` value have the same format, so that the two
 /// can be compared.
-const COMPARABLE: [&str; 5] = ["hs", "national_code", "description", "origin", "net_mass"];
+const COMPARABLE_FIELDS: [&str; 5] = ["hs", "national_code", "description", "origin", "net_mass"];
 
 pub(super) fn check(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems) {
     check_times(record, "controlled", now_ms, problems);
     match record.text("result").and_then(finding) {
         Some(finding @ (Finding::Conforming | Finding::NotVerified)) => {
-            check_regular(record, problems);
+            check_no_irregularity(record, problems);
             if finding == Finding::Conforming {
                 check_conforming(record, problems);
             }
@@ -62,8 +62,8 @@ fn check_irregular(record: &JsonNode<'_>, finding: Finding, problems: &mut Probl
         problems.add(record.at("irregularities"), Fault::Missing, hint);
     }
     for irregularity in record.entries("irregularities") {
-        let minor = irregularity.text("severity") == Some("minor");
-        if finding == Finding::Minor && !minor {
+        let is_minor = irregularity.text("severity") == Some("minor");
+        if finding == Finding::Minor && !is_minor {
             let hint = format!("result {result} allows only minor irregularities: use A5 or B1");
             problems.add(irregularity.at("severity"), Fault::Contradiction, hint);
         }
@@ -71,22 +71,22 @@ fn check_irregular(record: &JsonNode<'_>, finding: Finding, problems: &mut Probl
 }
 
 /// Checks a result that reports no irregularity: no other field may state or imply one.
-fn check_regular(record: &JsonNode<'_>, problems: &mut Problems) {
+fn check_no_irregularity(record: &JsonNode<'_>, problems: &mut Problems) {
     let result = record.text("result").unwrap_or_default();
     let irregularities = record.field("irregularities");
     let irregularities =
         irregularities.filter(|field| field.value.as_array().is_some_and(|it| !it.is_empty()));
-    let wrong = verdicts(record).filter(|it| it.text("verdict") == Some("wrong"));
+    let wrong_verdicts = verdicts(record).filter(|it| it.text("verdict") == Some("wrong"));
     let is_consequence = |measure: &JsonNode<'_>| {
         measure.value.as_str().is_some_and(|it| CONSEQUENCES.contains(&it))
     };
-    let contradicting = irregularities
+    let contradicting_pointers = irregularities
         .into_iter()
         .chain(record.entries("measures").filter(is_consequence))
         .chain(record.field("recovered"))
         .map(|it| it.pointer)
-        .chain(wrong.map(|it| it.at("verdict")));
-    for pointer in contradicting {
+        .chain(wrong_verdicts.map(|it| it.at("verdict")));
+    for pointer in contradicting_pointers {
         let hint =
             format!("result {result} means that no irregularity was found: use A4, A5 or B1");
         problems.add(pointer, Fault::Contradiction, hint);
@@ -96,7 +96,7 @@ fn check_regular(record: &JsonNode<'_>, problems: &mut Problems) {
 /// Checks a result that says the goods match the declaration: it needs a physical control, and no
 /// seal may be broken or missing.
 fn check_conforming(record: &JsonNode<'_>, problems: &mut Problems) {
-    if !has_control(record, PHYSICAL) {
+    if !has_control(record, PHYSICAL_CONTROLS) {
         let hint = "result A1 requires a physical control (40 to 45); if the goods were not inspected, use A2";
         problems.add(record.at("controls"), Fault::Contradiction, hint);
     }
@@ -115,8 +115,8 @@ fn has_control(record: &JsonNode<'_>, types: &[&str]) -> bool {
 fn check_method(record: &JsonNode<'_>, problems: &mut Problems) {
     let Some(author) = record.field("author") else { return };
     let (required_types, description) = match author.text("method") {
-        Some("goods" | "laboratory") => (PHYSICAL, "a control of the goods (40 to 45)"),
-        Some("images") => (NON_INTRUSIVE, "a non-intrusive inspection (30)"),
+        Some("goods" | "laboratory") => (PHYSICAL_CONTROLS, "a control of the goods (40 to 45)"),
+        Some("images") => (NON_INTRUSIVE_CONTROLS, "a non-intrusive inspection (30)"),
         _ => return,
     };
     if !has_control(record, required_types) {
@@ -125,6 +125,8 @@ fn check_method(record: &JsonNode<'_>, problems: &mut Problems) {
     }
 }
 
+/// Checks that line numbers are unique, and that irregularities and suspicions refer to existing
+/// lines. Also checks that a value which the officer found differs from the declared value.
 fn check_lines(record: &JsonNode<'_>, problems: &mut Problems) {
     let lines = check_unique(record.entries("lines"), "line", problems);
     let suspicions = record.field("selection").map(|it| it.entries("suspicions"));
@@ -133,12 +135,12 @@ fn check_lines(record: &JsonNode<'_>, problems: &mut Problems) {
     }
     for line in record.entries("lines") {
         let Some(checked) = line.field("checked") else { continue };
-        for name in COMPARABLE {
-            let found = checked.field(name).and_then(|it| it.field("found"));
-            let equals_declared = |it: &JsonNode<'_>| line.value.get(name) == Some(it.value);
-            if let Some(found) = found.filter(equals_declared) {
+        for name in COMPARABLE_FIELDS {
+            let found_value = checked.field(name).and_then(|field| field.field("found"));
+            let equals_declared = |field: &JsonNode<'_>| line.value.get(name) == Some(field.value);
+            if let Some(found_value) = found_value.filter(equals_declared) {
                 let hint = "equals the declared value, so the declaration was correct";
-                problems.add(found.pointer, Fault::Contradiction, hint);
+                problems.add(found_value.pointer, Fault::Contradiction, hint);
             }
         }
     }

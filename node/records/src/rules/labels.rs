@@ -10,14 +10,14 @@ use crate::{
 };
 
 /// Maximum length of a label, in bytes. The schema stage already reports longer labels.
-const MAX_BYTES: usize = 64;
+const MAX_LABEL_BYTES: usize = 64;
 
 /// Similar labels are suggested only if the taxonomy has at most this many. Nobody types the labels
 /// of a larger taxonomy from memory.
-const MAX_COMPARED: usize = 1000;
+const MAX_LABELS_FOR_SUGGESTIONS: usize = 1000;
 
 /// Maximum number of labels that a hint lists.
-const MAX_LISTED: usize = 20;
+const MAX_LISTED_LABELS: usize = 20;
 
 pub(super) fn check(record: &JsonNode<'_>, tables: &TablesInForce<'_>, problems: &mut Problems) {
     let Some(taxonomy) = record.field("taxonomy") else { return };
@@ -36,9 +36,11 @@ pub(super) fn check(record: &JsonNode<'_>, tables: &TablesInForce<'_>, problems:
     }
     let Some(labels) = labels else { return };
     let known: Vec<&str> = labels.iter().map(String::as_str).collect();
-    let used_labels = record.entries("annotations").filter_map(|it| Some((it.text("label")?, it)));
-    let unknown = used_labels.filter(|(it, _)| it.len() <= MAX_BYTES && !labels.contains(*it));
-    for (label, annotation) in unknown.take(MAX_PROBLEMS) {
+    let used_labels =
+        record.entries("annotations").filter_map(|entry| Some((entry.text("label")?, entry)));
+    let unknown_labels =
+        used_labels.filter(|(label, _)| label.len() <= MAX_LABEL_BYTES && !labels.contains(*label));
+    for (label, annotation) in unknown_labels.take(MAX_PROBLEMS) {
         let advice = advice(label, &known);
         let hint = format!("{} is not a label of {table} {version}; {advice}", quoted(label));
         problems.add(annotation.at("label"), Fault::UnknownCode, hint);
@@ -47,10 +49,11 @@ pub(super) fn check(record: &JsonNode<'_>, tables: &TablesInForce<'_>, problems:
 
 /// Returns advice for an unknown label: similar labels, all labels, or how to download them.
 fn advice(label: &str, known: &[&str]) -> String {
-    let suggestions = if known.len() <= MAX_COMPARED { nearest(label, known) } else { Vec::new() };
+    let suggestions =
+        if known.len() <= MAX_LABELS_FOR_SUGGESTIONS { nearest(label, known) } else { Vec::new() };
     if !suggestions.is_empty() {
         format!("did you mean {}?", suggestions.join(" or "))
-    } else if known.len() <= MAX_LISTED {
+    } else if known.len() <= MAX_LISTED_LABELS {
         format!("valid labels: {}", known.join(", "))
     } else {
         format!("the table has {} labels: download them with `precinto table fetch`", known.len())

@@ -82,17 +82,17 @@ fn check_past(node: &JsonNode<'_>, name: &str, now_ms: u64, problems: &mut Probl
     }
 }
 
-/// Checks that `time` is not before `earlier`, the value of the field `name`.
+/// Checks that `time` is not before `earlier`, the value of the field `earlier_field`.
 fn check_order(
     time: Option<JsonNode<'_>>,
-    (name, earlier): (&str, Option<&str>),
+    (earlier_field, earlier): (&str, Option<&str>),
     problems: &mut Problems,
 ) {
     let Some(time) = time else { return };
     let later_ms = time.value.as_str().and_then(time::parse);
     let times = later_ms.zip(earlier.and_then(time::parse));
     if times.is_some_and(|(later_ms, earlier_ms)| later_ms + MAX_CLOCK_SKEW_MS < earlier_ms) {
-        problems.add(time.pointer, Fault::TooEarly, format!("is before {name}"));
+        problems.add(time.pointer, Fault::TooEarly, format!("is before {earlier_field}"));
     }
 }
 
@@ -102,15 +102,15 @@ fn check_unique<'r>(
     name: &str,
     problems: &mut Problems,
 ) -> BTreeSet<String> {
-    let mut known = BTreeSet::new();
+    let mut seen_values = BTreeSet::new();
     for entry in entries {
         let value = entry.value.get(name).map(Value::to_string);
-        if value.is_some_and(|value| !known.insert(value)) {
+        if value.is_some_and(|value| !seen_values.insert(value)) {
             let hint = format!("another entry has the same {name}");
             problems.add(entry.at(name), Fault::EntryTwice, hint);
         }
     }
-    known
+    seen_values
 }
 
 /// Checks that a reference to an entry is among the values that [`check_unique`] returned.

@@ -21,8 +21,8 @@ pub(super) fn check(
         check_positive(&image, "resolution", problems);
     }
     for spectrum in record.entries("spectra") {
-        let ends = number(&spectrum, "from").zip(number(&spectrum, "to"));
-        if ends.is_some_and(|(from, to)| from >= to) {
+        let range = number(&spectrum, "from").zip(number(&spectrum, "to"));
+        if range.is_some_and(|(from, to)| from >= to) {
             problems.add(spectrum.at("to"), Fault::OutOfRange, "must be greater than `from`");
         }
     }
@@ -37,13 +37,15 @@ pub(super) fn check(
 /// known only from the declaration, and `concealment` requires an irregularity.
 fn check_goods(goods: &JsonNode<'_>, problems: &mut Problems) {
     check_positive(goods, "weight", problems);
-    let found = goods.field("found").filter(|it| it.value.get(0).is_some());
-    if let Some(found) = found.filter(|_| goods.text("confirmed") == Some("declared-only")) {
+    let found_goods = goods.field("found").filter(|list| list.value.get(0).is_some());
+    if let Some(found_goods) =
+        found_goods.filter(|_| goods.text("confirmed") == Some("declared-only"))
+    {
         let hint = "cannot list found goods when `confirmed` is declared-only";
-        problems.add(found.pointer, Fault::Contradiction, hint);
+        problems.add(found_goods.pointer, Fault::Contradiction, hint);
     }
-    let irregular = goods.entries("irregularities").next().is_some();
-    if let Some(concealment) = goods.field("concealment").filter(|_| !irregular) {
+    let has_irregularities = goods.entries("irregularities").next().is_some();
+    if let Some(concealment) = goods.field("concealment").filter(|_| !has_irregularities) {
         let hint = "requires an entry in `irregularities` that states what was concealed";
         problems.add(concealment.pointer, Fault::Contradiction, hint);
     }

@@ -21,12 +21,12 @@ impl Record {
     /// occurrence.
     pub fn warnings(&self) -> Vec<Problem> {
         let mut warnings = Vec::new();
-        collect(self.root(), &mut warnings);
+        collect_warnings(self.root(), &mut warnings);
         warnings
     }
 }
 
-fn collect(node: JsonNode<'_>, warnings: &mut Vec<Problem>) {
+fn collect_warnings(node: JsonNode<'_>, warnings: &mut Vec<Problem>) {
     if let (Some(_), Some(unit)) = (node.text("amount"), node.text("unit"))
         && let Some((_, intended_code)) =
             SYMBOLS.iter().find(|(symbols, _)| symbols.contains(&unit))
@@ -39,7 +39,9 @@ fn collect(node: JsonNode<'_>, warnings: &mut Vec<Problem>) {
         }
     }
     let fields = node.value.as_object().into_iter().flatten();
-    let nested = fields.filter(|(_, it)| it.is_object() || it.is_array());
-    nested.filter_map(|(name, _)| node.field(name)).for_each(|it| collect(it, warnings));
-    node.all().for_each(|it| collect(it, warnings));
+    let nested = fields.filter(|(_, value)| value.is_object() || value.is_array());
+    nested
+        .filter_map(|(name, _)| node.field(name))
+        .for_each(|child| collect_warnings(child, warnings));
+    node.all().for_each(|child| collect_warnings(child, warnings));
 }

@@ -106,8 +106,8 @@ impl Annotations {
         }
     }
 
-    /// Adds a second annotator, whose boxes enclose those of the first. The first annotator's
-    /// shapes are the consensus.
+    /// Adds a second annotator, whose boxes enclose the first annotator's boxes. The consensus
+    /// consists of the first annotator's shapes, except for a shape that is still contested.
     fn with_second_annotator(
         mut self,
         sample: &Sample,
@@ -118,7 +118,7 @@ impl Annotations {
     ) -> Annotations {
         let disputed_index = marks(views).position(|(_, mark)| mark.object.is_some()).unwrap_or(0);
         let object_count = self.annotations.len() as u64;
-        let mut overlap = 0;
+        let mut overlap_sum = 0;
         for (index, (image, mark)) in marks(views).enumerate() {
             let area = enclose(mark.area, rng);
             let first = &mut self.annotations[index];
@@ -150,11 +150,12 @@ impl Annotations {
                 });
             }
             if !(is_contested && review == Review::Missed) {
-                overlap += FULL_OVERLAP * pixels(mark.area) / pixels(area);
+                // The second box encloses the first, so their IoU is the ratio of their areas.
+                overlap_sum += FULL_OVERLAP * pixel_count(mark.area) / pixel_count(area);
                 self.annotations.push(second);
             }
         }
-        let value = format_overlap(overlap / object_count);
+        let value = format_overlap(overlap_sum / object_count);
         self.agreement = Some(Agreement { measure: "mean-iou", value, annotators: 2 });
         self
     }
@@ -176,7 +177,7 @@ fn enclose(area: Area, rng: &mut Rng) -> Area {
     }
 }
 
-fn pixels(area: Area) -> u64 {
+fn pixel_count(area: Area) -> u64 {
     u64::from(area.width * area.height)
 }
 

@@ -34,16 +34,16 @@ pub(crate) fn authorization(
     let mut rng = sample.rng("authorization", index);
     let from = Date(sample.options.from.0.saturating_sub(rng.between(30, 1_500) as u32));
     let until = Date(sample.options.until.0 + rng.between(100, 1_500) as u32);
-    let answer = |yes| if yes { "yes" } else { "no" };
+    let yes_or_no = |yes| if yes { "yes" } else { "no" };
     text(&Row {
-        scheme: sample.country.register.0.name(),
+        scheme: sample.country.register_scheme().name(),
         identifier: &operator.identifier,
         number,
         types: TYPES[index as usize % TYPES.len()],
         roles: if operator.is_broker { "broker" } else { "importer+exporter" },
         valid_from: from.to_string(),
         valid_until: rng.chance(700).then(|| until.to_string()),
-        consent: answer(rng.chance(900)),
-        publish: answer(rng.chance(800)),
+        consent: yes_or_no(rng.chance(900)),
+        publish: yes_or_no(rng.chance(800)),
     })
 }

@@ -125,12 +125,12 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
         direction: consignment.direction,
         identifiers: identifiers(sample, declaration),
         operators: participants(sample, declaration),
-        transport_mode: office.1,
+        transport_mode: office.transport_mode(),
         route: route(sample, declaration),
         hs_edition: HS_EDITION,
         selection: selection(control),
         controls: check.controls(),
-        seals: if office.1 == AIR { "none-expected" } else { "intact" },
+        seals: if office.transport_mode() == AIR { "none-expected" } else { "intact" },
         result: control.result(),
         // Draw the author first. A correction may skip the random draws below, and all versions
         // must have the same officer.
@@ -139,22 +139,26 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
             let items = (1..).zip(&declaration.items);
             items.map(|(number, item)| line(sample, control, number, item, &mut rng)).collect()
         }),
-        irregularities: found
-            .map(|it| [finding(it, declaration.irregular_line(), *settled, &mut rng)]),
+        irregularities: found.map(|irregularity| {
+            [finding(irregularity, declaration.irregular_line(), *settled, &mut rng)]
+        }),
         measures: control.measures(),
-        recovered: recovered(sample, control),
+        recovered: recovered_amount(sample, control),
     })
 }
 
-fn recovered(sample: &Sample, control: &Control<'_>) -> Option<Money> {
-    let found = control.found?;
-    let is_major = found.severity == Severity::Major;
-    let is_revenue =
-        matches!(found.field(), Some(Field::Value | Field::Origin | Field::Hs | Field::NetMass));
-    let is_stated =
-        (control.settled && is_major) || (is_revenue && sample.has(Shape::NationalCurrencies));
+/// Returns the revenue that the control recovered, if its result states an amount.
+fn recovered_amount(sample: &Sample, control: &Control<'_>) -> Option<Money> {
+    let irregularity = control.found?;
+    let is_major = irregularity.severity == Severity::Major;
+    let affects_revenue = matches!(
+        irregularity.field(),
+        Some(Field::Value | Field::Origin | Field::Hs | Field::NetMass)
+    );
+    let states_amount =
+        (control.settled && is_major) || (affects_revenue && sample.has(Shape::NationalCurrencies));
     let cents = control.declaration.main_item().cents / if is_major { 5 } else { 20 };
-    is_stated.then(|| Money::of(sample, cents))
+    states_amount.then(|| Money::of(sample, cents))
 }
 
 fn selection(control: &Control<'_>) -> Selection {
@@ -203,7 +207,7 @@ fn correct_value(
     field: Field,
     rng: &mut Rng,
 ) -> String {
-    let Item { goods, kilograms, cents: declared } = declaration.main_item();
+    let Item { goods, kilograms, cents: declared_cents } = declaration.main_item();
     let from = declaration.consignment.from;
     match field {
         Field::Description => format!("{}, used", goods.text),
@@ -213,14 +217,19 @@ fn correct_value(
         Field::Origin => if from.code == "CN" { "VN" } else { "CN" }.into(),
         Field::Value => {
             let cents = kilograms * goods.cents * rng.between(90, 110) / 100;
-            let Money { amount, currency } = Money::of(sample, cents.max(declared * 5 / 4));
+            let Money { amount, currency } = Money::of(sample, cents.max(declared_cents * 5 / 4));
             format!("{amount} {currency}")
         }
     }
 }
 
-fn finding(found: &Irregularity, line: Option<u32>, settled: bool, rng: &mut Rng) -> Finding {
-    let hidden = found.hidden();
+fn finding(
+    irregularity: &Irregularity,
+    line: Option<u32>,
+    settled: bool,
+    rng: &mut Rng,
+) -> Finding {
+    let hidden = irregularity.hidden();
     let purity = rng.between(40, 95);
     let drug = |(drug, form, packaging): (&'static str, &'static str, &'static str)| Drug {
         r#type: drug,
@@ -230,12 +239,15 @@ fn finding(found: &Irregularity, line: Option<u32>, settled: bool, rng: &mut Rng
         packaging,
     };
     Finding {
-        r#type: found.code,
-        severity: found.severity.name(),
+        r#type: irregularity.code,
+        severity: irregularity.severity.name(),
         line,
         goods: hidden.map(|it| it.goods),
         hs: hidden.map(|it| it.hs),
-        quantity: hidden.map(|it| Quantity::kilograms(rng.between(it.kilograms.0, it.kilograms.1))),
+        quantity: hidden.map(|goods| {
+            let (min, max) = goods.kilograms;
+            Quantity::kilograms(rng.between(min, max))
+        }),
         drug: hidden.and_then(|it| it.drug).map(drug),
         concealment: hidden.map(|it| it.concealment),
     }

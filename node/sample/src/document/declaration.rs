@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// VAT rate, as a percentage of the value plus the duty.
-const VALUE_ADDED_TAX: u64 = 20;
+const VAT_PERCENT: u64 = 20;
 
 #[derive(Serialize)]
 struct DeclarationDocument {
@@ -66,7 +66,7 @@ pub(crate) fn declaration(sample: &Sample, declaration: &Declaration<'_>) -> Str
         payment,
         identifiers: identifiers(sample, declaration),
         operators: participants(sample, declaration),
-        transport_mode: consignment.office.1,
+        transport_mode: consignment.office.transport_mode(),
         route: route(sample, declaration),
         hs_edition: HS_EDITION,
         lines: (1..)
@@ -84,13 +84,13 @@ fn line(sample: &Sample, declaration: &Declaration<'_>, number: u32, item: &Item
     let consignment = &declaration.consignment;
     let Consignment { from, to, .. } = consignment;
     let Item { goods, kilograms, cents } = item;
-    let (preference, percent) = match from.has_free_trade_with(to) {
+    let (preference, duty_percent) = match from.has_free_trade_with(to) {
         true => ("free-trade", 0),
         false => ("general", goods.class.duty()),
     };
-    let duty = cents * percent / 100;
+    let duty = cents * duty_percent / 100;
     let taxes = match consignment.direction {
-        "import" => duty + (cents + duty) * VALUE_ADDED_TAX / 100,
+        "import" => duty + (cents + duty) * VAT_PERCENT / 100,
         _ => 0,
     };
     let DeclaredFields { hs, origin, net_mass, value } =
@@ -106,7 +106,7 @@ fn line(sample: &Sample, declaration: &Declaration<'_>, number: u32, item: &Item
         // The price is 93 % of the customs value. The rest is freight and insurance.
         price: money(cents * 93 / 100),
         preference,
-        duty_rate: percent.to_string(),
+        duty_rate: duty_percent.to_string(),
         taxes: money(taxes),
         value,
     }

@@ -68,12 +68,13 @@ impl Money {
     }
 }
 
-/// Returns the identifiers of a consignment. The first one (the UCR) links a declaration to its
-/// control result. Air freight has no container.
+/// Returns the identifiers of a consignment. The first is the unique consignment reference (UCR),
+/// which links a declaration to its control result. The second is the container number, which air
+/// freight does not have.
 fn identifiers(sample: &Sample, declaration: &Declaration<'_>) -> Vec<Identifier> {
     let Declaration { number, consignment, .. } = declaration;
     let value = format!("{}{}{number:08}", consignment.from.code, sample.country.code);
-    let container = (consignment.office.1 != AIR)
+    let container = (consignment.office.transport_mode() != AIR)
         .then(|| Identifier { scheme: "container", value: consignment.container.into() });
     std::iter::once(Identifier { scheme: "ucr", value }).chain(container).collect()
 }
@@ -95,9 +96,9 @@ fn participants(sample: &Sample, declaration: &Declaration<'_>) -> Vec<Participa
 fn participant(
     (role, country, operator): (&'static str, &Country, &Operator),
 ) -> impl Iterator<Item = Participant> {
-    let registered = (country.register.0.name(), operator.identifier.clone());
-    let authorized = operator.aeo.clone().map(|number| (Scheme::Aeo.name(), number));
-    let identifiers = std::iter::once(registered).chain(authorized);
+    let register_identifier = (country.register_scheme().name(), operator.identifier.clone());
+    let aeo_identifier = operator.aeo.clone().map(|number| (Scheme::Aeo.name(), number));
+    let identifiers = std::iter::once(register_identifier).chain(aeo_identifier);
     identifiers
         .map(move |(scheme, value)| Participant { role, identifier: Identifier { scheme, value } })
 }
@@ -111,7 +112,9 @@ fn route(sample: &Sample, declaration: &Declaration<'_>) -> Route {
 }
 
 fn place(sample: &Sample, declaration: &Declaration<'_>) -> Option<&'static str> {
-    sample.states(declaration, OptionalField::Place).then_some(declaration.consignment.office.0)
+    sample
+        .states(declaration, OptionalField::Place)
+        .then_some(declaration.consignment.office.locode())
 }
 
 /// The fields of a goods line that appear in both the declaration and its control result.
@@ -154,5 +157,5 @@ pub(crate) fn hundredths(number: u64) -> String {
 
 /// Serializes a record as JSON without line breaks.
 pub(crate) fn text(record: &impl Serialize) -> String {
-    serde_json::to_string(record).expect("texts, integers and lists are JSON")
+    serde_json::to_string(record).expect("strings, integers and lists always serialize to JSON")
 }

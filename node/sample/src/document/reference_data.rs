@@ -1,4 +1,4 @@
-//! Entries of reference data.
+//! Serializes the reference data record that describes an X-ray scan.
 
 use serde::Serialize;
 
@@ -136,15 +136,20 @@ fn contents(
     rng: &mut Rng,
 ) -> Contents {
     let hidden = irregularity.and_then(Irregularity::hidden);
-    let found = |it: &HiddenGoods| {
-        let kilograms = rng.between(it.kilograms.0, it.kilograms.1);
-        [Goods { description: it.goods, hs: it.hs, quantity: Quantity::kilograms(kilograms) }]
+    let to_found_goods = |hidden_goods: &HiddenGoods| {
+        let (min, max) = hidden_goods.kilograms;
+        let kilograms = rng.between(min, max);
+        [Goods {
+            description: hidden_goods.goods,
+            hs: hidden_goods.hs,
+            quantity: Quantity::kilograms(kilograms),
+        }]
     };
     let Consignment { goods, kilograms, .. } = consignment;
     let quantity = Quantity::kilograms(*kilograms);
     Contents {
         declared: [Goods { description: goods.text, hs: goods.hs, quantity }],
-        found: hidden.map(found),
+        found: hidden.map(to_found_goods),
         weight: (kilograms * 11 / 10).to_string(),
         irregularities: irregularity.iter().map(|it| it.code).collect(),
         concealment: hidden.map(|it| it.concealment),

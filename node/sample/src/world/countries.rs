@@ -15,15 +15,25 @@ pub(crate) struct Country {
     /// [`super::identifier::generate`]). The numbers are higher than any that the real register has
     /// issued.
     pub(crate) register: (Scheme, &'static str),
-    /// UTC offset in hours, and the customs offices. A country that cannot be a member has no
-    /// offices.
+    /// Hours that local time is ahead of UTC.
     pub(crate) utc_offset_hours: i64,
+    /// The customs offices. A country that cannot be a member has no offices.
     pub(crate) offices: &'static [Office],
 }
 
 /// A customs office: UN/LOCODE, and the mode of transport (UN/ECE Recommendation 19).
 #[derive(Debug)]
 pub(crate) struct Office(pub(crate) &'static str, pub(crate) &'static str);
+
+impl Office {
+    pub(crate) fn locode(&self) -> &'static str {
+        self.0
+    }
+
+    pub(crate) fn transport_mode(&self) -> &'static str {
+        self.1
+    }
+}
 
 /// Modes of transport.
 pub(crate) const SEA: &str = "1";
@@ -181,6 +191,11 @@ impl Country {
     /// Returns the country with this code, if it is in the table.
     pub(crate) fn of(code: &str) -> Option<&'static Country> {
         COUNTRIES.iter().find(|country| country.code == code)
+    }
+
+    /// Returns the identifier scheme of the country's operator register.
+    pub(crate) fn register_scheme(&self) -> Scheme {
+        self.register.0
     }
 
     /// Returns whether trade between the two countries is duty-free. This holds if both can be

@@ -95,7 +95,7 @@ impl Goods {
     /// Returns the goods with this subheading, which must be in the table.
     pub(crate) fn of(hs: &str) -> &'static Goods {
         let index = GOODS.binary_search_by(|goods| goods.hs.cmp(hs));
-        &GOODS[index.expect("codes of this crate are in the table, which is sorted")]
+        &GOODS[index.expect("GOODS is sorted and has every HS code that this crate looks up")]
     }
 
     /// Returns whether the goods are light enough for air freight.
@@ -105,7 +105,10 @@ impl Goods {
 
     /// Returns other goods of the same class, with which these goods can be confused.
     pub(crate) fn similar_goods(&self) -> &'static Goods {
-        let after = GOODS.iter().cycle().skip_while(|it| *it != self).skip(1);
-        after.into_iter().find(|it| it.class == self.class).expect("a class has several goods")
+        let following_goods = GOODS.iter().cycle().skip_while(|it| *it != self).skip(1);
+        following_goods
+            .into_iter()
+            .find(|it| it.class == self.class)
+            .expect("a class has several goods")
     }
 }

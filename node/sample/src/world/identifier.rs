@@ -15,14 +15,14 @@ pub(crate) fn generate(rng: &mut Rng, template: &str, is_valid: impl Fn(&str) ->
             other => other,
         };
         let drawn: String = body.chars().map(draw).collect();
-        let candidates = (0..10_u32.pow(check_digits as u32)).map(|end| match check_digits {
+        let candidates = (0..10_u32.pow(check_digits as u32)).map(|suffix| match check_digits {
             0 => drawn.clone(),
-            _ => format!("{drawn}{end:0check_digits$}"),
+            _ => format!("{drawn}{suffix:0check_digits$}"),
         });
         // If no check digit is valid for this number, draw another. Real registers skip such
         // numbers too.
-        if let Some(found) = candidates.into_iter().find(|identifier| is_valid(identifier)) {
-            return found;
+        if let Some(identifier) = candidates.into_iter().find(|identifier| is_valid(identifier)) {
+            return identifier;
         }
     }
 }

@@ -40,6 +40,7 @@ pub(crate) struct Operator {
 /// Operators and containers.
 #[derive(Debug)]
 pub(crate) struct World {
+    /// The operators of each country, in the order of [`COUNTRIES`].
     operators: Vec<Vec<Operator>>,
     containers: Vec<String>,
 }
@@ -61,7 +62,7 @@ impl World {
     /// Returns all operators of a country, the largest traders first.
     pub(crate) fn operators(&self, country: &Country) -> &[Operator] {
         let index = COUNTRIES.iter().position(|it| it.code == country.code);
-        &self.operators[index.expect("a country of the table")]
+        &self.operators[index.expect("the country is listed in COUNTRIES")]
     }
 
     /// Returns the operator at index `number` of [`World::operators`].
@@ -92,14 +93,15 @@ fn operators(seed: u64, country: &Country) -> Vec<Operator> {
     let mut used_identifiers = BTreeSet::new();
     let operator = |number| {
         let mut rng = Rng::of(seed, country.code, number);
-        let is_available =
-            |it: &str| scheme.normalize(it).is_ok() && !used_identifiers.contains(it);
+        let is_available = |candidate: &str| {
+            scheme.normalize(candidate).is_ok() && !used_identifiers.contains(candidate)
+        };
         let identifier = generate(&mut rng, template, is_available);
         used_identifiers.insert(identifier.clone());
-        let authorized = number % AEO_EVERY == AEO_EVERY - 1;
+        let is_aeo = number % AEO_EVERY == AEO_EVERY - 1;
         Operator {
             identifier,
-            aeo: authorized.then(|| format!("{}-OEA-{:04}", country.code, number / AEO_EVERY + 1)),
+            aeo: is_aeo.then(|| format!("{}-OEA-{:04}", country.code, number / AEO_EVERY + 1)),
             is_broker: number >= OPERATORS - BROKERS,
         }
     };

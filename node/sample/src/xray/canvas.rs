@@ -7,7 +7,7 @@ pub(crate) const WIDTH: u32 = 640;
 pub(crate) const HEIGHT: u32 = 256;
 
 /// Intensity of the unattenuated beam.
-const FULL: u32 = 1 << 16;
+const FULL_INTENSITY: u32 = 1 << 16;
 
 /// A rectangle, in pixels from the top left corner.
 #[derive(Debug, Clone, Copy)]
@@ -24,28 +24,30 @@ pub(crate) struct Canvas(Vec<u32>);
 impl Canvas {
     /// Creates an empty canvas.
     pub(crate) fn new() -> Canvas {
-        Canvas(vec![FULL; (WIDTH * HEIGHT) as usize])
+        Canvas(vec![FULL_INTENSITY; (WIDTH * HEIGHT) as usize])
     }
 
     /// Adds an object that lets `percent` of the radiation through.
     pub(crate) fn put(&mut self, area: Area, percent: u32) {
         for row in area.y..area.y + area.height {
             let begin = (row * WIDTH + area.x) as usize;
-            for light in &mut self.0[begin..begin + area.width as usize] {
-                *light = *light * percent / 100;
+            for intensity in &mut self.0[begin..begin + area.width as usize] {
+                *intensity = *intensity * percent / 100;
             }
         }
     }
 
     /// Returns the pixels with 8 bits each, with the noise of a detector.
     pub(crate) fn pixels(&self, rng: &mut Rng) -> Vec<u8> {
-        let pixel = |light: &u32| (light * 245 / FULL) as u8 + rng.below(9) as u8;
+        let pixel = |intensity: &u32| (intensity * 245 / FULL_INTENSITY) as u8 + rng.below(9) as u8;
         self.0.iter().map(pixel).collect()
     }
 
     /// Returns the pixels with 16 bits each, big-endian, with the noise of a detector.
     pub(crate) fn pixels_16(&self, rng: &mut Rng) -> Vec<u8> {
-        let pixel = |light: &u32| (light * 62_000 / FULL) as u16 + rng.below(2_300) as u16;
+        let pixel = |intensity: &u32| {
+            (intensity * 62_000 / FULL_INTENSITY) as u16 + rng.below(2_300) as u16
+        };
         self.0.iter().map(pixel).flat_map(u16::to_be_bytes).collect()
     }
 }

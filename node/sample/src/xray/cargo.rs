@@ -85,16 +85,17 @@ pub(super) const CARTONS: &Object = &Object {
 
 /// The area of the container, and the position of its floor.
 const CONTAINER: Area = area(20, 24, WIDTH - 40, HEIGHT - 56);
-const FLOOR: u32 = CONTAINER.y + CONTAINER.height;
+const FLOOR_Y: u32 = CONTAINER.y + CONTAINER.height;
 
 /// The number of pallets, and the sizes of a pallet and a carton in pixels.
 const PALLETS: u32 = 8;
 const PALLET_WIDTH: u32 = 68;
 const PALLET_STEP: u32 = 74;
 const PALLET_HEIGHT: u32 = 8;
-const CARTON: (u32, u32) = (17, 14);
+const CARTON_WIDTH: u32 = 17;
+const CARTON_HEIGHT: u32 = 14;
 
-/// Draws a container with goods of a class, and hides `object`, if any, in one of the loads.
+/// Draws a container with goods of a class, and hides `object`, if any, in one pallet's load.
 pub(crate) fn draw(
     class: Class,
     object: Option<&'static Object>,
@@ -106,10 +107,10 @@ pub(crate) fn draw(
     let mut marks = Vec::new();
     for number in 0..PALLETS {
         let layers = rng.between(7, 12) as u32;
-        let height = layers * CARTON.1;
+        let height = layers * CARTON_HEIGHT;
         let load = area(
             CONTAINER.x + 6 + number * PALLET_STEP,
-            FLOOR - PALLET_HEIGHT - height,
+            FLOOR_Y - PALLET_HEIGHT - height,
             PALLET_WIDTH,
             height,
         );
@@ -120,7 +121,7 @@ pub(crate) fn draw(
             object: None,
         });
         if let Some(object) = object.filter(|_| number == hiding_pallet) {
-            marks.push(hide(&mut canvas, load, object, rng));
+            marks.push(draw_hidden_object(&mut canvas, load, object, rng));
         }
     }
     (canvas, marks)
@@ -136,9 +137,9 @@ pub(crate) fn draw_from_above(class: Class, marks: &[Mark], rng: &mut Rng) -> (C
         canvas.put(Area { y, height: 4, ..floor }, 50);
     }
     let draw_mark = |mark: &Mark| {
-        let load = Area { y: floor.y + 9, height: 9 * CARTON.1, ..mark.area };
+        let load = Area { y: floor.y + 9, height: 9 * CARTON_HEIGHT, ..mark.area };
         match mark.object {
-            Some(object) => hide(&mut canvas, load, object, rng),
+            Some(object) => draw_hidden_object(&mut canvas, load, object, rng),
             None => {
                 draw_cartons(&mut canvas, load, class, rng);
                 Mark { area: load, ..*mark }
@@ -158,8 +159,8 @@ fn draw_container(canvas: &mut Canvas) {
     canvas.put(Area { height: 4, ..CONTAINER }, 55);
     canvas.put(Area { width: 5, ..CONTAINER }, 50);
     canvas.put(Area { x: CONTAINER.x + CONTAINER.width - 5, width: 5, ..CONTAINER }, 50);
-    canvas.put(Area { y: FLOOR, height: 7, ..CONTAINER }, 35);
-    canvas.put(area(CONTAINER.x + 40, FLOOR + 7, CONTAINER.width - 80, 6), 25);
+    canvas.put(Area { y: FLOOR_Y, height: 7, ..CONTAINER }, 35);
+    canvas.put(area(CONTAINER.x + 40, FLOOR_Y + 7, CONTAINER.width - 80, 6), 25);
 }
 
 fn draw_cartons(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
@@ -169,7 +170,8 @@ fn draw_cartons(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
         Class::Industrial => 54,
         Class::Food => 48,
     };
-    let (width, height) = CARTON;
+    let width = CARTON_WIDTH;
+    let height = CARTON_HEIGHT;
     for y in (load.y..load.y + load.height).step_by(height as usize) {
         for x in (load.x..load.x + load.width).step_by(width as usize) {
             canvas.put(area(x, y, width, height), transmission_percent + rng.below(5) as u32);
@@ -182,15 +184,20 @@ fn draw_cartons(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
 fn draw_load(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
     draw_cartons(canvas, load, class, rng);
     // The pallet: boards on blocks.
-    let below = load.y + load.height;
-    canvas.put(area(load.x, below, load.width, 2), 70);
+    let pallet_top = load.y + load.height;
+    canvas.put(area(load.x, pallet_top, load.width, 2), 70);
     for x in [load.x, load.x + load.width / 2 - 4, load.x + load.width - 8] {
-        canvas.put(area(x, below + 2, 8, PALLET_HEIGHT - 2), 65);
+        canvas.put(area(x, pallet_top + 2, 8, PALLET_HEIGHT - 2), 65);
     }
 }
 
 /// Draws an object at a random position in a load.
-fn hide(canvas: &mut Canvas, load: Area, object: &'static Object, rng: &mut Rng) -> Mark {
+fn draw_hidden_object(
+    canvas: &mut Canvas,
+    load: Area,
+    object: &'static Object,
+    rng: &mut Rng,
+) -> Mark {
     let Object { label, width, height, .. } = *object;
     let x = load.x + rng.below(u64::from(load.width - width) + 1) as u32;
     let y = load.y + rng.below(u64::from(load.height - height) + 1) as u32;

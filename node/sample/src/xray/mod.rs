@@ -66,12 +66,13 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     let consignment = Consignment::draw(&sample.world, sample.country, false, &mut rng);
     let object = rng.chance(500).then(|| *rng.pick(cargo::OBJECTS));
     let object = plan.map_or(object, |it| it.object);
-    let confirmed = plan.and(object).map(|it| Consignment {
-        irregularity: Some(it.irregularity),
-        suspected: it.irregularity,
+    // In the demo, a scan with a hidden object is followed by an inspection that confirms it.
+    let inspected_consignment = plan.and(object).map(|object| Consignment {
+        irregularity: Some(object.irregularity),
+        suspected: object.irregularity,
         ..draw_smuggling_consignment(sample, number)
     });
-    let consignment = confirmed.clone().unwrap_or(consignment);
+    let consignment = inspected_consignment.clone().unwrap_or(consignment);
     let class = consignment.goods.class;
     let feature = plan.and_then(|it| it.feature);
     let bit_depth = if feature == Some(Feature::SixteenBits) { 16 } else { 8 };
@@ -83,7 +84,8 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     }
     let hidden = object.map(|it| it.irregularity);
     let captured = sample.calendar.event(number, sample.options.images, &mut rng);
-    let control = confirmed.map(|it| Control::after_scan(sample, number, captured, it));
+    let control = inspected_consignment
+        .map(|consignment| Control::after_scan(sample, number, captured, consignment));
     let confirmation = control.map(|it| document::control_result(sample, &it));
     let input = ScanInput { number, captured, views: &views, consignment, hidden, plan };
     let record = document::reference_data(sample, &input, &mut rng);
@@ -97,9 +99,11 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
 fn draw_smuggling_consignment(sample: &Sample, number: u64) -> Consignment<'_> {
     let mut rng = sample.rng("smuggling", number);
     loop {
-        let drawn = Consignment::draw(&sample.world, sample.country, false, &mut rng);
-        if drawn.office.1 != AIR && drawn.irregularity.is_some_and(|it| it.hidden().is_some()) {
-            return drawn;
+        let consignment = Consignment::draw(&sample.world, sample.country, false, &mut rng);
+        if consignment.office.transport_mode() != AIR
+            && consignment.irregularity.is_some_and(|it| it.hidden().is_some())
+        {
+            return consignment;
         }
     }
 }

@@ -2,7 +2,7 @@
 //! compression library's output for the same pixels changes between versions.
 
 /// Maximum size of an uncompressed deflate block (RFC 1951), in bytes.
-const MAX_BLOCK: usize = 65_535;
+const MAX_BLOCK_BYTES: usize = 65_535;
 
 /// Encodes a PNG file with 8 or 16 bits per pixel. `pixels` is row by row and big-endian, and must
 /// not be empty.
@@ -14,13 +14,13 @@ pub(super) fn grey(width: u32, height: u32, bit_depth: u8, pixels: &[u8]) -> Vec
     let row_bytes = width as usize * usize::from(bit_depth / 8);
     let rows = pixels.chunks(row_bytes).flat_map(|row| [&[0], row].concat());
     let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
-    chunk(&mut file, b"IHDR", &header);
-    chunk(&mut file, b"IDAT", &zlib(&rows.collect::<Vec<u8>>()));
-    chunk(&mut file, b"IEND", &[]);
+    append_chunk(&mut file, b"IHDR", &header);
+    append_chunk(&mut file, b"IDAT", &zlib(&rows.collect::<Vec<u8>>()));
+    append_chunk(&mut file, b"IEND", &[]);
     file
 }
 
-fn chunk(file: &mut Vec<u8>, name: &[u8; 4], content: &[u8]) {
+fn append_chunk(file: &mut Vec<u8>, name: &[u8; 4], content: &[u8]) {
     file.extend((content.len() as u32).to_be_bytes());
     let begin = file.len();
     file.extend(name);
@@ -32,7 +32,7 @@ fn chunk(file: &mut Vec<u8>, name: &[u8; 4], content: &[u8]) {
 /// A zlib stream (RFC 1950) of uncompressed blocks.
 fn zlib(content: &[u8]) -> Vec<u8> {
     let mut stream = vec![0x78, 0x01];
-    let blocks = content.chunks(MAX_BLOCK);
+    let blocks = content.chunks(MAX_BLOCK_BYTES);
     let last = blocks.len() - 1;
     for (number, block) in blocks.enumerate() {
         let length = block.len() as u16;
@@ -46,9 +46,9 @@ fn zlib(content: &[u8]) -> Vec<u8> {
 }
 
 fn crc32(content: &[u8]) -> u32 {
-    let bit = |sum: u32, _| (sum >> 1) ^ if sum & 1 == 1 { 0xedb8_8320 } else { 0 };
-    let byte = |sum: u32, byte: &u8| (0..8).fold(sum ^ u32::from(*byte), bit);
-    !content.iter().fold(u32::MAX, byte)
+    let add_bit = |sum: u32, _| (sum >> 1) ^ if sum & 1 == 1 { 0xedb8_8320 } else { 0 };
+    let add_byte = |sum: u32, byte: &u8| (0..8).fold(sum ^ u32::from(*byte), add_bit);
+    !content.iter().fold(u32::MAX, add_byte)
 }
 
 fn adler32(content: &[u8]) -> u32 {
@@ -64,7 +64,6 @@ fn adler32(content: &[u8]) -> u32 {
 mod tests {
     use super::*;
 
-    /// Check values of the standards.
     #[test]
     fn crc32_and_adler32_match_known_test_vectors() {
         assert_eq!(crc32(b"123456789"), 0xcbf4_3926);

@@ -30,7 +30,7 @@ pub(crate) enum Table {
     Meta = 2,
     /// State key -> value of a plain entry.
     State = 3,
-    /// State key -> count and commitment of a record log.
+    /// State key -> count and commitment of a record log (the append-only history of one key).
     RecordLogs = 4,
     /// State key, index -> entry of a record log.
     RecordEntries = 5,
@@ -38,9 +38,9 @@ pub(crate) enum Table {
     Blocks = 6,
     /// Height -> summary.
     Summaries = 7,
-    /// Pages of log leaves.
+    /// Pages of the leaves of the ledger's Merkle log.
     Leaves = 8,
-    /// Level -> pages of the log's complete nodes.
+    /// Level -> pages of the hashes of the Merkle log's complete subtrees.
     LogNodes = 9,
     /// Height -> pages of outcomes, in item order.
     Outcomes = 10,
@@ -48,7 +48,7 @@ pub(crate) enum Table {
     Transactions = 11,
     /// Height -> pages of events.
     Events = 12,
-    /// Node, size -> signed checkpoint.
+    /// Node id, Merkle log size -> signed checkpoint.
     Checkpoints = 13,
     /// Sequence number -> evidence against a node.
     Evidence = 14,
@@ -72,7 +72,7 @@ pub(crate) type Rows<'a> = Box<dyn Iterator<Item = Result<Row, StorageError>> + 
 /// A change within a [`Batch`].
 #[derive(Clone, Debug)]
 pub(crate) enum Op {
-    /// Sets a key's value. The value includes its envelope.
+    /// Sets a key's value. The value includes its envelope (format version and checksum).
     Put(Table, Vec<u8>, Vec<u8>),
     /// Removes a key, if it is there.
     Delete(Table, Vec<u8>),
@@ -162,34 +162,34 @@ pub(crate) trait EngineSnapshot: Send + Sync {
 #[derive(Clone)]
 pub(crate) struct Store {
     engine: Arc<dyn Engine>,
-    failed: Arc<AtomicBool>,
+    writes_disabled: Arc<AtomicBool>,
 }
 
 impl Store {
     pub(crate) fn new(engine: impl Engine + 'static) -> Store {
-        Store { engine: Arc::new(engine), failed: Arc::new(AtomicBool::new(false)) }
+        Store { engine: Arc::new(engine), writes_disabled: Arc::new(AtomicBool::new(false)) }
     }
 
     pub(crate) fn write(&self, batch: Batch, durability: Durability) -> Result<(), StorageError> {
-        self.unless_failed(|engine| engine.write(batch, durability))
+        self.write_if_enabled(|engine| engine.write(batch, durability))
     }
 
     pub(crate) fn sync(&self) -> Result<(), StorageError> {
-        self.unless_failed(|engine| engine.sync())
+        self.write_if_enabled(|engine| engine.sync())
     }
 
     /// Makes all later writes fail.
     pub(crate) fn disable_writes(&self) {
-        self.failed.store(true, Ordering::SeqCst);
+        self.writes_disabled.store(true, Ordering::SeqCst);
     }
 
     /// Runs `write` unless an earlier write failed. There is no retry, because after a failed fsync
     /// the kernel may report success for the next one although the data is lost.
-    fn unless_failed(
+    fn write_if_enabled(
         &self,
         write: impl FnOnce(&dyn Engine) -> Result<(), StorageError>,
     ) -> Result<(), StorageError> {
-        if self.failed.load(Ordering::SeqCst) {
+        if self.writes_disabled.load(Ordering::SeqCst) {
             return Err(StorageError::WritesDisabled);
         }
         let result = write(&*self.engine);

@@ -32,11 +32,11 @@ const SCATTERED_LEVEL_ZERO_FILES: i32 = 8;
 
 /// Maximum size of the write-ahead log. At this size, RocksDB flushes tables so that it can delete
 /// the oldest log file. This bounds the replay at startup.
-const WAL_BYTES: u64 = 128 * 1024 * 1024;
+const MAX_WAL_BYTES: u64 = 128 * 1024 * 1024;
 
 /// Maximum number of open files per database. RocksDB reopens files on demand. By default it keeps
 /// all files open, and their number grows with the ledger.
-const OPEN_FILES: i32 = 512;
+const MAX_OPEN_FILES: i32 = 512;
 
 /// Size of each of the two files of RocksDB's own diagnostic log.
 const INFO_LOG_BYTES: usize = 1024 * 1024;
@@ -49,7 +49,7 @@ const KIB: usize = 1024;
 
 static BLOCK_CACHE: LazyLock<Cache> = LazyLock::new(|| {
     Cache::new_lru_cache(BLOCK_CACHE_BYTES)
-        .expect("allocating an empty cache fails only without memory")
+        .expect("allocating an empty cache fails only if memory is exhausted")
 });
 
 /// The tables of the Raft log's database.
@@ -83,14 +83,14 @@ struct Layout {
     name: &'static str,
     /// Whether the table has a Bloom filter. A filter helps where absent keys are looked up, such
     /// as new state keys and unknown ids.
-    bloom: bool,
+    has_bloom_filter: bool,
     /// Approximate size of one disk read: small for point reads, large for sequential reads.
     block_bytes: usize,
 }
 
 impl Table {
     const fn layout(self) -> Layout {
-        let (name, bloom, block_bytes) = match self {
+        let (name, has_bloom_filter, block_bytes) = match self {
             Table::RaftEntries => ("raft-entries", false, 64 * KIB),
             Table::RaftMeta => ("raft-meta", false, 4 * KIB),
             Table::Meta => ("meta", false, 4 * KIB),
@@ -107,7 +107,7 @@ impl Table {
             Table::Checkpoints => ("checkpoints", false, 4 * KIB),
             Table::Evidence => ("evidence", false, 4 * KIB),
         };
-        Layout { name, bloom, block_bytes }
+        Layout { name, has_bloom_filter, block_bytes }
     }
 
     /// The column family's name.
@@ -126,7 +126,7 @@ impl Table {
         // Partition the index, so that a look-up reads only one partition. The whole index of a
         // large file would not fit into a cache shard, and would be read again for every look-up.
         blocks.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
-        if layout.bloom {
+        if layout.has_bloom_filter {
             blocks.set_bloom_filter(BLOOM_BITS_PER_KEY, false);
             blocks.set_partition_filters(true);
         }
@@ -134,13 +134,13 @@ impl Table {
         options.set_block_based_table_factory(&blocks);
         options.set_level_compaction_dynamic_level_bytes(true);
         options.set_write_buffer_size(WRITE_BUFFER_BYTES);
-        if layout.bloom {
+        if layout.has_bloom_filter {
             options.set_memtable_prefix_bloom_ratio(MEMTABLE_BLOOM_RATIO);
             options.set_memtable_whole_key_filtering(true);
         }
         // The keys of `LogNodes` count as scattered too. They ascend only within each level of the
         // Merkle tree, so every flush spans the whole table.
-        if layout.bloom || matches!(self, Table::RecordEntries | Table::LogNodes) {
+        if layout.has_bloom_filter || matches!(self, Table::RecordEntries | Table::LogNodes) {
             options.set_level_zero_file_num_compaction_trigger(SCATTERED_LEVEL_ZERO_FILES);
         }
         // Hashes and signatures do not compress, but the data around them is repetitive. LZ4 halves
@@ -163,8 +163,8 @@ pub(crate) fn database(create: bool) -> Options {
     // writes are lost too, the Raft log's watermark detects it.
     options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
     options.set_db_write_buffer_size(WRITE_BUFFER_BYTES);
-    options.set_max_total_wal_size(WAL_BYTES);
-    options.set_max_open_files(OPEN_FILES);
+    options.set_max_total_wal_size(MAX_WAL_BYTES);
+    options.set_max_open_files(MAX_OPEN_FILES);
     options.set_log_level(LogLevel::Warn);
     options.set_max_log_file_size(INFO_LOG_BYTES);
     options.set_keep_log_file_num(INFO_LOG_FILES);

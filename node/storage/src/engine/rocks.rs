@@ -36,7 +36,7 @@ impl RocksEngine {
         if exists(path) {
             return Err(StorageError::Exists { path: path.into() });
         }
-        Self::with_options(path, tables, true)
+        Self::open_or_create(path, tables, true)
     }
 
     /// Opens an existing database, and creates the tables that were added after
@@ -71,7 +71,7 @@ impl RocksEngine {
             let verify = || precinto_durability::verify(path);
             verify().or_else(|_| verify()).map_err(|error| to_storage_error(tables, error))?;
         }
-        Self::with_options(path, tables, false)
+        Self::open_or_create(path, tables, false)
     }
 
     /// Opens a database without changing or locking it. No process may be writing to it.
@@ -89,7 +89,7 @@ impl RocksEngine {
         Ok(RocksEngine { db: Arc::new(db), tables, watermark: None })
     }
 
-    fn with_options(
+    fn open_or_create(
         path: &Path,
         tables: &'static [Table],
         create: bool,
@@ -131,7 +131,7 @@ pub(crate) fn exists(path: &Path) -> bool {
     path.join("CURRENT").exists()
 }
 
-fn family(db: &DB, table: Table) -> &ColumnFamily {
+fn column_family(db: &DB, table: Table) -> &ColumnFamily {
     db.cf_handle(table.name()).expect("a store reads and writes only the tables it was opened with")
 }
 
@@ -146,10 +146,12 @@ impl Engine for RocksEngine {
         let mut writes = WriteBatch::default();
         for op in batch.ops {
             match op {
-                Op::Put(table, key, value) => writes.put_cf(family(&self.db, table), key, value),
-                Op::Delete(table, key) => writes.delete_cf(family(&self.db, table), key),
+                Op::Put(table, key, value) => {
+                    writes.put_cf(column_family(&self.db, table), key, value)
+                }
+                Op::Delete(table, key) => writes.delete_cf(column_family(&self.db, table), key),
                 Op::DeleteRange(table, from, to) => {
-                    writes.delete_range_cf(family(&self.db, table), from, to);
+                    writes.delete_range_cf(column_family(&self.db, table), from, to);
                 }
             }
         }
@@ -169,7 +171,7 @@ impl Engine for RocksEngine {
     /// Counts an unavailable property as 0, because reading metrics must never stop a node.
     fn metrics(&self) -> DatabaseMetrics {
         let property = |table: &Table, name| {
-            let value = self.db.property_int_value_cf(family(&self.db, *table), name);
+            let value = self.db.property_int_value_cf(column_family(&self.db, *table), name);
             value.ok().flatten().unwrap_or(0)
         };
         let sum = |name| -> u64 { self.tables.iter().map(|table| property(table, name)).sum() };
@@ -213,19 +215,19 @@ struct RocksView {
 impl EngineSnapshot for RocksView {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         disable_perf_counters();
-        Ok(self.snapshot.get_cf(family(&self.db, table), key)?)
+        Ok(self.snapshot.get_cf(column_family(&self.db, table), key)?)
     }
 
     fn get_many(&self, table: Table, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, StorageError> {
         disable_perf_counters();
-        let family = family(&self.db, table);
+        let family = column_family(&self.db, table);
         let values = self.snapshot.multi_get_cf(keys.iter().map(|key| (family, key)));
         values.into_iter().map(|value| Ok(value?)).collect()
     }
 
     fn descend<'a>(&'a self, table: Table, key: &[u8]) -> Pairs<'a> {
         disable_perf_counters();
-        let mut iterator = self.snapshot.raw_iterator_cf(family(&self.db, table));
+        let mut iterator = self.snapshot.raw_iterator_cf(column_family(&self.db, table));
         iterator.seek_for_prev(key);
         // Step back only when the caller requests another pair: most callers take one.
         let mut is_first = true;
@@ -246,7 +248,8 @@ impl EngineSnapshot for RocksView {
             options.set_iterate_upper_bound(upper.as_slice());
         }
         let from = IteratorMode::From(&scan.lower, Direction::Forward);
-        let pairs = self.snapshot.iterator_cf_opt(family(&self.db, scan.table), options, from);
+        let pairs =
+            self.snapshot.iterator_cf_opt(column_family(&self.db, scan.table), options, from);
         Box::new(pairs.map(|pair| {
             let (key, value) = pair?;
             Ok((key.into_vec(), value.into_vec()))

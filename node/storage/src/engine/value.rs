@@ -45,10 +45,10 @@ pub(crate) fn unwrap_checked(
         }
         None => return Err(StorageError::corrupt(table.name(), key, "empty value")),
     }
-    let Some((sum, body)) = value[1..].split_first_chunk::<CHECKSUM_BYTES>() else {
+    let Some((stored_checksum, body)) = value[1..].split_first_chunk::<CHECKSUM_BYTES>() else {
         return Err(StorageError::corrupt(table.name(), key, "value shorter than its envelope"));
     };
-    if *sum != checksum(table, key, body) {
+    if *stored_checksum != checksum(table, key, body) {
         return Err(StorageError::corrupt(table.name(), key, "checksum mismatch"));
     }
     value.drain(..ENVELOPE_BYTES);
@@ -63,15 +63,15 @@ mod tests {
     fn a_moved_or_damaged_value_is_refused() {
         let wrapped = wrap(Table::State, b"key", b"body");
         assert_eq!(unwrap_checked(Table::State, b"key", wrapped.clone()).unwrap(), b"body");
-        let corrupt = |table, key: &[u8], value: Vec<u8>| {
+        let is_corrupt = |table, key: &[u8], value: Vec<u8>| {
             matches!(unwrap_checked(table, key, value), Err(StorageError::Corrupt { .. }))
         };
-        assert!(corrupt(Table::State, b"yek", wrapped.clone()));
-        assert!(corrupt(Table::Blocks, b"key", wrapped.clone()));
+        assert!(is_corrupt(Table::State, b"yek", wrapped.clone()));
+        assert!(is_corrupt(Table::Blocks, b"key", wrapped.clone()));
         for bit in 8..wrapped.len() * 8 {
             let mut damaged = wrapped.clone();
             damaged[bit / 8] ^= 1 << (bit % 8);
-            assert!(corrupt(Table::State, b"key", damaged), "bit {bit}");
+            assert!(is_corrupt(Table::State, b"key", damaged), "bit {bit}");
         }
         for length in 0..ENVELOPE_BYTES {
             let error = unwrap_checked(Table::State, b"key", wrapped[..length].to_vec());

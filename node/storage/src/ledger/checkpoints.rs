@@ -1,5 +1,8 @@
 //! Signed checkpoints and evidence. These are local to this node, and are not part of the
 //! replicated state.
+//!
+//! A checkpoint's *size* and *root* are the leaf count and the root hash of the ledger's Merkle
+//! log.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{cbor, hash::Hash, identity::NodeId};
@@ -114,20 +117,20 @@ impl Ledger {
     /// [`StorageError::Corrupt`] and I/O errors.
     pub fn save_evidence(&self, bytes: &[u8]) -> Result<u64, StorageError> {
         let _signing = self.shared.signing.lock();
-        let mut last = 0;
+        let mut last_number = 0;
         for stored in self.view().evidence_after(0) {
             let stored = stored?;
             if stored.bytes == bytes {
                 return Ok(stored.number);
             }
-            last = stored.number;
+            last_number = stored.number;
         }
         let noticed_ms = self.head().map_or(0, |head| head.block.time_ms);
         let record = EvidenceRecord { noticed_ms, bytes: bytes.to_vec() };
         let mut batch = Batch::default();
-        batch.put(Table::Evidence, keys::number(last + 1), &cbor::encode(&record));
+        batch.put(Table::Evidence, keys::number(last_number + 1), &cbor::encode(&record));
         self.write_synced(Some(batch))?;
-        Ok(last + 1)
+        Ok(last_number + 1)
     }
 }
 
@@ -166,7 +169,7 @@ impl Ledger {
 }
 
 impl Ledger {
-    /// Copies this node's local data from the damaged ledger that this one replaces, and syncs it.
+    /// Copies this node's local data from `damaged`, which this ledger replaces, and syncs it.
     /// Skips unreadable checkpoints and evidence, but the last signed size and root must be
     /// readable.
     ///
@@ -177,10 +180,10 @@ impl Ledger {
         let signed = LedgerView::new(damaged.clone()).last_signed()?;
         let mut batch = Batch::default();
         if let Some(signed) = signed {
-            let head = self.head().map_or(0, |head| head.block.height);
-            let boundary = boundary(&self.view().view, (0, head), signed.size);
-            let found = boundary.map(|block| (block.log_size, block.log_root));
-            if found != Some((signed.size, signed.root)) {
+            let head_height = self.head().map_or(0, |head| head.block.height);
+            let signed_block = boundary(&self.view().view, (0, head_height), signed.size);
+            let size_and_root = signed_block.map(|block| (block.log_size, block.log_root));
+            if size_and_root != Some((signed.size, signed.root)) {
                 let requested = self.head().map_or(0, |head| head.block.log_size);
                 return Err(StorageError::ContradictsSigned { signed: signed.size, requested });
             }

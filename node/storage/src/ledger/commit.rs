@@ -1,4 +1,7 @@
 //! Writing blocks.
+//!
+//! *Leaves* and *log nodes* belong to the ledger's Merkle log. A *record log* is the append-only
+//! history of one state key.
 
 use precinto_protocol::{cbor, hash::Hash};
 
@@ -49,7 +52,8 @@ impl Ledger {
         with_history: bool,
     ) -> Result<(), StorageError> {
         let mut progress = self.shared.progress.lock();
-        let check = if with_history { check_with_history } else { check_state };
+        let check =
+            if with_history { assert_follows_head_with_history } else { assert_follows_head };
         check(progress.head.as_ref(), block);
         let summary = &block.summary;
         batch.put(Table::Summaries, keys::number(summary.height), &cbor::encode(summary));
@@ -74,6 +78,8 @@ impl Ledger {
         if with_history {
             self.shared.recent.push(block);
         }
+        // A deliberate bug for mutation tests: write the head separately from the rest of the
+        // block.
         if mutated("split-commit") {
             let ops = batch.ops.split_off(batch.ops.len() - 1);
             self.shared.current.write(Batch { ops }, Some(&head))?;
@@ -112,9 +118,9 @@ impl Ledger {
         let table = Table::RecordLogs;
         let state_keys: Vec<&[u8]> =
             block.record_logs.iter().map(|log| log.key.as_slice()).collect();
-        let stored = self.view().view.get_many(table, &state_keys)?;
-        for (append, stored) in block.record_logs.iter().zip(stored) {
-            let count = match stored {
+        let stored_heads = self.view().view.get_many(table, &state_keys)?;
+        for (append, stored_head) in block.record_logs.iter().zip(stored_heads) {
+            let count = match stored_head {
                 Some(bytes) => decode::<RecordLogHead>(table, &append.key, &bytes)?.count,
                 None => 0,
             };
@@ -137,7 +143,8 @@ impl Ledger {
 fn put_history(batch: &mut Batch, block: &BlockBatch) {
     let height = keys::number(block.summary.height);
     batch.put(Table::Blocks, height, &block.block);
-    // If this subtraction saturates, `check_with_history` panics before the batch is written.
+    // If this subtraction saturates, `assert_follows_head_with_history` panics before the batch is
+    // written.
     let first_leaf = block.summary.log_size.saturating_sub(block.leaves.len() as u64);
     pages::put(batch, Table::Leaves, &[], first_leaf, &block.leaves);
     put_log_nodes(batch, block.log_nodes.clone());
@@ -145,7 +152,7 @@ fn put_history(batch: &mut Batch, block: &BlockBatch) {
     pages::put(batch, Table::Events, &height, 0, &block.events);
 }
 
-fn check_state(head: Option<&Head>, block: &BlockBatch) {
+fn assert_follows_head(head: Option<&Head>, block: &BlockBatch) {
     let summary = &block.summary;
     let height = head.map_or(0, |head| {
         let index = head.applied.index;
@@ -153,17 +160,25 @@ fn check_state(head: Option<&Head>, block: &BlockBatch) {
         head.block.height + 1
     });
     assert_eq!(summary.height, height, "blocks are committed in order, the genesis first");
-    assert_eq!(summary.log_size, block.frontier.size(), "the frontier is the log's");
+    assert_eq!(
+        summary.log_size,
+        block.frontier.size(),
+        "the summary and the frontier must have the same log size"
+    );
 }
 
-fn check_with_history(head: Option<&Head>, block: &BlockBatch) {
-    check_state(head, block);
+fn assert_follows_head_with_history(head: Option<&Head>, block: &BlockBatch) {
+    assert_follows_head(head, block);
     let summary = &block.summary;
     let first_leaf = head.map_or(0, |head| head.block.log_size);
-    let leaves = block.leaves.len() as u64;
-    assert_eq!(summary.log_size, first_leaf + leaves, "leaves are appended at the log's end");
-    assert_eq!(summary.outcomes as usize, block.outcomes.len(), "the summary counts the outcomes");
-    assert_eq!(summary.events as usize, block.events.len(), "the summary counts the events");
+    let leaf_count = block.leaves.len() as u64;
+    assert_eq!(summary.log_size, first_leaf + leaf_count, "leaves are appended at the log's end");
+    assert_eq!(
+        summary.outcomes as usize,
+        block.outcomes.len(),
+        "wrong outcome count in the summary"
+    );
+    assert_eq!(summary.events as usize, block.events.len(), "wrong event count in the summary");
 }
 
 /// Adds the head of a ledger that starts from a snapshot. The newest block has a summary and its

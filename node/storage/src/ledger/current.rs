@@ -17,14 +17,15 @@ pub(super) struct ViewCache {
     pub(super) registry: Arc<RegistryCache>,
     /// The newest blocks. All views share this cache, so it may contain blocks above `head`.
     pub(super) recent: Arc<RecentBlocks>,
-    /// The cache of the log's hashes, which all views share.
+    /// The cache of the Merkle log's hashes, which all views share.
     pub(super) tiles: Arc<Tiles>,
 }
 
 /// Writes to a ledger's store, and keeps the cached data in step with the tables.
 pub(super) struct CurrentView {
     store: Store,
-    /// Locked during every write, so that it matches the tables whenever the lock is free.
+    /// The cached data. The mutex is held during every write, so the data matches the tables
+    /// whenever the mutex is free.
     cached: Mutex<Arc<ViewCache>>,
     /// The view taken after the last write. Readers clone it, so they need not wait for a write or
     /// take their own snapshot. Always `None` if retaining a view would slow down the store's

@@ -47,17 +47,19 @@ impl LedgerView {
     /// Returns the batch that writes the head and the base of a new ledger, which starts at this
     /// view's newest block.
     pub(crate) fn head_as_base(&self) -> Result<Batch, StorageError> {
-        let head = self.head()?.ok_or_else(|| missing(Table::Meta, 0))?;
+        let head = self.head()?.ok_or_else(|| missing_row_error(Table::Meta, 0))?;
         let mut batch = Batch::default();
         self.put_base(&mut batch, &head.block)?;
         put_head(&mut batch, &head);
         Ok(batch)
     }
 
+    /// Adds the rows with which a ledger starts at `base`: the summary, the last leaf with its tree
+    /// nodes, and the genesis block if the height is 0.
     fn put_base(&self, batch: &mut Batch, base: &BlockSummary) -> Result<(), StorageError> {
         batch.put(Table::Summaries, keys::number(base.height), &cbor::encode(base));
         if base.height == 0 {
-            let genesis = self.block(0)?.ok_or_else(|| missing(Table::Blocks, 0))?;
+            let genesis = self.block(0)?.ok_or_else(|| missing_row_error(Table::Blocks, 0))?;
             batch.put(Table::Blocks, keys::number(0), &genesis);
         }
         if let Some(last) = base.log_size.checked_sub(1) {
@@ -68,13 +70,15 @@ impl LedgerView {
         Ok(())
     }
 
-    /// Returns the leaf at `index`, and the log nodes of a snapshot that ends with that leaf.
+    /// Returns the Merkle log's leaf at `index`. Also returns the tree nodes that a ledger stores
+    /// if it starts from a snapshot whose last leaf is at `index`.
     fn leaf_with_nodes(&self, index: u64) -> Result<(Vec<u8>, Vec<LogNode>), StorageError> {
-        let leaf = self.leaf(index)?.ok_or_else(|| missing(Table::Leaves, index))?;
-        let mut log = self.frontier(index)?.ok_or_else(|| missing(Table::LogNodes, index))?;
+        let leaf = self.leaf(index)?.ok_or_else(|| missing_row_error(Table::Leaves, index))?;
+        let mut frontier =
+            self.frontier(index)?.ok_or_else(|| missing_row_error(Table::LogNodes, index))?;
         let mut nodes: Vec<_> =
-            log.nodes().map(|(level, index, hash)| LogNode { level, index, hash }).collect();
-        log.append_with(leaf_hash(&leaf), |level, index, &hash| {
+            frontier.nodes().map(|(level, index, hash)| LogNode { level, index, hash }).collect();
+        frontier.append_with(leaf_hash(&leaf), |level, index, &hash| {
             nodes.push(LogNode { level, index, hash });
         });
         Ok((leaf, nodes))
@@ -95,29 +99,32 @@ impl Ledger {
         if source_base >= base || !self.view().agrees_at(source, base)? {
             return Ok(false);
         }
-        let summary =
-            |height| source.summary(height)?.ok_or_else(|| missing(Table::Summaries, height));
+        let summary = |height| {
+            source.summary(height)?.ok_or_else(|| missing_row_error(Table::Summaries, height))
+        };
         let old_base = summary(base)?;
         let mut batch = Batch::default();
         // Delete the pages that were written for the old base, because they would overlap the pages
         // of the copied blocks.
         batch.delete(Table::Leaves, keys::page(&[], old_base.log_size - 1));
-        for node in source.leaf_with_nodes(old_base.log_size - 1)?.1 {
+        let (_, old_base_nodes) = source.leaf_with_nodes(old_base.log_size - 1)?;
+        for node in old_base_nodes {
             batch.delete(Table::LogNodes, keys::page(&[node.level], node.index));
         }
         let mut new_base = old_base.clone();
-        let mut bytes = 0;
+        let mut copied_bytes = 0;
         while new_base.height > source_base
             && base - new_base.height < MAX_BLOCKS
-            && bytes < MAX_BYTES
+            && copied_bytes < MAX_BYTES
         {
             let height = new_base.height;
-            let block = source.block(height)?.ok_or_else(|| missing(Table::Blocks, height))?;
+            let block =
+                source.block(height)?.ok_or_else(|| missing_row_error(Table::Blocks, height))?;
             batch.put(Table::Blocks, keys::number(height), &block);
             if !mutated("backfill-without-index") {
                 put_positions(&mut batch, height, reindex::outcomes(source, &new_base)?);
             }
-            bytes += block.len();
+            copied_bytes += block.len();
             new_base = summary(height - 1)?;
         }
         source.put_base(&mut batch, &new_base)?;
@@ -151,6 +158,6 @@ impl Ledger {
     }
 }
 
-fn missing(table: Table, number: u64) -> StorageError {
+fn missing_row_error(table: Table, number: u64) -> StorageError {
     StorageError::corrupt(table.name(), &keys::number(number), "the row is missing")
 }

@@ -51,8 +51,9 @@ struct Shared {
     identity: StorageIdentity,
     /// Held while a block is written, so that blocks are written in order.
     progress: Mutex<Progress>,
-    /// Held while a checkpoint is written. This lock is separate from `progress`, so that the
-    /// checkpoint's fsync does not delay blocks.
+    /// Held while this node's own checkpoint, evidence or earlier blocks are written, and while the
+    /// local data is transferred to a new ledger. This lock is separate from `progress`, so that a
+    /// checkpoint's fsync does not delay new blocks.
     signing: Mutex<()>,
 }
 
@@ -177,7 +178,7 @@ impl Ledger {
     /// Syncs all committed blocks to disk, and returns the newest synced Raft entry.
     ///
     /// # Errors
-    /// I/O errors. After one, nothing can be written until restart.
+    /// I/O errors. After an I/O error, nothing can be written until restart.
     pub fn sync(&self) -> Result<Applied, StorageError> {
         self.write_synced(None)
     }

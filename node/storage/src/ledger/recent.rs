@@ -29,7 +29,8 @@ pub(super) struct RecentBlock {
     /// The block's outcomes, by transaction id.
     outcomes: BTreeMap<Hash, RecentOutcome>,
     events: Vec<Vec<u8>>,
-    bytes: usize,
+    /// Estimated memory use of the block with its outcomes and events.
+    size_bytes: usize,
 }
 
 /// An encoded outcome with its index in the block.
@@ -55,7 +56,7 @@ impl RecentBlocks {
                 .map(|((id, bytes), index)| (*id, RecentOutcome { index, bytes: bytes.clone() }))
                 .collect(),
             events: block.events.clone(),
-            bytes: block.block.len()
+            size_bytes: block.block.len()
                 + items.map(|item| ITEM_OVERHEAD_BYTES + item.len()).sum::<usize>(),
         });
         let mut blocks = self.0.write();
@@ -64,7 +65,7 @@ impl RecentBlocks {
         }
         blocks.push_back(recent);
         while blocks.len() > MAX_BLOCKS
-            || blocks.iter().map(|block| block.bytes).sum::<usize>() > MAX_BYTES
+            || blocks.iter().map(|block| block.size_bytes).sum::<usize>() > MAX_BYTES
         {
             blocks.pop_front();
         }

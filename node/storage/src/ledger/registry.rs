@@ -3,6 +3,9 @@
 //!
 //! Views share one cache until a write changes the registry. Later views then get a new cache, so
 //! every entry is correct for all views that share it.
+//!
+//! The *registry* is the state of the governance contract, such as the members and their
+//! identities.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -24,14 +27,15 @@ const MAX_BYTES: usize = 2 * 1024 * 1024;
 /// Estimated memory overhead of each entry, in addition to its key and value.
 const ENTRY_OVERHEAD_BYTES: usize = 128;
 
-const PREFIX: [u8; 4] = GOVERNANCE_CONTRACT.to_be_bytes();
+const REGISTRY_KEY_PREFIX: [u8; 4] = GOVERNANCE_CONTRACT.to_be_bytes();
 
 /// System keys that are cached too, because they are also read often and rarely change.
 static SYSTEM_KEYS: LazyLock<[StateKey; 2]> =
     LazyLock::new(|| [SystemKey::epoch(), SystemKey::recovery()]);
 
 fn is_cacheable(key: &[u8]) -> bool {
-    key.starts_with(&PREFIX) || SYSTEM_KEYS.iter().any(|system| system.as_bytes() == key)
+    key.starts_with(&REGISTRY_KEY_PREFIX)
+        || SYSTEM_KEYS.iter().any(|system| system.as_bytes() == key)
 }
 
 /// The parameters of a scan, under which its result is cached.
@@ -95,7 +99,7 @@ impl RegistryCache {
         limit: usize,
         read: impl FnOnce() -> Result<Vec<StateEntry>, StorageError>,
     ) -> Result<Vec<StateEntry>, StorageError> {
-        if !prefix.starts_with(&PREFIX) {
+        if !prefix.starts_with(&REGISTRY_KEY_PREFIX) {
             return read();
         }
         let range = ScanRange { prefix: prefix.to_vec(), lower: lower.to_vec(), limit };
@@ -133,7 +137,7 @@ mod tests {
     #[test]
     fn values_are_cached_within_the_bound_and_errors_are_not() {
         let cache = RegistryCache::default();
-        let key = |number: u32| [PREFIX, number.to_be_bytes()].concat();
+        let key = |number: u32| [REGISTRY_KEY_PREFIX, number.to_be_bytes()].concat();
         let failing = || Err(StorageError::Io("injected".into()));
         assert!(cache.get(&key(0), failing).is_err());
         assert_eq!(cache.get(&key(0), || Ok(None)).unwrap(), None);

@@ -1,5 +1,5 @@
-//! A cache of the log's hashes for proofs. A *tile* is a part of the log's tree that is four levels
-//! high.
+//! A cache of the Merkle log's hashes for proofs. A *tile* is a part of the log's tree that is four
+//! levels high.
 //!
 //! A Merkle path needs one hash from each level, and the database stores each level separately. A
 //! tile saves reads: its 16 lowest hashes are read together, and the three levels above them are
@@ -25,6 +25,7 @@ pub(super) const WIDTH: u64 = 1 << HEIGHT;
 const SLOTS: u64 = 512;
 
 struct Tile {
+    /// Position from the left among the tiles that cover the same levels.
     number: u64,
     /// The hashes of each level, lowest level first. A tile at the end of the log may be only
     /// partly filled.
@@ -55,12 +56,12 @@ impl Tiles {
         (level, index): (u8, u64),
         read: impl FnOnce(u8, u64) -> Result<Vec<Hash>, StorageError>,
     ) -> Result<Option<Hash>, StorageError> {
-        let height = level % HEIGHT;
+        let level_in_tile = level % HEIGHT;
         let lowest_level = level - level % HEIGHT;
-        let number = index / (WIDTH >> height);
-        let offset = index % (WIDTH >> height);
+        let number = index / (WIDTH >> level_in_tile);
+        let offset = index % (WIDTH >> level_in_tile);
         let hash_in_tile = |tile: &Tile| {
-            let hashes = &tile.levels[usize::from(height)];
+            let hashes = &tile.levels[usize::from(level_in_tile)];
             hashes.get(offset as usize).copied().filter(|_| tile.number == number)
         };
         let slot = (lowest_level, number % SLOTS);
@@ -68,9 +69,9 @@ impl Tiles {
             return Ok(Some(cached_hash));
         }
         let tile = Tile::new(number, read(lowest_level, number * WIDTH)?);
-        let found = hash_in_tile(&tile);
+        let hash = hash_in_tile(&tile);
         self.0.lock().insert(slot, tile);
-        Ok(found)
+        Ok(hash)
     }
 }
 
@@ -83,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_has_the_stored_hashes_and_takes_few_reads_while_the_log_grows() {
+    fn cached_proofs_equal_uncached_proofs_and_need_few_reads_as_the_log_grows() {
         // Use more leaves than the cache's lowest tiles can hold.
         let leaves: Vec<_> = (0..20_001_u32).map(|it| leaf_hash(&it.to_be_bytes())).collect();
         let above = |below: &Vec<Hash>| {

@@ -1,4 +1,8 @@
 //! The types that are written to the ledger and read from it.
+//!
+//! Unless qualified, *the log* is the ledger's Merkle log, not the Raft log. Its *frontier* is the
+//! list of subtree hashes that is needed to append leaves. A state key holds either a single value
+//! (a *plain entry*) or an append-only list of entries (a *record log*).
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{hash::Hash, identity::NodeId, log::Frontier};
@@ -105,7 +109,7 @@ pub struct RecordLogHead {
     pub commitment: Vec<u8>,
 }
 
-/// A complete node of the log's Merkle tree.
+/// A complete node of the log's Merkle tree: all leaves below it exist, so its hash is final.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LogNode {
     /// Level in the tree; 0 for leaf hashes.

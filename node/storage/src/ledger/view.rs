@@ -1,4 +1,8 @@
 //! Consistent reads of the ledger at one height.
+//!
+//! Unless qualified, *the log* is the ledger's Merkle log, not the Raft log. Its *frontier* is the
+//! list of subtree hashes that is needed to append leaves. A state key holds either a single value
+//! (a *plain entry*) or an append-only list of entries (a *record log*).
 
 use std::sync::Arc;
 
@@ -225,10 +229,10 @@ impl LedgerView {
         }
     }
 
-    /// A complete node of the log's tree.
+    /// Returns the hash of a complete node of the log's tree: a node whose leaves all exist.
     pub fn log_node(&self, level: u8, index: u64) -> Result<Option<Hash>, StorageError> {
         let bytes = pages::get(&self.view, Table::LogNodes, &[level], index)?;
-        bytes.map(|bytes| log_hash(&bytes, level, index)).transpose()
+        bytes.map(|bytes| decode_node_hash(&bytes, level, index)).transpose()
     }
 
     /// Returns a complete node within this view's log, for a proof. Reads through a cache, so that
@@ -236,7 +240,7 @@ impl LedgerView {
     pub fn path_node(&self, level: u8, index: u64) -> Result<Option<Hash>, StorageError> {
         let read = |level: u8, first: u64| {
             let hashes = pages::adjacent(&self.view, Table::LogNodes, &[level], (first, WIDTH))?;
-            hashes.iter().map(|bytes| log_hash(bytes, level, first)).collect()
+            hashes.iter().map(|bytes| decode_node_hash(bytes, level, first)).collect()
         };
         let cached = self.cached.as_ref().map(|cached| cached.tiles.node((level, index), read));
         match cached.transpose()?.flatten() {
@@ -258,7 +262,9 @@ impl LedgerView {
         let upper = keys::after_prefix(&[level]);
         let limit = limit.min(MAX_READ_ITEMS);
         let items = pages::read(&self.view, Table::LogNodes, from, upper, limit)?;
-        pages::consecutive(items, index).map(|bytes| log_hash(&bytes, level, index)).collect()
+        pages::consecutive(items, index)
+            .map(|bytes| decode_node_hash(&bytes, level, index))
+            .collect()
     }
 
     /// The outcome of a transaction.
@@ -323,7 +329,7 @@ impl LedgerView {
     }
 }
 
-fn log_hash(bytes: &[u8], level: u8, index: u64) -> Result<Hash, StorageError> {
+fn decode_node_hash(bytes: &[u8], level: u8, index: u64) -> Result<Hash, StorageError> {
     bytes.try_into().map(Hash).map_err(|_| {
         let key = keys::page(&[level], index);
         StorageError::corrupt(Table::LogNodes.name(), &key, "the hash is not 32 bytes long")

@@ -162,7 +162,7 @@ impl MemoryDisk {
         for (table, rows) in sizes {
             if row < rows {
                 let value = disk.current.table(table).values_mut().nth(row);
-                let value = value.expect("the table has that many rows");
+                let value = value.expect("the row index is less than the table's length");
                 let mut bytes = value.to_vec();
                 let bit = bit % (bytes.len() * 8);
                 bytes[bit / 8] ^= 1 << (bit % 8);

@@ -6,7 +6,7 @@ use super::{HardState, SnapshotMark};
 /// list of these changes gives the term of every entry without a disk read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Extent {
-    /// The index and term after which the log starts.
+    /// The index and term of the entry just before the log's first entry.
     pub(super) mark: SnapshotMark,
     pub(super) last: u64,
     pub(super) hard_state: HardState,
@@ -42,8 +42,9 @@ impl Extent {
         let position =
             self.term_starts.partition_point(|start| start.index <= index).checked_sub(1);
         Some(
-            self.term_starts[position.expect("the first run starts no later than the first entry")]
-                .term,
+            self.term_starts
+                [position.expect("the first term starts no later than the first entry")]
+            .term,
         )
     }
 
@@ -85,7 +86,7 @@ impl Extent {
     /// Raising the term clears the vote. This is safe: a vote is synced before it is sent, so a
     /// node with a lower stored term cannot have voted in `mark.term`.
     pub(super) fn restart_after(&mut self, mark: SnapshotMark) {
-        assert!(mark.index >= self.hard_state.commit, "a snapshot never takes back a commit");
+        assert!(mark.index >= self.hard_state.commit, "a snapshot never lowers the commit index");
         let mut hard_state = self.hard_state;
         if hard_state.term < mark.term {
             hard_state = HardState { term: mark.term, vote: 0, commit: 0 };
@@ -101,7 +102,7 @@ impl Extent {
             next.term > old.term || old.vote == 0 || next.vote == old.vote,
             "a node votes once per term"
         );
-        assert!(next.commit >= old.commit, "a commit is never taken back");
+        assert!(next.commit >= old.commit, "the commit index never decreases");
         assert!(next.commit <= self.last, "only entries of the log are committed");
         self.hard_state = next;
     }
@@ -123,7 +124,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn terms_are_those_of_the_entries(
+        fn each_entry_keeps_its_term_after_truncation_and_compaction(
             base in 0u64..5,
             mut terms in prop::collection::vec(1u64..5, 0..20),
             cut in 0usize..25,

@@ -79,6 +79,7 @@ pub struct LogBatch {
 struct Shared {
     store: Store,
     identity: StorageIdentity,
+    /// The log's bounds, terms and hard state.
     extent: RwLock<Extent>,
     /// Held while writing. Separate from `extent`, so that readers do not wait for an fsync.
     writing: Mutex<()>,
@@ -175,8 +176,8 @@ impl RaftLog {
     /// Applies `batches` in order as one atomic write, synced if any of them asks for it.
     ///
     /// # Errors
-    /// I/O errors. After one, nothing can be written until a restart, and the caller must treat
-    /// every write that was not reported as successful as lost.
+    /// I/O errors. After an I/O error, nothing can be written until a restart. The caller must
+    /// assume that a write is lost unless it was reported as successful.
     ///
     /// # Panics
     /// If the batches break a rule of Raft: a gap, an overwritten committed or compacted entry, a
@@ -185,7 +186,7 @@ impl RaftLog {
         let sync = batches.iter().any(|batch| batch.sync);
         self.write(sync, |extent, writes| {
             for batch in batches {
-                stage(extent, writes, batch);
+                stage_batch(extent, writes, batch);
             }
         })
     }
@@ -244,13 +245,15 @@ impl RaftLog {
         read_meta(&self.shared.store.view(), meta::INSTALLING)
     }
 
+    /// Lets `stage` change a copy of the extent and fill a batch, then writes the batch. Readers
+    /// see the new extent only after the write has succeeded.
     fn write(
         &self,
         sync: bool,
         stage: impl FnOnce(&mut Extent, &mut Batch),
     ) -> Result<(), StorageError> {
         let _writing = self.shared.writing.lock();
-        let mut extent = self.extent(Clone::clone);
+        let mut extent = self.with_extent(Clone::clone);
         let mut writes = Batch::default();
         stage(&mut extent, &mut writes);
         let sync = sync && !mutated("skip-fsync");
@@ -260,31 +263,31 @@ impl RaftLog {
         Ok(())
     }
 
-    fn extent<T>(&self, read: impl FnOnce(&Extent) -> T) -> T {
+    fn with_extent<T>(&self, read: impl FnOnce(&Extent) -> T) -> T {
         read(&self.shared.extent.read())
     }
 
     /// The stored hard state.
     pub fn hard_state(&self) -> HardState {
-        self.extent(|extent| extent.hard_state)
+        self.with_extent(|extent| extent.hard_state)
     }
 
     /// Returns the log's *mark*: the index and term of the entry just before the first stored
     /// entry.
     pub fn mark(&self) -> SnapshotMark {
-        self.extent(|extent| extent.mark)
+        self.with_extent(|extent| extent.mark)
     }
 
     /// Returns the index of the first entry. If the log is empty, this is one more than
     /// [`last_index`](RaftLog::last_index).
     pub fn first_index(&self) -> u64 {
-        self.extent(Extent::first)
+        self.with_extent(Extent::first)
     }
 
     /// Returns the index of the last entry, or the index of the [mark](RaftLog::mark) if the log is
     /// empty.
     pub fn last_index(&self) -> u64 {
-        self.extent(|extent| extent.last)
+        self.with_extent(|extent| extent.last)
     }
 
     /// Returns the term of the entry at `index`, which may also be the index of the log's mark.
@@ -292,7 +295,7 @@ impl RaftLog {
     /// # Errors
     /// [`StorageError::Compacted`] and [`StorageError::Unavailable`].
     pub fn term(&self, index: u64) -> Result<u64, StorageError> {
-        self.extent(|extent| {
+        self.with_extent(|extent| {
             extent.term(index).ok_or(if index < extent.mark.index {
                 StorageError::Compacted { first: extent.first() }
             } else {
@@ -313,7 +316,7 @@ impl RaftLog {
         high: u64,
         max_bytes: u64,
     ) -> Result<Vec<LogEntry>, StorageError> {
-        self.extent(|extent| {
+        self.with_extent(|extent| {
             if low < extent.first() {
                 return Err(StorageError::Compacted { first: extent.first() });
             }
@@ -340,7 +343,8 @@ impl RaftLog {
     }
 }
 
-fn stage(extent: &mut Extent, writes: &mut Batch, batch: &LogBatch) {
+/// Applies `batch` to the in-memory `extent`, and adds the matching database changes to `writes`.
+fn stage_batch(extent: &mut Extent, writes: &mut Batch, batch: &LogBatch) {
     let old_hard_state = extent.hard_state;
     if let Some(mark) = batch.snapshot {
         if !mutated("keep-log-at-install") {
