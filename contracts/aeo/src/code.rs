@@ -7,8 +7,7 @@ pub const NUMBER_TAKEN: &str = "number-taken";
 pub const UNKNOWN_AUTHORIZATION: &str = "unknown-authorization";
 /// The member has reached the limit of authorizations for this operator.
 pub const TOO_MANY_AUTHORIZATIONS: &str = "too-many-authorizations";
-/// The authorization has reached its limit of changes, and can only be suspended or ended. Also
-/// returned when a withholding has reached its limit of extensions.
+/// The authorization has reached its limit of changes, and can only be suspended or ended.
 pub const HISTORY_FULL: &str = "history-full";
 /// The authorization is permanently revoked, withdrawn or annulled, or will be when the change
 /// takes effect.

@@ -258,6 +258,33 @@ async fn a_lifting_ends_the_extensions_and_keeps_their_past() {
 }
 
 #[tokio::test]
+async fn a_row_ends_with_its_newest_decision_even_if_that_concerns_an_earlier_period() {
+    let api = granted();
+    api.node.answer("revision", &5);
+    grant("br-rfb", 3, "BR-3");
+    for (path, number, effective, next_day) in [
+        ("", "BR-1", "2026-06-01", "2026-07-02"),
+        ("/lift", "BR-1", "2026-06-05", "2026-07-03"),
+        ("", "BR-3", "2026-06-20", "2026-07-04"),
+        ("/lift", "BR-3", "2026-06-25", "2026-07-05"),
+    ] {
+        decide(&api, path, json!({ "number": number, "effective": effective })).await.json();
+        executing::advance_to(day(next_day));
+    }
+    let alias =
+        DeclareAlias { alias: tag(1), operator: tag(3), mode: AliasMode::Sender, identifier: None };
+    call("br-rfb", "declare-alias", cbor::encode(&alias));
+    executing::advance_to(day("2026-07-06"));
+    assert_eq!(reasons(&api, "2026-06-02").await[0], "withheld");
+
+    let listed = api.get(&format!("{PATH}?lifted=true&operator={}", tag(3).to_hex())).await.json();
+    let row = &listed["withholdings"][0];
+    assert_eq!([&row["action"], &row["source"]["number"]], ["lift", "BR-1"]);
+    let earlier = Vec::from_iter(row["earlier"].as_array().unwrap().iter().map(|it| &it["action"]));
+    assert_eq!(earlier, ["withhold", "lift", "withhold"]);
+}
+
+#[tokio::test]
 async fn a_decision_that_is_unclear_or_impossible_is_refused() {
     let api = granted();
     grant("cl-sna", 5, "BR-1");

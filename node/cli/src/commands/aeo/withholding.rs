@@ -91,6 +91,8 @@ impl Decision {
 /// Prints how the decision recorded at `time_ms` affected the other operators of the same firm.
 fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms: Option<u64>) {
     let source = Some(&decided_row.last.operator);
+    let mut rows = Vec::from_iter(rows);
+    rows.sort_by_cached_key(|row| titles(&row.authorizations));
     for row in rows {
         let is_open = row.last.action == "withhold";
         let is_lifted_too = |decision: &WithholdingAnswer| {

@@ -51,6 +51,16 @@ pub(super) fn logs(withholdings: &Withholdings) -> Vec<Log<'_>> {
     logs.into_values().collect()
 }
 
+/// Returns the entry that a row shows as the last decision of a log.
+///
+/// After a decision about a past period, the contract repeats the later entries. If the log ends
+/// with such a repeated lifting, the new lifting before it is the decision to show.
+fn last_decision(log: &[RecordedWithholding]) -> &RecordedWithholding {
+    let last = &log[log.len() - 1];
+    let newest = without_repetitions(log).next_back();
+    newest.filter(|it| !it.decision.is_withheld && !last.decision.is_withheld).unwrap_or(last)
+}
+
 /// A party's decisions on an operator, with the authorizations that a [`WithholdingRow`] shows.
 pub(super) struct WithholdingHistory {
     log: Vec<RecordedWithholding>,
@@ -66,7 +76,7 @@ impl WithholdingHistory {
         register: &Register,
         now: AsOf,
     ) -> WithholdingHistory {
-        let last = &log[log.len() - 1].decision;
+        let last = &last_decision(log).decision;
         let partner_authorizations = |operator: Hash| {
             let mut authorizations = register.of_operator(&operator, now);
             authorizations.retain(|it| it.authorization.member != last.party);
@@ -86,7 +96,7 @@ impl WithholdingHistory {
     }
 
     pub(super) fn row(&self, rows: &Rows) -> WithholdingRow {
-        let last = &self.log[self.log.len() - 1];
+        let last = last_decision(&self.log);
         let mut earlier = Vec::from_iter(without_repetitions(&self.log));
         // The row shows the last decision separately. If the last entry repeats an earlier one,
         // remove that original from `earlier`.
