@@ -101,7 +101,7 @@ impl Findings {
             Evidence::Note(note) => (None, Some((*note).to_owned()), note.as_bytes()),
             Evidence::None => (None, None, &[][..]),
         };
-        let digest = sha256(&[finding.code.as_bytes(), bytes]).to_hex();
+        let digest = sha256(&[&serde_json::to_vec(&finding)?, bytes]).to_hex();
         let name =
             format!("{:010}-{}-{}", finding.height, finding.code, &digest[..NAME_HASH_CHARS]);
         let finding_file = FindingFile { finding, block, note };
@@ -152,6 +152,16 @@ mod tests {
         assert!(fs::read_to_string(file.unwrap()).unwrap().contains("\"block\": \"0102\""));
         fs::write(findings_dir.join("x.json"), "{}").unwrap();
         assert!(Findings::open(findings_dir).is_err());
+    }
+
+    #[test]
+    fn the_same_finding_at_two_sources_is_stored_twice() {
+        let directory = tempfile::tempdir().unwrap();
+        let open = || Findings::open(directory.path().into()).unwrap();
+        let at_other_source = Finding { source: "http://other".into(), ..finding(1) };
+        open().add(finding(1), &Evidence::None).unwrap();
+        open().add(at_other_source.clone(), &Evidence::None).unwrap();
+        assert_eq!(open().all(), [finding(1), at_other_source]);
     }
 
     #[test]
