@@ -57,8 +57,8 @@ pub(super) async fn arguments(
         if !is_outdated(&error) {
             return error;
         }
-        let detail = "this channel's contract `models` cannot record a reason; the model was not activated";
-        let hint = "Activate the model without a reason, or upgrade the contract by a proposal (docs/operating/UPGRADING.md).";
+        let detail = "this channel's contract `models` cannot record a reason; nothing was changed";
+        let hint = "Repeat the request without a reason, or upgrade the contract by a proposal (docs/operating/UPGRADING.md).";
         ApiError::new(codes::CONTRACT_OUTDATED, detail).with_hint(hint)
     })?;
     let encrypted = records_port.encrypt_note(id, reason.to_owned()).await?;
