@@ -70,8 +70,8 @@ impl Rebuild {
         if applied_index < raft_log.mark().index {
             return Err(StorageError::Compacted { first: raft_log.first_index() });
         }
-        let missing = || StorageError::Missing { path: volume.path().to_owned() };
-        let current = directory.current()?.ok_or_else(missing)?;
+        let missing_error = || StorageError::Missing { path: volume.path().to_owned() };
+        let current = directory.current()?.ok_or_else(missing_error)?;
         let damaged_store = volume.open_store(&current, LEDGER_TABLES)?;
         ledger.copy_local_data_from(&damaged_store.view())?;
         drop((damaged_store, ledger));
@@ -79,15 +79,15 @@ impl Rebuild {
             raft_log.abandon_install()?;
         }
         let is_unused = |name: &String| !volume.exists(name);
-        let name = (applied_index..).map(ledger_name).find(is_unused).ok_or_else(missing)?;
+        let name = (applied_index..).map(ledger_name).find(is_unused).ok_or_else(missing_error)?;
         volume.publish(REBUILD_DIRECTORY, &name)?;
         directory.use_ledger(&name)?;
-        let damaged_name = |number: u64| format!("damaged-{number}-{current}");
+        let numbered_name = |number: u64| format!("damaged-{number}-{current}");
         debug_assert!(
-            !damaged_name(1).starts_with(LEDGER_PREFIX),
-            "or the next start would remove it"
+            !numbered_name(1).starts_with(LEDGER_PREFIX),
+            "the damaged ledger must not have the ledger prefix, or the next start removes it"
         );
-        let damaged_name = (1..).map(damaged_name).find(is_unused).ok_or_else(missing)?;
+        let damaged_name = (1..).map(numbered_name).find(is_unused).ok_or_else(missing_error)?;
         volume.publish(&current, &damaged_name)?;
         Ok(volume.path().join(damaged_name))
     }

@@ -26,15 +26,17 @@ impl ChannelDirectory {
     /// # Errors
     /// [`StorageError::Corrupt`] if a leaf, an outcome or other source data is damaged; I/O errors.
     pub fn reindex(&self, identity: &StorageIdentity) -> Result<(), StorageError> {
-        let missing = || StorageError::Missing { path: self.path().to_owned() };
-        let name = self.current()?.ok_or_else(missing)?;
+        let missing_error = || StorageError::Missing { path: self.path().to_owned() };
+        let name = self.current()?.ok_or_else(missing_error)?;
         let store = self.volume().open_store(&name, LEDGER_TABLES)?;
         identity.check_same(&StorageIdentity::read(&store, Table::Meta)?, self.path())?;
         let view = LedgerView::new(store.view());
-        let first = view.summaries(0, 1)?.pop();
-        let (Some(first), Some(head)) = (first, view.head()?) else { return Ok(()) };
-        let mut frontier = reset_log_nodes(&store, &view, &first)?;
-        for height in first.height + 1..=head.block.height {
+        let first_summary = view.summaries(0, 1)?.pop();
+        let (Some(first_summary), Some(head)) = (first_summary, view.head()?) else {
+            return Ok(());
+        };
+        let mut frontier = reset_log_nodes(&store, &view, &first_summary)?;
+        for height in first_summary.height + 1..=head.block.height {
             let summary = view
                 .summary(height)?
                 .ok_or_else(|| corruption_error(height, "the block summary is missing"))?;
@@ -57,15 +59,16 @@ fn corruption_error(height: u64, reason: &str) -> StorageError {
 fn reset_log_nodes(
     store: &Store,
     view: &LedgerView,
-    first: &BlockSummary,
+    first_summary: &BlockSummary,
 ) -> Result<Frontier, StorageError> {
     // Start one leaf before the end of the first block: a snapshot includes only that last leaf.
-    let mut frontier = view.frontier(first.log_size.saturating_sub(1))?.ok_or_else(|| {
-        corruption_error(first.height, "the ledger's initial log nodes are damaged")
-    })?;
+    let mut frontier =
+        view.frontier(first_summary.log_size.saturating_sub(1))?.ok_or_else(|| {
+            corruption_error(first_summary.height, "the ledger's initial log nodes are damaged")
+        })?;
     let initial = frontier.nodes().map(|(level, index, hash)| LogNode { level, index, hash });
     let mut nodes: Vec<LogNode> = initial.collect();
-    nodes.extend(append_leaves(view, &mut frontier, first)?);
+    nodes.extend(append_leaves(view, &mut frontier, first_summary)?);
     let mut batch = Batch::default();
     batch.delete_range(Table::LogNodes, [], [u8::MAX]);
     put_log_nodes(&mut batch, nodes);
@@ -98,6 +101,7 @@ fn append_leaves(
     Ok(nodes)
 }
 
+/// Returns the transaction id of each outcome of a block, in order.
 pub(crate) fn outcomes(
     view: &LedgerView,
     summary: &BlockSummary,

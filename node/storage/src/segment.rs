@@ -105,7 +105,7 @@ impl ChannelDirectory {
         has_disk_space: &dyn Fn() -> bool,
     ) -> Result<(), StorageError> {
         let volume = self.volume();
-        let fill = || {
+        let write_segment = || {
             let store = volume.create_store(UNFINISHED_DIRECTORY, LEDGER_TABLES)?;
             if let Some(start) = start {
                 let mut batch = start.head_as_base()?;
@@ -125,11 +125,11 @@ impl ChannelDirectory {
                 }
                 store.write(batch, Durability::Buffered)?;
             }
-            // This write syncs the earlier ones.
+            // Writing the identity syncs the store, which also makes the buffered writes durable.
             identity.write(&store, Table::Meta)
         };
         volume.remove_directory(UNFINISHED_DIRECTORY)?;
-        match fill() {
+        match write_segment() {
             Ok(()) => Ok(volume.publish(UNFINISHED_DIRECTORY, &segment.name)?),
             Err(error) => {
                 volume.remove_directory(UNFINISHED_DIRECTORY)?;

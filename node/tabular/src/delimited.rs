@@ -13,6 +13,7 @@ use crate::{
 /// Separators that are detected, in order of preference.
 const SEPARATORS: [u8; 4] = *b",;\t|";
 
+/// Reads delimited text as a table. See [`crate::read`] for the callbacks.
 pub(crate) fn read<S, E: From<Error>>(
     source: &mut Source<'_>,
     options: &Options,
@@ -24,11 +25,12 @@ pub(crate) fn read<S, E: From<Error>>(
     let encoding = Some(source.encoding.name());
     let mut state = start(Head { encoding, ..headings.head(Format::Delimited(separator)) })?;
     let mut parser = Parser::new(source, separator, headings.line)?;
-    let mut body = Body::new(headings, false, options.as_stored);
+    let allows_short_rows = false;
+    let mut body = Body::new(headings, allows_short_rows, options.as_stored);
     while let Some(line) = parser.next()? {
-        body.add(line, |it| visit_row(&mut state, it))?;
+        body.add(line, |row| visit_row(&mut state, row))?;
     }
-    body.notes().try_for_each(|it| visit_row(&mut state, it))?;
+    body.notes().try_for_each(|row| visit_row(&mut state, row))?;
     Ok(state)
 }
 
@@ -69,11 +71,14 @@ fn detect_layout(
     let declared = declared_separator(source)?;
     let first_line = options.heading_row.unwrap_or(if declared.is_some() { 2 } else { 1 });
     let candidates = options.separator.or(declared).map_or(SEPARATORS.to_vec(), |it| vec![it]);
-    let score = |it: &Headings| (it.recognized_count, it.same_width_lines, it.names.len());
+    let score = |headings: &Headings| {
+        (headings.recognized_count, headings.same_width_lines, headings.names.len())
+    };
     let mut best = None::<(u8, Headings)>;
-    let mut failure = None;
+    let mut first_error = None;
     for separator in candidates {
         let mut sample = Sample::new(options);
+        // If the user specified the heading row, collect the title lines at the top of the file.
         if let Some(heading_row @ 3..) = options.heading_row {
             let mut parser = Parser::new(source, separator, 1)?;
             while let Ok(Some(title)) = parser.next()
@@ -93,20 +98,22 @@ fn detect_layout(
         // A parse error only ends the sample. If this separator is chosen, the error is reported
         // when the rows are read.
         let parse_error = loop {
-            match parser.next().map(|line| line.is_some_and(|it| sample.add(it))) {
+            match parser.next().map(|line| line.is_some_and(|line| sample.add(line))) {
                 Ok(true) => {}
                 other => break other.err(),
             }
         };
         match sample.headings(is_known) {
-            Ok(headings) if best.as_ref().is_none_or(|it| score(&headings) > score(&it.1)) => {
+            Ok(headings)
+                if best.as_ref().is_none_or(|(_, best)| score(&headings) > score(best)) =>
+            {
                 best = Some((separator, headings));
             }
             Ok(_) => {}
-            Err(error) => failure = failure.or(parse_error).or(Some(error)),
+            Err(error) => first_error = first_error.or(parse_error).or(Some(error)),
         }
     }
-    match (best, failure) {
+    match (best, first_error) {
         // Report the error instead of a poor match. If the heading row is malformed, a wrong
         // separator may still parse it as a single unknown heading.
         (Some((_, headings)), Some(error))
@@ -115,7 +122,7 @@ fn detect_layout(
             Err(error)
         }
         (Some(best), _) => Ok(best),
-        (None, failure) => Err(failure.unwrap_or_else(Error::empty)),
+        (None, first_error) => Err(first_error.unwrap_or_else(Error::empty)),
     }
 }
 
@@ -174,7 +181,7 @@ impl<'a> Parser<'a> {
                 if self.text.offset() - start > MAX_ROW_BYTES as u64 {
                     return Err(Error::long_row(number, MAX_ROW_BYTES));
                 }
-                let cell = cell(&String::from_utf8_lossy(&self.field));
+                let cell = parse_cell(&String::from_utf8_lossy(&self.field));
                 if cells.len() < MAX_COLUMNS {
                     cells.push(cell);
                 } else if !cell.is_empty() {
@@ -195,15 +202,16 @@ impl<'a> Parser<'a> {
     /// Reads into `field`, up to the next separator or line end.
     fn read_field(&mut self) -> Result<(), Error> {
         let Parser { text, field, separator } = self;
-        let is_field_end = |it: u8| it == *separator || is_line_end(it);
+        let is_field_end = |byte: u8| byte == *separator || is_line_end(byte);
         field.clear();
-        let first =
-            text.until(field, MAX_ROW_BYTES, |it| is_field_end(it) || !matches!(it, b' ' | b'\t'))?;
-        if first != Some(b'"') {
+        let first_byte = text.until(field, MAX_ROW_BYTES, |byte| {
+            is_field_end(byte) || !matches!(byte, b' ' | b'\t')
+        })?;
+        if first_byte != Some(b'"') {
             return text.until(field, MAX_ROW_BYTES, is_field_end).map(drop);
         }
         let opening_line = text.line();
-        let unclosed = |detail: &str| {
+        let unclosed_quote_error = |detail: &str| {
             let hint = "close or remove the quote; write a quote inside a quoted cell twice";
             Error::new(
                 "unclosed-quote",
@@ -217,11 +225,11 @@ impl<'a> Parser<'a> {
         loop {
             if text.until(field, MAX_ROW_BYTES, |it| it == b'"')?.is_none() {
                 return Err(if field.len() > MAX_ROW_BYTES {
-                    unclosed(&format!(
+                    unclosed_quote_error(&format!(
                         "is not closed within {MAX_ROW_BYTES} bytes, the limit of a row"
                     ))
                 } else {
-                    unclosed("is never closed")
+                    unclosed_quote_error("is never closed")
                 });
             }
             text.consume(1);
@@ -236,8 +244,8 @@ impl<'a> Parser<'a> {
         if trim(&String::from_utf8_lossy(&field[quoted_len..])).is_empty() {
             return Ok(());
         }
-        if field[..quoted_len].iter().any(|it| is_field_end(*it)) {
-            return Err(unclosed(&format!(
+        if field[..quoted_len].iter().any(|byte| is_field_end(*byte)) {
+            return Err(unclosed_quote_error(&format!(
                 "is never closed: text follows the next quote, on line {closing_line}"
             )));
         }
@@ -248,7 +256,7 @@ impl<'a> Parser<'a> {
     }
 }
 
-fn cell(field: &str) -> Cell {
+fn parse_cell(field: &str) -> Cell {
     let field = trim(field);
     // Unwrap `="0123"`, which exporters write to make Excel keep a leading zero.
     match field.strip_prefix("=\"").and_then(|it| it.strip_suffix('"')) {

@@ -13,7 +13,7 @@ const CELL_BREAKS: [char; 5] = [',', ';', '\t', '\r', '\n'];
 pub fn escape_formulas(text: &str) -> Cow<'_, str> {
     let is_number = text
         .strip_prefix(['+', '-'])
-        .is_some_and(|it| it.splitn(2, '.').all(crate::values::is_digits));
+        .is_some_and(|unsigned| unsigned.splitn(2, '.').all(crate::values::is_digits));
     if is_number || !text.split_inclusive(CELL_BREAKS).any(is_formula) {
         return text.into();
     }

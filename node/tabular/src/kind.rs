@@ -46,6 +46,7 @@ impl Kind {
         let mut start = Vec::new();
         input.rewind().map_err(Error::io)?;
         input.by_ref().take(SAMPLE_BYTES).read_to_end(&mut start).map_err(Error::io)?;
+        // A ZIP archive, which is the container of XLSX and ODS workbooks.
         if start.starts_with(b"PK\x03\x04") || start.starts_with(b"PK\x05\x06") {
             return workbook::kind(input);
         }
@@ -54,14 +55,18 @@ impl Kind {
                 "save the table as CSV, or file records with `python -m precinto.records import`";
             return Ok(Kind::OtherTable(unsupported("a Parquet file", hint)));
         }
+        // An OLE compound file, which is the container of XLS workbooks.
         if start.starts_with(b"\xd0\xcf\x11\xe0") {
             return Ok(Kind::Workbook(Format::Xls));
         }
-        if let Some((_, what, hint)) = SIGNATURES.iter().find(|it| start.starts_with(it.0)) {
+        if let Some((_, what, hint)) =
+            SIGNATURES.iter().find(|(magic, ..)| start.starts_with(magic))
+        {
             return Err(unsupported(what, hint));
         }
-        let marked_encoding =
-            Encoding::for_bom(&start).map(|it| it.0).or_else(|| detect_utf16(&start));
+        let marked_encoding = Encoding::for_bom(&start)
+            .map(|(encoding, _)| encoding)
+            .or_else(|| detect_utf16(&start));
         let text =
             marked_encoding.unwrap_or(encoding_rs::UTF_8).decode(&start).0.to_ascii_lowercase();
         let starts_with_any =
@@ -101,9 +106,16 @@ pub(crate) fn unsupported_xml() -> Error {
 /// Detects UTF-16 that has no byte order mark. In UTF-16, every ASCII character includes a zero
 /// byte.
 fn detect_utf16(start: &[u8]) -> Option<&'static Encoding> {
-    let zeros = |side: usize| start.chunks_exact(2).filter(|it| it[side] == 0).count();
-    let prevails = |many: usize, few: usize| many > 1 && many * 16 > start.len() && many > few * 4;
-    let even = zeros(0);
-    let odd = zeros(1);
-    if prevails(odd, even) { Some(UTF_16LE) } else { prevails(even, odd).then_some(UTF_16BE) }
+    let count_zeros =
+        |offset: usize| start.chunks_exact(2).filter(|pair| pair[offset] == 0).count();
+    let is_dominant = |count: usize, other_count: usize| {
+        count > 1 && count * 16 > start.len() && count > other_count * 4
+    };
+    let even_zeros = count_zeros(0);
+    let odd_zeros = count_zeros(1);
+    if is_dominant(odd_zeros, even_zeros) {
+        Some(UTF_16LE)
+    } else {
+        is_dominant(even_zeros, odd_zeros).then_some(UTF_16BE)
+    }
 }

@@ -75,40 +75,41 @@ pub const MAX_ODS_CELLS: u64 = 2_000_000;
 /// Maximum size of an XLS workbook, in bytes. The whole workbook is held in memory.
 pub const MAX_XLS_BYTES: u64 = 64 << 20;
 
-/// Reads a table: calls `start` with the headings, then `row` for each row, and returns the state
-/// that `start` created.
+/// Reads a table: calls `start` with the headings, then `visit_row` for each row, and returns the
+/// state that `start` created.
 ///
 /// `is_known` says whether a heading means something to the caller. The reader uses it to find the
 /// separator, the sheet, and the heading row below title rows.
 ///
 /// # Errors
-/// If the file is not a readable table or exceeds a limit, or if `start` or `row` fails.
+/// If the file is not a readable table or exceeds a limit, or if `start` or `visit_row` fails.
 pub fn read<S, E: From<Error>>(
     mut input: impl Read + Seek,
     options: &Options,
     is_known: impl Fn(&str) -> bool,
     start: impl FnOnce(Head) -> Result<S, E>,
-    mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
+    mut visit_row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
     let mut start = Some(start);
     let mut state = None;
-    let mut failure = None;
+    let mut visitor_error = None;
     let mut visit = |item| {
         let result = match item {
-            Item::Head(head) => {
-                start.take().expect("a table has one head")(*head).map(|it| state = Some(it))
+            Item::Head(head) => start.take().expect("a reader emits the head only once")(*head)
+                .map(|initial| state = Some(initial)),
+            Item::Row(next_row) => {
+                visit_row(state.as_mut().expect("a reader emits the head before any row"), next_row)
             }
-            Item::Row(next_row) => row(state.as_mut().expect("the head comes first"), next_row),
         };
         result.map_err(|error| {
-            failure = Some(error);
+            visitor_error = Some(error);
             Stop::Visitor
         })
     };
     match visit_table(&mut input, options, &is_known, &mut visit) {
-        Ok(()) => Ok(state.expect("every table has a head")),
+        Ok(()) => Ok(state.expect("a reader that succeeds has emitted the head")),
         Err(Stop::Reader(error)) => Err(error.into()),
-        Err(Stop::Visitor) => Err(failure.expect("the visitor stored its error")),
+        Err(Stop::Visitor) => Err(visitor_error.expect("the visitor stored its error")),
     }
 }
 
@@ -145,18 +146,20 @@ fn visit_table(
 ) -> Result<(), Stop> {
     let mut position = 0;
     // Both closures need the visitor, but only one can capture it. `start` therefore returns it as
-    // the state that `row` receives.
+    // the state that `visit_row` receives.
     let start = move |head| {
         let visit = visit;
         visit(Item::Head(Box::new(head)))?;
         Ok(visit)
     };
-    let row = |visit: &mut &mut dyn FnMut(Item) -> Result<(), Stop>, next_row: Row| {
+    let visit_row = |visit: &mut &mut dyn FnMut(Item) -> Result<(), Stop>, next_row: Row| {
         position += 1;
         visit(Item::Row(Row { position, ..next_row }))
     };
-    let visited = match kind_of(&mut input)? {
-        Kind::Workbook(format) => workbook::read(input, format, options, is_known, start, row),
+    let result = match kind_of(&mut input)? {
+        Kind::Workbook(format) => {
+            workbook::read(input, format, options, is_known, start, visit_row)
+        }
         Kind::Xml(_) => Err(unsupported_xml().into()),
         Kind::OtherTable(error) => Err(error.into()),
         Kind::Text(marked_encoding) => {
@@ -165,13 +168,13 @@ fn visit_table(
             let start = |head| start(Head { encoding_guessed, ..head });
             let mut source = Source { input: &mut input, encoding };
             if json::begins(&mut source)? {
-                json::read(&mut source, is_known, start, row)
+                json::read(&mut source, is_known, start, visit_row)
             } else {
-                delimited::read(&mut source, options, is_known, start, row)
+                delimited::read(&mut source, options, is_known, start, visit_row)
             }
         }
     };
-    visited.map(|_| ())
+    result.map(|_| ())
 }
 
 /// Calls `visit_line` for every non-empty line, with its line number and cells. Returns a [`Head`]

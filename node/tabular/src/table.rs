@@ -135,6 +135,7 @@ impl Cell {
         matches!(self, Cell::Empty)
     }
 
+    /// Creates a cell from trimmed text. Blank text gives [`Cell::Empty`].
     pub(crate) fn of_text(text: &str) -> Cell {
         match trim(text) {
             "" => Cell::Empty,
@@ -146,7 +147,7 @@ impl Cell {
 /// Removes white space from both ends, including no-break and zero-width spaces, and direction
 /// marks.
 pub(crate) fn trim(text: &str) -> &str {
-    text.trim_matches(|it: char| it.is_whitespace() || matches!(it, '\u{feff}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{61c}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}'))
+    text.trim_matches(|character: char| character.is_whitespace() || matches!(character, '\u{feff}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{61c}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}'))
 }
 
 /// The headings of a table, and how the file was read.

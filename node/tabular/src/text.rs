@@ -7,6 +7,7 @@ use encoding_rs::{Decoder, DecoderResult};
 use crate::{Error, encoding::Charset};
 
 pub(crate) const CHUNK_BYTES: u64 = 64 << 10;
+
 /// Returns an error that suggests choosing another encoding.
 pub(crate) fn encoding_error(code: &'static str, message: impl Into<String>) -> Error {
     let hint = "save the file as UTF-8, or name its encoding, such as windows-1252, macroman, cp850 or euc-kr";
@@ -36,7 +37,7 @@ impl Source<'_> {
             raw: Vec::new(),
             decoded: String::new(),
             position: 0,
-            rest: Rest::Unread,
+            remaining_input: RemainingInput::Unread,
             lines: Lines::default(),
             offset: 0,
         })
@@ -46,7 +47,7 @@ impl Source<'_> {
 /// Counts lines that end with CR, LF or CRLF.
 #[derive(Default)]
 pub(crate) struct Lines {
-    ended: u64,
+    line_end_count: u64,
     after_cr: bool,
 }
 
@@ -54,19 +55,19 @@ impl Lines {
     pub(crate) fn pass(&mut self, bytes: &[u8]) {
         for &byte in bytes {
             if byte == b'\r' || (byte == b'\n' && !self.after_cr) {
-                self.ended += 1;
+                self.line_end_count += 1;
             }
             self.after_cr = byte == b'\r';
         }
     }
 
     pub(crate) fn current(&self) -> u64 {
-        self.ended + 1
+        self.line_end_count + 1
     }
 }
 
 /// State of the input after the decoded chunk.
-enum Rest {
+enum RemainingInput {
     Unread,
     Malformed,
     Ended,
@@ -81,7 +82,7 @@ pub(crate) struct Text<'a> {
     raw: Vec<u8>,
     decoded: String,
     position: usize,
-    rest: Rest,
+    remaining_input: RemainingInput,
     lines: Lines,
     offset: u64,
 }
@@ -99,10 +100,10 @@ impl Text<'_> {
     /// Returns the next bytes without consuming them. The slice is empty at the end of the file.
     pub(crate) fn chunk(&mut self) -> Result<&[u8], Error> {
         while self.position == self.decoded.len() {
-            match self.rest {
-                Rest::Unread => self.decode()?,
-                Rest::Ended => break,
-                Rest::Malformed => {
+            match self.remaining_input {
+                RemainingInput::Unread => self.decode()?,
+                RemainingInput::Ended => break,
+                RemainingInput::Malformed => {
                     let message = format!("the text is not valid {}", self.encoding.name());
                     return Err(encoding_error("bad-encoding", message).at(self.line()));
                 }
@@ -112,8 +113,8 @@ impl Text<'_> {
     }
 
     fn decode(&mut self) -> Result<(), Error> {
-        // Hold back the last two bytes, so that a trailing Ctrl-Z is always in the final chunk,
-        // where it is removed.
+        // Hold back the last two bytes, so that a trailing Ctrl-Z (the DOS end-of-file marker) is
+        // always in the final chunk, where it is removed.
         (&mut *self.input).take(CHUNK_BYTES).read_to_end(&mut self.raw).map_err(Error::io)?;
         let is_last_chunk = (self.raw.len() as u64) < CHUNK_BYTES;
         let length = if is_last_chunk { self.raw.len() } else { self.raw.len() - 2 };
@@ -137,17 +138,17 @@ impl Text<'_> {
         self.raw.drain(..length);
         // Treat C1 control characters as invalid input. For single-byte encodings, encoding_rs maps
         // unassigned bytes to them instead of failing.
-        if matches!(self.encoding, Charset::Web(it) if it.is_single_byte())
+        if matches!(self.encoding, Charset::Web(encoding) if encoding.is_single_byte())
             && !self.decoded.is_ascii()
             && let Some(invalid_offset) = self.decoded.find(|it| matches!(it, '\u{80}'..='\u{9f}'))
         {
             self.decoded.truncate(invalid_offset);
-            self.rest = Rest::Malformed;
+            self.remaining_input = RemainingInput::Malformed;
         } else if result != DecoderResult::InputEmpty {
-            self.rest = Rest::Malformed;
+            self.remaining_input = RemainingInput::Malformed;
         } else if is_last_chunk {
             self.decoded.truncate(self.decoded.trim_end_matches('\u{1a}').len());
-            self.rest = Rest::Ended;
+            self.remaining_input = RemainingInput::Ended;
         }
         Ok(())
     }
@@ -165,9 +166,9 @@ impl Text<'_> {
 
     /// Consumes the next byte if it is `byte`.
     pub(crate) fn eat(&mut self, byte: u8) -> Result<bool, Error> {
-        let found = self.peek()? == Some(byte);
-        self.consume(usize::from(found));
-        Ok(found)
+        let is_match = self.peek()? == Some(byte);
+        self.consume(usize::from(is_match));
+        Ok(is_match)
     }
 
     /// Skips white space, and returns the next byte without consuming it.
@@ -189,14 +190,14 @@ impl Text<'_> {
         loop {
             let chunk = self.chunk()?;
             let count = chunk.iter().position(|it| stop(*it)).unwrap_or(chunk.len());
-            let found = chunk.get(count).copied();
+            let stop_byte = chunk.get(count).copied();
             out.extend_from_slice(&chunk[..count]);
             self.consume(count);
             if out.len() > limit {
                 return Ok(None);
             }
-            if found.is_some() || count == 0 {
-                return Ok(found);
+            if stop_byte.is_some() || count == 0 {
+                return Ok(stop_byte);
             }
         }
     }

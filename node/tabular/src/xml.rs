@@ -43,7 +43,7 @@ pub struct Element {
 impl Element {
     /// Returns the value of an attribute.
     pub fn attribute(&self, name: &str) -> Option<&str> {
-        self.attributes.iter().find(|it| it.0 == name).map(|it| it.1.as_str())
+        self.attributes.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 }
 
@@ -65,56 +65,56 @@ pub fn xml_elements(
     let mut reader = Reader::from_reader(BoundedText { text: source.text()?, start: 0 });
     reader.config_mut().expand_empty_elements = true;
     // The open elements, from the root down.
-    let mut open: Vec<Element> = Vec::new();
+    let mut open_elements: Vec<Element> = Vec::new();
     let mut buffer = Vec::new();
     let mut has_root = false;
     loop {
         buffer.clear();
         let event = reader.read_event_into(&mut buffer);
         let line = reader.get_ref().text.line();
-        if reader.get_ref().is_exceeded() {
+        if reader.get_ref().exceeds_limit() {
             let message = format!("an element has more than {MAX_ROW_BYTES} bytes");
             return Err(Error::new("too-large", message, "shorten the element").at(line));
         }
-        match event.map_err(|it| malformed(it, line))? {
+        match event.map_err(|error| malformed(error, line))? {
             Event::Start(tag) => {
                 let element = parse_start_tag(&tag, line)?;
-                if open.len() == MAX_DEPTH {
+                if open_elements.len() == MAX_DEPTH {
                     return Err(malformed("the elements are nested too deeply", line));
-                } else if open.is_empty() && has_root {
+                } else if open_elements.is_empty() && has_root {
                     return Err(malformed("a second document follows the first", line));
-                } else if open.is_empty() && element.name != root {
+                } else if open_elements.is_empty() && element.name != root {
                     return Err(unsupported_xml());
                 }
                 has_root = true;
-                open.push(element);
+                open_elements.push(element);
             }
             Event::End(_) => {
                 let mut element =
-                    open.pop().ok_or_else(|| malformed("no element is open", line))?;
+                    open_elements.pop().ok_or_else(|| malformed("no element is open", line))?;
                 element.text = trim(&element.text).to_owned();
-                match &mut open[..] {
+                match &mut open_elements[..] {
                     [] => {}
                     [_] => visit(element)?,
                     [.., parent] => parent.children.push(element),
                 }
             }
-            Event::Text(text) => add_text(&mut open, &text, line)?,
-            Event::CData(text) => add_text(&mut open, &text, line)?,
+            Event::Text(text) => add_text(&mut open_elements, &text, line)?,
+            Event::CData(text) => add_text(&mut open_elements, &text, line)?,
             Event::GeneralRef(name) => {
                 let reference = format!("&{};", &*name);
-                let text = unescape(&reference).map_err(|it| malformed(it, line))?;
-                add_text(&mut open, &text, line)?;
+                let text = unescape(&reference).map_err(|error| malformed(error, line))?;
+                add_text(&mut open_elements, &text, line)?;
             }
             Event::DocType(_) => {
                 let message = "the XML document has a document type declaration (DTD)";
                 return Err(Error::new("bad-xml", message, "remove the declaration").at(line));
             }
-            Event::Eof if has_root && open.is_empty() => return Ok(Some(encoding.name())),
+            Event::Eof if has_root && open_elements.is_empty() => return Ok(Some(encoding.name())),
             Event::Eof => return Err(malformed("the file ends before the document does", line)),
             _ => {}
         }
-        if open.len() <= 1 {
+        if open_elements.len() <= 1 {
             let bounded = reader.get_mut();
             bounded.start = bounded.text.offset();
         }
@@ -131,13 +131,13 @@ fn malformed(cause: impl ToString, line: u64) -> Error {
 fn parse_start_tag(tag: &BytesStart<'_>, line: u64) -> Result<Element, Error> {
     let mut attributes = Vec::new();
     for (count, attribute) in tag.attributes().enumerate() {
-        let attribute = attribute.map_err(|it| malformed(it, line))?;
+        let attribute = attribute.map_err(|error| malformed(error, line))?;
         if count == MAX_ATTRIBUTES {
             return Err(malformed("an element has too many attributes", line));
         }
         if attribute.key.as_namespace_binding().is_none() {
             let value = attribute.normalized_value(XmlVersion::Implicit1_0);
-            let value = value.map_err(|it| malformed(it, line))?;
+            let value = value.map_err(|error| malformed(error, line))?;
             let name = attribute.key.local_name();
             let name: &str = name.as_ref();
             attributes.push((name.to_owned(), trim(&value).to_owned()));
@@ -148,8 +148,8 @@ fn parse_start_tag(tag: &BytesStart<'_>, line: u64) -> Result<Element, Error> {
     Ok(Element { name: name.to_owned(), line, attributes, ..Element::default() })
 }
 
-fn add_text(open: &mut [Element], text: &str, line: u64) -> Result<(), Error> {
-    match open {
+fn add_text(open_elements: &mut [Element], text: &str, line: u64) -> Result<(), Error> {
+    match open_elements {
         [_, .., element] => element.text.push_str(text),
         _ if trim(text).is_empty() => {}
         _ => return Err(malformed("text is outside the elements of the list", line)),
@@ -176,7 +176,9 @@ fn choose_encoding(
     let label = declared_encoding(&start).filter(|it| !it.starts_with("utf-16")).unwrap_or("utf-8");
     let declared_options = Options { encoding: Some(label.to_owned()), ..Options::default() };
     let (charset, _) = encoding::choose(input, None, &declared_options)?;
-    if matches!(charset, Charset::Web(it) if it.is_single_byte()) && is_non_ascii_utf8(input)? {
+    if matches!(charset, Charset::Web(encoding) if encoding.is_single_byte())
+        && is_non_ascii_utf8(input)?
+    {
         let message = format!("the document declares the encoding {label}, but its text is UTF-8");
         return Err(encoding_error("bad-encoding", message));
     }
@@ -214,7 +216,7 @@ struct BoundedText<'a> {
 }
 
 impl BoundedText<'_> {
-    fn is_exceeded(&self) -> bool {
+    fn exceeds_limit(&self) -> bool {
         self.text.offset() - self.start > MAX_ROW_BYTES as u64
     }
 }
@@ -230,7 +232,7 @@ impl Read for BoundedText<'_> {
 
 impl BufRead for BoundedText<'_> {
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
-        if self.is_exceeded() {
+        if self.exceeds_limit() {
             return Err(io::ErrorKind::FileTooLarge.into());
         }
         self.text.chunk().map_err(io::Error::other)

@@ -1,4 +1,6 @@
 //! Validates a WASM module for use as a contract, and produces its metered form.
+//!
+//! The metered form is a copy of the module in which every function counts its use of the stack.
 
 use precinto_protocol::{
     hash::{Hash, sha256},
@@ -122,22 +124,22 @@ type Result<T> = core::result::Result<T, AdmissionError>;
 /// [`AdmissionError`] for the first rule that the module breaks, which is the same on every node.
 /// The text of [`AdmissionError::Invalid`] is only for display.
 pub fn admit(wasm: &[u8]) -> Result<Admitted> {
-    at_most("bytes", wasm.len() as u64, MAX_MODULE_BYTES as u64)?;
+    check_limit("bytes", wasm.len() as u64, MAX_MODULE_BYTES as u64)?;
     let mut validator = Validator::new_with_features(FEATURES);
     let mut admission = Admission::new(wasm);
     for payload in Parser::new(0).parse_all(wasm) {
         let payload = payload?;
         match validator.payload(&payload)? {
-            ValidPayload::Func(function, body) => admission.function(function, &body)?,
+            ValidPayload::Func(function, body) => admission.meter_function(function, &body)?,
             ValidPayload::Ok | ValidPayload::End(_) | ValidPayload::Parser(_) => {
-                admission.section(payload)?;
+                admission.process_section(payload)?;
             }
         }
     }
     Ok(Admitted { code_hash: sha256(&[wasm]), metered: admission.finish()? })
 }
 
-fn at_most(what: &'static str, found: u64, limit: u64) -> Result<()> {
+fn check_limit(what: &'static str, found: u64, limit: u64) -> Result<()> {
     if found > limit {
         return Err(AdmissionError::TooMany { what, found, limit });
     }
@@ -149,12 +151,15 @@ struct Admission<'a> {
     wasm: &'a [u8],
     types: Vec<FuncType>,
     /// The type index of every function, imported functions first.
-    functions: Vec<u32>,
-    globals: u32,
+    function_type_indexes: Vec<u32>,
+    /// The number of the module's own globals. This is also the index of the added global that
+    /// holds the stack height.
+    global_count: u32,
     globals_written: bool,
     memory_bytes: u64,
     has_memory: bool,
     table_elements: u64,
+    /// Whether the module exports each function of [`EXPORTS`].
     exported: [bool; EXPORTS.len()],
     exports_memory: bool,
     /// Running total that is checked against [`MAX_MERGES`]. Each block adds the number of
@@ -170,8 +175,8 @@ impl<'a> Admission<'a> {
         Admission {
             wasm,
             types: Vec::new(),
-            functions: Vec::new(),
-            globals: 0,
+            function_type_indexes: Vec::new(),
+            global_count: 0,
             globals_written: false,
             memory_bytes: 0,
             has_memory: false,
@@ -187,24 +192,24 @@ impl<'a> Admission<'a> {
 
     /// Validates one section, and copies it unless metering changes it. Custom sections (names,
     /// debug information) are dropped.
-    fn section(&mut self, payload: Payload<'a>) -> Result<()> {
+    fn process_section(&mut self, payload: Payload<'a>) -> Result<()> {
         let raw = payload.as_section();
         match payload {
-            Payload::TypeSection(section) => self.types(section)?,
-            Payload::ImportSection(section) => self.imports(section)?,
+            Payload::TypeSection(section) => self.read_types(section)?,
+            Payload::ImportSection(section) => self.check_imports(section)?,
             Payload::FunctionSection(section) => {
-                at_most("functions", section.count().into(), MAX_FUNCTIONS.into())?;
+                check_limit("functions", section.count().into(), MAX_FUNCTIONS.into())?;
                 for function in section {
-                    self.functions.push(function?);
+                    self.function_type_indexes.push(function?);
                 }
             }
-            Payload::TableSection(section) => self.tables(section)?,
-            Payload::MemorySection(section) => self.memories(section)?,
-            Payload::GlobalSection(section) => return self.globals(section),
-            Payload::ExportSection(section) => return self.exports(section),
+            Payload::TableSection(section) => self.check_tables(section)?,
+            Payload::MemorySection(section) => self.check_memories(section)?,
+            Payload::GlobalSection(section) => return self.rewrite_globals(section),
+            Payload::ExportSection(section) => return self.rewrite_exports(section),
             Payload::StartSection { .. } => return Err(AdmissionError::StartFunction),
-            Payload::ElementSection(section) => self.elements(section)?,
-            Payload::DataSection(section) => self.data(section)?,
+            Payload::ElementSection(section) => self.check_elements(section)?,
+            Payload::DataSection(section) => self.process_data(section)?,
             // Function bodies are handled separately. The other payloads are custom sections, or
             // only mark the start or end of the module or its code.
             _ => return Ok(()),
@@ -215,28 +220,28 @@ impl<'a> Admission<'a> {
         Ok(())
     }
 
-    fn types(&mut self, section: TypeSectionReader<'a>) -> Result<()> {
-        at_most("types", section.count().into(), MAX_TYPES.into())?;
+    fn read_types(&mut self, section: TypeSectionReader<'a>) -> Result<()> {
+        check_limit("types", section.count().into(), MAX_TYPES.into())?;
         for function_type in section.into_iter_err_on_gc_types() {
             let function_type = function_type?;
-            at_most("parameters", function_type.params().len() as u64, MAX_PARAMS as u64)?;
+            check_limit("parameters", function_type.params().len() as u64, MAX_PARAMS as u64)?;
             self.types.push(function_type);
         }
         Ok(())
     }
 
-    fn imports(&mut self, section: ImportSectionReader<'a>) -> Result<()> {
-        at_most("imports", section.count().into(), IMPORTS.len() as u64)?;
+    fn check_imports(&mut self, section: ImportSectionReader<'a>) -> Result<()> {
+        check_limit("imports", section.count().into(), IMPORTS.len() as u64)?;
         for import in section.into_imports() {
             let import = import?;
-            let known = IMPORTS
+            let host_function = IMPORTS
                 .iter()
                 .find(|(name, ..)| import.module == MODULE_NAME && import.name == *name);
-            match (known, import.ty) {
+            match (host_function, import.ty) {
                 (Some((_, params, results)), TypeRef::Func(index))
                     if self.has_type(index, params, results) =>
                 {
-                    self.functions.push(index);
+                    self.function_type_indexes.push(index);
                 }
                 _ => {
                     return Err(AdmissionError::Import {
@@ -252,28 +257,28 @@ impl<'a> Admission<'a> {
     fn has_type(&self, index: u32, params: &[ValType], results: &[ValType]) -> bool {
         self.types
             .get(index as usize)
-            .is_some_and(|found| found.params() == params && found.results() == results)
+            .is_some_and(|actual| actual.params() == params && actual.results() == results)
     }
 
-    fn tables(&mut self, section: TableSectionReader<'a>) -> Result<()> {
+    fn check_tables(&mut self, section: TableSectionReader<'a>) -> Result<()> {
         for table in section {
             self.table_elements = table?.ty.initial;
-            at_most("table elements", self.table_elements, MAX_TABLE_ELEMENTS)?;
+            check_limit("table elements", self.table_elements, MAX_TABLE_ELEMENTS)?;
         }
         Ok(())
     }
 
-    fn memories(&mut self, section: MemorySectionReader<'a>) -> Result<()> {
+    fn check_memories(&mut self, section: MemorySectionReader<'a>) -> Result<()> {
         for memory in section {
             self.has_memory = true;
             self.memory_bytes = memory?.initial.saturating_mul(PAGE_BYTES as u64);
-            at_most("bytes of initial memory", self.memory_bytes, MAX_MEMORY_BYTES as u64)?;
+            check_limit("bytes of initial memory", self.memory_bytes, MAX_MEMORY_BYTES as u64)?;
         }
         Ok(())
     }
 
-    fn globals(&mut self, section: GlobalSectionReader<'a>) -> Result<()> {
-        at_most("globals", section.count().into(), MAX_GLOBALS.into())?;
+    fn rewrite_globals(&mut self, section: GlobalSectionReader<'a>) -> Result<()> {
+        check_limit("globals", section.count().into(), MAX_GLOBALS.into())?;
         let mut globals = GlobalSection::new();
         for global in section {
             let global = global?;
@@ -288,7 +293,7 @@ impl<'a> Admission<'a> {
                 },
                 &ConstExpr::raw(bytes.iter().copied()),
             );
-            self.globals += 1;
+            self.global_count += 1;
         }
         self.write_globals(globals);
         Ok(())
@@ -302,8 +307,8 @@ impl<'a> Admission<'a> {
         self.globals_written = true;
     }
 
-    fn exports(&mut self, section: ExportSectionReader<'a>) -> Result<()> {
-        at_most("exports", section.count().into(), MAX_EXPORTS.into())?;
+    fn rewrite_exports(&mut self, section: ExportSectionReader<'a>) -> Result<()> {
+        check_limit("exports", section.count().into(), MAX_EXPORTS.into())?;
         if !self.globals_written {
             self.write_globals(GlobalSection::new());
         }
@@ -315,7 +320,7 @@ impl<'a> Admission<'a> {
             }
             let kind = match entry.kind {
                 ExternalKind::Func => {
-                    self.function_export(entry.name, entry.index)?;
+                    self.check_function_export(entry.name, entry.index)?;
                     ExportKind::Func
                 }
                 ExternalKind::Memory => {
@@ -330,23 +335,23 @@ impl<'a> Admission<'a> {
             };
             exports.export(entry.name, kind, entry.index);
         }
-        exports.export(STACK_EXPORT, ExportKind::Global, self.globals);
+        exports.export(STACK_EXPORT, ExportKind::Global, self.global_count);
         self.metered.section(&exports);
         Ok(())
     }
 
-    fn function_export(&mut self, name: &str, function: u32) -> Result<()> {
+    fn check_function_export(&mut self, name: &str, function: u32) -> Result<()> {
         let Some(position) = EXPORTS.iter().position(|(known_name, ..)| *known_name == name) else {
             return Ok(());
         };
         let (known_name, params, results) = EXPORTS[position];
-        let index = self.functions.get(function as usize).copied();
+        let index = self.function_type_indexes.get(function as usize).copied();
         self.exported[position] = index.is_some_and(|index| self.has_type(index, params, results));
         if self.exported[position] { Ok(()) } else { Err(AdmissionError::Export(known_name)) }
     }
 
-    fn elements(&mut self, section: ElementSectionReader<'a>) -> Result<()> {
-        at_most("element segments", section.count().into(), MAX_SEGMENTS.into())?;
+    fn check_elements(&mut self, section: ElementSectionReader<'a>) -> Result<()> {
+        check_limit("element segments", section.count().into(), MAX_SEGMENTS.into())?;
         for element in section {
             let element = element?;
             let (ElementKind::Active { offset_expr, .. }, ElementItems::Functions(items)) =
@@ -359,8 +364,8 @@ impl<'a> Admission<'a> {
         Ok(())
     }
 
-    fn data(&mut self, section: DataSectionReader<'a>) -> Result<()> {
-        at_most("data segments", section.count().into(), MAX_SEGMENTS.into())?;
+    fn process_data(&mut self, section: DataSectionReader<'a>) -> Result<()> {
+        check_limit("data segments", section.count().into(), MAX_SEGMENTS.into())?;
         self.write_code();
         for data in section {
             let data = data?;
@@ -373,46 +378,50 @@ impl<'a> Admission<'a> {
     }
 
     /// Validates a function's body and meters it.
-    fn function(
+    fn meter_function(
         &mut self,
         function: FuncToValidate<ValidatorResources>,
         body: &FunctionBody<'a>,
     ) -> Result<()> {
-        at_most("bytes in a function", body.range().len() as u64, MAX_FUNCTION_BYTES as u64)?;
+        check_limit("bytes in a function", body.range().len() as u64, MAX_FUNCTION_BYTES as u64)?;
         let type_index = function.ty as usize;
         let mut validator = function.into_validator(core::mem::take(&mut self.allocations));
         let mut reader = body.get_binary_reader();
         validator.read_locals(&mut reader)?;
         let mut operators = body.get_operators_reader()?;
-        let mut operands = 0;
-        let mut nesting = 0;
+        let mut max_operands = 0;
+        let mut max_nesting = 0;
         while !operators.eof() {
             let (operator, offset) = operators.read_with_offset()?;
             validator.op(offset, &operator)?;
-            operands = operands.max(validator.operand_stack_height());
+            max_operands = max_operands.max(validator.operand_stack_height());
             if let Operator::BrTable { targets } = &operator {
-                at_most("targets of a branch", targets.len().into(), MAX_BRANCH_TARGETS.into())?;
+                check_limit(
+                    "targets of a branch",
+                    targets.len().into(),
+                    MAX_BRANCH_TARGETS.into(),
+                )?;
             }
             if matches!(
                 operator,
                 Operator::Block { .. } | Operator::Loop { .. } | Operator::If { .. }
             ) {
                 // The control stack includes the function's own frame, which does not count.
-                nesting = nesting.max(validator.control_stack_height() - 1);
+                max_nesting = max_nesting.max(validator.control_stack_height() - 1);
                 self.merges += u64::from(validator.len_locals());
             }
         }
         operators.finish()?;
-        let slots = validator.len_locals().saturating_add(operands);
+        let slots = validator.len_locals().saturating_add(max_operands);
         self.allocations = validator.into_allocations();
-        at_most("slots in a function", slots.into(), MAX_FRAME_SLOTS.into())?;
-        at_most("blocks within each other", nesting.into(), MAX_NESTING.into())?;
-        at_most("merged values", self.merges, MAX_MERGES)?;
+        check_limit("slots in a function", slots.into(), MAX_FRAME_SLOTS.into())?;
+        check_limit("blocks within each other", max_nesting.into(), MAX_NESTING.into())?;
+        check_limit("merged values", self.merges, MAX_MERGES)?;
         let result = match self.types[type_index].results() {
             [] => BlockType::Empty,
             [result, ..] => BlockType::Result(encode_type(*result)?),
         };
-        let frame = Frame { global: self.globals, bytes: frame_bytes(slots), result };
+        let frame = Frame { global: self.global_count, bytes: frame_bytes(slots), result };
         self.code.raw(&meter(self.wasm, body, &frame)?);
         Ok(())
     }

@@ -36,20 +36,21 @@ pub fn build(
     mut sink: impl FnMut(&[u8]) -> Result<(), StorageError>,
 ) -> Result<Manifest, StorageError> {
     let head = view.head()?.ok_or_else(|| StorageError::BadSnapshot("empty ledger".into()))?;
-    let mut chunks = Vec::new();
+    let mut chunk_hashes = Vec::new();
     let mut packer = Packer::default();
     let mut emit = |chunk: Vec<u8>| {
-        if chunks.len() == MAX_SNAPSHOT_CHUNKS {
+        if chunk_hashes.len() == MAX_SNAPSHOT_CHUNKS {
             return Err(StorageError::BadSnapshot(
                 "the state exceeds the maximum snapshot size".into(),
             ));
         }
-        chunks.push(chunk_hash(&chunk));
+        chunk_hashes.push(chunk_hash(&chunk));
         sink(&chunk)
     };
     for kind in Kind::ALL {
         for pair in view.tables().scan_all(kind.table()) {
             let (key, value) = pair?;
+            // A deliberate bug for mutation tests: omit the state entries that prevent replays.
             if mutated("lose-replay-entries") && key.starts_with(b"\0\0\0\0replay") {
                 continue;
             }
@@ -58,13 +59,13 @@ pub fn build(
             }
         }
     }
-    if let Some(chunk) = packer.take() {
+    if let Some(chunk) = packer.take_chunk() {
         emit(chunk)?;
     }
-    let last = head.frontier.size().checked_sub(1);
-    let log_before = view.frontier(last.unwrap_or_default())?;
-    let block_leaf = last.map(|last| view.leaf(last)).transpose()?.flatten();
-    if block_leaf.is_some() != last.is_some() {
+    let last_leaf_index = head.frontier.size().checked_sub(1);
+    let log_before = view.frontier(last_leaf_index.unwrap_or_default())?;
+    let block_leaf = last_leaf_index.map(|index| view.leaf(index)).transpose()?.flatten();
+    if block_leaf.is_some() != last_leaf_index.is_some() {
         return Err(StorageError::BadSnapshot("the newest block's leaf is missing".into()));
     }
     Ok(Manifest {
@@ -76,7 +77,7 @@ pub fn build(
         })?,
         block_leaf,
         membership: head.membership,
-        chunks,
+        chunks: chunk_hashes,
     })
 }
 
@@ -92,13 +93,13 @@ impl Packer {
     fn push(&mut self, item: &Item) -> Option<Vec<u8>> {
         let bytes = cbor::encode(item);
         let is_full = ARRAY_HEAD_BYTES + self.items.len() + bytes.len() > SNAPSHOT_CHUNK_BYTES;
-        let chunk = if is_full { self.take() } else { None };
+        let chunk = if is_full { self.take_chunk() } else { None };
         self.items.extend_from_slice(&bytes);
         self.count += 1;
         chunk
     }
 
-    fn take(&mut self) -> Option<Vec<u8>> {
+    fn take_chunk(&mut self) -> Option<Vec<u8>> {
         if self.count == 0 {
             return None;
         }

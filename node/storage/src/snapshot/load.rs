@@ -25,7 +25,7 @@ pub struct SnapshotLoader {
     manifest: Manifest,
     loaded_chunks: usize,
     last_key: Option<(Kind, Vec<u8>)>,
-    entries: EntryCheck,
+    record_log_check: RecordLogCheck,
 }
 
 impl SnapshotLoader {
@@ -51,8 +51,8 @@ impl SnapshotLoader {
         manifest: Manifest,
     ) -> Result<SnapshotLoader, StorageError> {
         identity.write(&store, Table::Meta)?;
-        let entries = EntryCheck::default();
-        Ok(SnapshotLoader { store, manifest, loaded_chunks: 0, last_key: None, entries })
+        let record_log_check = RecordLogCheck::default();
+        Ok(SnapshotLoader { store, manifest, loaded_chunks: 0, last_key: None, record_log_check })
     }
 
     /// Returns the manifest of the snapshot that is being loaded.
@@ -87,19 +87,19 @@ impl SnapshotLoader {
         let mut batch = Batch::default();
         for Item { kind, key, value } in items {
             if kind == Kind::RecordEntry {
-                self.entries.entry(&key, &value)?;
+                self.record_log_check.add_entry(&key, &value)?;
             }
             batch.put(kind.table(), key.as_slice(), &value);
-            let item = Some((kind, key));
-            if item <= self.last_key {
+            let item_key = Some((kind, key));
+            if item_key <= self.last_key {
                 return Err(bad_snapshot("items are out of order"));
             }
-            self.last_key = item;
+            self.last_key = item_key;
         }
         self.store.write(batch, Durability::Buffered)?;
         // Check each fully read record log against its head. The head is already stored, because a
         // snapshot lists all heads before any entry.
-        self.entries.check_finished(&self.store.view())?;
+        self.record_log_check.check_finished(&self.store.view())?;
         self.loaded_chunks += 1;
         Ok(())
     }
@@ -119,7 +119,7 @@ impl SnapshotLoader {
         if self.next_chunk().is_some() {
             return Err(StorageError::BadSnapshot("chunks are missing".into()));
         }
-        self.entries.finish(&self.store.view())?;
+        self.record_log_check.finish(&self.store.view())?;
         let Manifest { block, applied, block_leaf, membership, .. } = &self.manifest;
         let (frontier, nodes) = self.manifest.log();
         let head = Head {
@@ -163,17 +163,17 @@ impl LoadedSnapshot {
 /// Without this check, a forged entry would be served and read by contracts, and would be detected
 /// only when this node's roots diverged from those of the other nodes.
 #[derive(Default)]
-struct EntryCheck {
+struct RecordLogCheck {
     /// The record log being read and the commitment to its entries so far.
     current: Option<(Vec<u8>, Frontier)>,
     /// Record logs read to their end since the last check.
     finished: Vec<(Vec<u8>, Frontier)>,
     /// Number of record logs checked so far.
-    logs: usize,
+    checked_log_count: usize,
 }
 
-impl EntryCheck {
-    fn entry(&mut self, key: &[u8], entry: &[u8]) -> Result<(), StorageError> {
+impl RecordLogCheck {
+    fn add_entry(&mut self, key: &[u8], entry: &[u8]) -> Result<(), StorageError> {
         let (log, index) = keys::parse_record_entry(key)
             .ok_or_else(|| StorageError::BadSnapshot("invalid record log entry key".into()))?;
         if self.current.as_ref().is_none_or(|(current, _)| current != log) {
@@ -202,7 +202,7 @@ impl EntryCheck {
                 return Err(StorageError::BadSnapshot(reason.into()));
             }
         }
-        self.logs += self.finished.len();
+        self.checked_log_count += self.finished.len();
         self.finished.clear();
         Ok(())
     }
@@ -210,9 +210,9 @@ impl EntryCheck {
     fn finish(&mut self, view: &View) -> Result<(), StorageError> {
         self.finished.extend(self.current.take());
         self.check_finished(view)?;
-        // `self.logs` counts only the record logs that have entries. A larger number of heads means
-        // that some log is empty, which is invalid.
-        if view.scan_all(Table::RecordLogs).count() != self.logs {
+        // `checked_log_count` counts only the record logs that have entries. A larger number of
+        // heads means that some record log is empty, which is invalid.
+        if view.scan_all(Table::RecordLogs).count() != self.checked_log_count {
             return Err(StorageError::BadSnapshot("a record log has no entries".into()));
         }
         Ok(())

@@ -38,7 +38,8 @@ pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;
 /// Maximum number of chunks in a snapshot: 64 GiB of state, with a manifest of 2 MiB.
 pub const MAX_SNAPSHOT_CHUNKS: usize = 65_536;
 
-/// Maximum size of an encoded manifest: the chunk hashes, plus 64 KiB for the other fields.
+/// Maximum size of an encoded manifest: 34 bytes of CBOR for each chunk hash, plus 64 KiB for the
+/// other fields.
 pub const MAX_MANIFEST_BYTES: usize = MAX_SNAPSHOT_CHUNKS * 34 + 64 * 1024;
 
 /// The description of a snapshot: its position in the ledger, and the hashes of its chunks.
@@ -94,8 +95,10 @@ impl Manifest {
         if chunks.len() > MAX_SNAPSHOT_CHUNKS {
             return Err(bad_snapshot("too many chunks"));
         }
-        let last = block.log_size.checked_sub(1);
-        if block_leaf.is_some() != last.is_some() || log_before.size() != last.unwrap_or_default() {
+        let last_leaf_index = block.log_size.checked_sub(1);
+        if block_leaf.is_some() != last_leaf_index.is_some()
+            || log_before.size() != last_leaf_index.unwrap_or_default()
+        {
             return Err(bad_snapshot("the log size does not match the block"));
         }
         if block.log_size > MAX_TREE_SIZE || manifest.log().0.root() != block.log_root {

@@ -30,7 +30,7 @@ pub(super) fn check(
     context: &mut CheckContext<'_>,
     head: &HeadRecord,
 ) -> Result<u64, StorageError> {
-    let Some(begins_at) = context.earlier.begins_at else {
+    let Some(first_height) = context.earlier.begins_at else {
         let key = keys::number(head.height);
         context.findings.add(
             Problem::Missing,
@@ -46,7 +46,7 @@ pub(super) fn check(
     let leaders = leader_keys(ledger);
     let mut rows = 0;
     let mut previous = None;
-    for height in begins_at..=head.height {
+    for height in first_height..=head.height {
         let key = keys::number(height);
         let summary = match summaries.at(height, context.findings)? {
             Lookup::Present(bytes) => read_summary(context, height, &bytes),
@@ -66,7 +66,7 @@ pub(super) fn check(
         if let Some(summary) = &summary {
             check_order(context, summary, previous.as_ref());
             // A ledger that started from a snapshot has only the summary of the snapshot's block.
-            let is_snapshot_block = height == begins_at && begins_at > 0;
+            let is_snapshot_block = height == first_height && first_height > 0;
             match block {
                 Lookup::Present(bytes) => {
                     let expected =
@@ -191,7 +191,7 @@ fn check_against_raft_log(
     Ok(())
 }
 
-/// All nodes that were ever registered.
+/// Returns all nodes that were ever registered in the channel.
 pub(super) fn nodes(ledger: &View) -> impl Iterator<Item = Node> {
     let prefix = RegistryKey::nodes().as_bytes().to_vec();
     let end = keys::after_prefix(&prefix);

@@ -53,7 +53,7 @@ pub(super) fn check(
             }
         }
     }
-    check_signed(context, head, largest_own_checkpoint);
+    check_last_signed(context, head, largest_own_checkpoint);
     Ok(rows + check_evidence(context)?)
 }
 
@@ -89,57 +89,57 @@ fn check_checkpoint(
 fn check_root(
     context: &mut CheckContext<'_>,
     head: &HeadRecord,
-    location: (Table, &[u8]),
+    (table, key): (Table, &[u8]),
     (size, root): (u64, Hash),
 ) {
     if size > head.frontier.size() {
         let detail = format!("the log has {} leaves", head.frontier.size());
-        context.findings.add(Problem::CheckpointAboveLog, location.0, location.1, detail);
+        context.findings.add(Problem::CheckpointAboveLog, table, key, detail);
         return;
     }
-    let Some(begins_at) = context.earlier.begins_at else { return };
+    let Some(first_height) = context.earlier.begins_at else { return };
     // Skip the check if the log's root at this size is unknown. That happens if the ledger started
     // from a later snapshot, or if a summary is damaged.
-    let Some(boundary) = boundary(context.ledger, (begins_at, head.height), size) else { return };
+    let Some(boundary) = boundary(context.ledger, (first_height, head.height), size) else {
+        return;
+    };
     if (boundary.log_size, boundary.log_root) != (size, root) {
         let detail =
             format!("the checkpoint does not match the log root at block {}", boundary.height);
-        context.findings.add(Problem::CheckpointBesideLog, location.0, location.1, detail);
+        context.findings.add(Problem::CheckpointBesideLog, table, key, detail);
     }
 }
 
 /// Checks the record of this node's last signed checkpoint. Its size and root must match the log,
 /// and no stored checkpoint of this node may be larger.
-fn check_signed(
+fn check_last_signed(
     context: &mut CheckContext<'_>,
     head: &HeadRecord,
     largest_own_checkpoint: Option<LastSigned>,
 ) {
-    let location = (Table::Meta, meta::SIGNED);
+    let table = Table::Meta;
+    let key = meta::SIGNED;
     // `Check::Values` reports a damaged value.
-    let Ok(stored) = context.ledger.get(location.0, location.1) else { return };
-    let signed = match stored
-        .map(|bytes| decode::<LastSigned>(location.0, location.1, &bytes))
-        .transpose()
-    {
+    let Ok(stored) = context.ledger.get(table, key) else { return };
+    let signed = match stored.map(|bytes| decode::<LastSigned>(table, key, &bytes)).transpose() {
         Ok(signed) => signed,
         Err(error) => {
             return context.findings.add_as(
                 Severity::Promise,
                 Problem::Undecodable,
-                location,
+                (table, key),
                 error,
             );
         }
     };
     if let Some(signed) = signed {
-        check_root(context, head, location, (signed.size, signed.root));
+        check_root(context, head, (table, key), (signed.size, signed.root));
     }
     if let Some(largest_own_checkpoint) = largest_own_checkpoint
         && signed.is_none_or(|signed| signed.size < largest_own_checkpoint.size)
     {
         let detail = format!("a checkpoint of {} leaves was signed", largest_own_checkpoint.size);
-        context.findings.add(Problem::WrongSigned, location.0, location.1, detail);
+        context.findings.add(Problem::WrongSigned, table, key, detail);
     }
 }
 

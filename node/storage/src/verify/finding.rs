@@ -98,7 +98,7 @@ pub enum Problem {
     StaleSummary,
     /// A signature was not made with a registered key.
     BadSignature,
-    /// A node of the log is not the hash of its children.
+    /// A node of the log's Merkle tree is not the hash of its children.
     WrongNode,
     /// A log root does not match the leaves.
     WrongRoot,
@@ -240,7 +240,7 @@ impl Findings {
         (table, key): (Table, &[u8]),
         detail: impl fmt::Display,
     ) {
-        let key = describe(table, key);
+        let key = format_key(table, key);
         let table = table.name();
         self.push(Finding { problem, severity, table, key, detail: detail.to_string() });
     }
@@ -270,13 +270,14 @@ impl Findings {
         self.retained.push(finding);
     }
 
+    /// Returns the total number of findings, and the findings that were retained.
     pub(super) fn into_parts(self) -> (u64, Vec<Finding>) {
         (self.count, self.retained)
     }
 }
 
 /// Formats a key for display. A page's key shows the index of the page's first item.
-fn describe(table: Table, key: &[u8]) -> String {
+fn format_key(table: Table, key: &[u8]) -> String {
     let number = |key: &[u8]| keys::parse_number(key).map(|number| number.to_string());
     let page = |key: &[u8]| {
         let (prefix, first) = keys::parse_page(key)?;

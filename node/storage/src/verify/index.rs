@@ -21,34 +21,35 @@ pub(super) fn events(context: &mut CheckContext<'_>) -> Result<u64, StorageError
     check_block_items(context, Table::Events, |summary| summary.events, |_, _, _| Ok(()))
 }
 
+/// A check of one item. Receives the item's position as `(height, index)`, and the item's bytes.
 type CheckItem = fn(&mut CheckContext<'_>, (u64, u64), &[u8]) -> Result<(), StorageError>;
 
 /// Scans a paged table, and checks that each block has the number of items stated in its summary.
 fn check_block_items(
     context: &mut CheckContext<'_>,
     table: Table,
-    count: fn(&crate::BlockSummary) -> u32,
-    check: CheckItem,
+    expected_count: fn(&crate::BlockSummary) -> u32,
+    check_item: CheckItem,
 ) -> Result<u64, StorageError> {
-    let Some(begins_at) = context.earlier.begins_at else { return Ok(0) };
+    let Some(first_height) = context.earlier.begins_at else { return Ok(0) };
     let Some(head) = context.earlier.head.as_ref() else { return Ok(0) };
     let mut summaries = NumberedScan::new(context.ledger, Table::Summaries);
     let mut items = PageScan::new(context.ledger, table, &[]);
     // If the ledger started from a snapshot, skip the snapshot's block: its outcomes and events are
     // not stored.
-    let from = if begins_at == 0 { 0 } else { begins_at + 1 };
-    for height in from..=head.height {
+    let start_height = if first_height == 0 { 0 } else { first_height + 1 };
+    for height in start_height..=head.height {
         let prefix = keys::number(height);
         let Some(summary) = summary(&mut summaries, height)? else {
             items.skip(&prefix, context.findings)?;
             continue;
         };
-        for index in 0..u64::from(count(&summary)) {
+        for index in 0..u64::from(expected_count(&summary)) {
             match items.at(&prefix, index, context.findings)? {
-                Lookup::Present(item) => check(context, (height, index), &item)?,
+                Lookup::Present(item) => check_item(context, (height, index), &item)?,
                 Lookup::Unreadable => {}
                 Lookup::Absent => {
-                    let detail = format!("the block has {}", count(&summary));
+                    let detail = format!("the block has {}", expected_count(&summary));
                     context.findings.add(
                         Problem::Missing,
                         table,

@@ -1,5 +1,5 @@
-//! Checks the log: its leaves, the tree nodes and roots computed from them, and the contents of
-//! block leaves.
+//! Checks the ledger's Merkle log: its leaves, the tree nodes and roots computed from them, and the
+//! contents of block leaves.
 
 use precinto_protocol::{
     cbor,
@@ -26,24 +26,24 @@ pub(super) fn check(
     context: &mut CheckContext<'_>,
     head: &HeadRecord,
 ) -> Result<u64, StorageError> {
-    let Some(begins_at) = context.earlier.begins_at else { return Ok(0) };
+    let Some(first_height) = context.earlier.begins_at else { return Ok(0) };
     let ledger = context.ledger;
     let mut summaries = NumberedScan::new(ledger, Table::Summaries);
-    let first_summary = summary(&mut summaries, begins_at)?
-        .ok_or_else(|| corrupt_summary(begins_at, "failed to read the first block summary"))?;
+    let first_summary = summary(&mut summaries, first_height)?
+        .ok_or_else(|| corrupt_summary(first_height, "failed to read the first block summary"))?;
     let mut scan = TreeScan::begin(context, &first_summary)?;
     scan.check_block(context, &first_summary)?;
-    let mut checked_head = begins_at == head.height;
-    for height in begins_at + 1..=head.height {
+    let mut is_head_checked = first_height == head.height;
+    for height in first_height + 1..=head.height {
         // Other checks report an unreadable summary. Continue at the next block boundary.
         let Some(summary) = summary(&mut summaries, height)? else { continue };
         if summary.log_size < scan.frontier.size() || summary.log_size > head.frontier.size() {
             return Err(corrupt_summary(height, "the block's log size is out of order"));
         }
         scan.check_block(context, &summary)?;
-        checked_head = height == head.height;
+        is_head_checked = height == head.height;
     }
-    if checked_head && scan.frontier != head.frontier {
+    if is_head_checked && scan.frontier != head.frontier {
         let detail = "the frontier does not match the leaves";
         context.findings.add(Problem::WrongRoot, Table::Meta, meta::HEAD, detail);
     }
@@ -78,7 +78,7 @@ struct TreeScan<'a> {
 impl<'a> TreeScan<'a> {
     fn begin(
         context: &mut CheckContext<'a>,
-        begin: &BlockSummary,
+        first_summary: &BlockSummary,
     ) -> Result<TreeScan<'a>, StorageError> {
         let levels = 0..=u64::BITS as u8;
         let ledger = context.ledger;
@@ -86,7 +86,8 @@ impl<'a> TreeScan<'a> {
             levels.map(|level| PageScan::new(ledger, Table::LogNodes, &[level])).collect();
         // Start one leaf before the end of the first block: a snapshot includes only that last
         // leaf.
-        let size = begin.log_size.saturating_sub(1);
+        let size = first_summary.log_size.saturating_sub(1);
+        // The frontier has one complete subtree for each bit that is set in `size`.
         let mut subtrees = Vec::new();
         for level in (0..u64::BITS as u8).rev().filter(|level| size >> level & 1 == 1) {
             let index = (size >> level) - 1;
@@ -105,7 +106,7 @@ impl<'a> TreeScan<'a> {
             }
         }
         let frontier = Frontier::of(size, subtrees).ok_or_else(|| {
-            corrupt_summary(begin.height, "failed to read the ledger's initial log nodes")
+            corrupt_summary(first_summary.height, "failed to read the ledger's initial log nodes")
         })?;
         Ok(TreeScan { frontier, leaves: PageScan::new(ledger, Table::Leaves, &[]), nodes, rows: 0 })
     }
@@ -116,8 +117,8 @@ impl<'a> TreeScan<'a> {
         context: &mut CheckContext<'_>,
         summary: &BlockSummary,
     ) -> Result<(), StorageError> {
-        let last = self.append_up_to(context, summary.log_size)?;
-        self.check_boundary(context, summary, last.as_deref());
+        let last_leaf = self.append_up_to(context, summary.log_size)?;
+        self.check_boundary(context, summary, last_leaf.as_deref());
         Ok(())
     }
 
@@ -127,9 +128,9 @@ impl<'a> TreeScan<'a> {
         context: &mut CheckContext<'_>,
         size: u64,
     ) -> Result<Option<Vec<u8>>, StorageError> {
-        let mut last = None;
+        let mut last_leaf = None;
         for index in self.frontier.size()..size {
-            last = match self.leaves.at(&[], index, context.findings)? {
+            last_leaf = match self.leaves.at(&[], index, context.findings)? {
                 Lookup::Present(leaf) => Some(leaf),
                 Lookup::Unreadable => None,
                 Lookup::Absent => {
@@ -143,14 +144,14 @@ impl<'a> TreeScan<'a> {
                     None
                 }
             };
-            let hash = match &last {
+            let hash = match &last_leaf {
                 Some(leaf) => leaf_hash(leaf),
                 // Continue with the stored hash of the leaf.
                 None => stored_leaf_hash(context, index)?,
             };
             self.append(context, hash)?;
         }
-        Ok(last)
+        Ok(last_leaf)
     }
 
     fn append(&mut self, context: &mut CheckContext<'_>, leaf: Hash) -> Result<(), StorageError> {
@@ -213,8 +214,8 @@ impl<'a> TreeScan<'a> {
     fn finish(self, context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
         let leaves = self.leaves.count;
         self.leaves.finish(context.findings)?;
-        for run in self.nodes {
-            run.finish(context.findings)?;
+        for level_scan in self.nodes {
+            level_scan.finish(context.findings)?;
         }
         Ok(self.rows + leaves)
     }

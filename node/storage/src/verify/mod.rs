@@ -155,7 +155,7 @@ struct CheckContext<'a> {
 }
 
 /// The number of rows examined, or the error that stopped the check.
-type Outcome = Result<u64, StorageError>;
+type CheckResult = Result<u64, StorageError>;
 
 impl Examination {
     /// Opens the storage of `node` on the network of `genesis`. A store that cannot be opened is
@@ -177,10 +177,10 @@ impl Examination {
             (Some((_, identity)), _) | (None, Some((_, identity))) => *identity,
             (None, None) => StorageIdentity { storage_id: [0; 16], node, genesis: *genesis },
         };
-        let differs = [&raft, &ledger].into_iter().flatten().any(|(_, stored)| {
+        let identity_differs = [&raft, &ledger].into_iter().flatten().any(|(_, stored)| {
             (stored.node, stored.genesis) != (node, *genesis) || *stored != identity
         });
-        if differs {
+        if identity_differs {
             let detail = "the stores belong to a different node, network or installation";
             open_findings.add(Problem::IdentityDiffers, Table::RaftMeta, meta::IDENTITY, detail);
         }
@@ -220,7 +220,7 @@ impl Examination {
     }
 
     /// Returns the committed block at `height`. The block must link to the content hash `previous`.
-    /// Tries the ledger first, and then the first block in the Raft log after index `after`.
+    /// Tries the ledger first, and then the first block in the Raft log after `after_index`.
     /// Returns `None` if neither matches. Run [`Check::RaftLog`] first.
     ///
     /// # Errors
@@ -228,7 +228,7 @@ impl Examination {
     pub fn next_block(
         &self,
         height: u64,
-        after: u64,
+        after_index: u64,
         previous: &Hash,
     ) -> Result<Option<Vec<u8>>, StorageError> {
         let links_to_previous = |bytes: &Vec<u8>| {
@@ -244,10 +244,10 @@ impl Examination {
         let (Some(raft), Some(summary)) = (&self.raft, &self.earlier.log) else { return Ok(None) };
         let applied = self.earlier.head.as_ref().map_or(0, |head| head.applied.index);
         let last = summary.committed.max(applied).min(summary.last);
-        if after < summary.mark.index || after >= last {
+        if after_index < summary.mark.index || after_index >= last {
             return Ok(None);
         }
-        let from = keys::number(after + 1).to_vec();
+        let from = keys::number(after_index + 1).to_vec();
         let to = keys::number(last + 1).to_vec();
         for pair in raft.scan(Table::RaftEntries, from, Some(to)) {
             let (key, body) = pair?;
@@ -262,7 +262,7 @@ impl Examination {
     /// Runs a check. The caller must first run the checks that precede it in [`Check::ALL`].
     pub fn run(&mut self, check: Check) -> CheckReport {
         let mut findings = Findings::default();
-        let outcome = match check {
+        let check_result = match check {
             Check::Stores => {
                 findings = std::mem::take(&mut self.open_findings);
                 Ok(u64::from(self.raft.is_some()) + u64::from(self.ledger.is_some()))
@@ -270,19 +270,19 @@ impl Examination {
             Check::Values => {
                 Ok(values::check(self.raft.as_ref(), self.ledger.as_ref(), &mut findings))
             }
-            Check::RaftLog => self.raft_log(&mut findings),
+            Check::RaftLog => self.check_raft_log(&mut findings),
             Check::Snapshots => snapshots::check(&self.directory, &mut findings),
-            _ => self.ledger_check(check, &mut findings),
+            _ => self.run_ledger_check(check, &mut findings),
         };
-        let (rows, unchecked) = match outcome {
+        let (rows, unchecked) = match check_result {
             Ok(rows) => (rows, None),
-            Err(error) => (0, Some(reason(&error))),
+            Err(error) => (0, Some(describe_error(&error))),
         };
         let (count, findings) = findings.into_parts();
         CheckReport { check, rows, count, findings, unchecked }
     }
 
-    fn raft_log(&mut self, findings: &mut Findings) -> Outcome {
+    fn check_raft_log(&mut self, findings: &mut Findings) -> CheckResult {
         self.earlier.head = self.read_head(findings);
         self.earlier.begins_at = self.ledger.as_ref().and_then(first_height);
         let raft = self.raft.as_ref().ok_or_else(|| not_open_error("raft"))?;
@@ -308,7 +308,7 @@ impl Examination {
         }
     }
 
-    fn ledger_check(&mut self, check: Check, findings: &mut Findings) -> Outcome {
+    fn run_ledger_check(&mut self, check: Check, findings: &mut Findings) -> CheckResult {
         let ledger = self.ledger.as_ref().ok_or_else(|| not_open_error("ledger"))?;
         let Some(head) = &self.earlier.head else {
             return check_without_head(ledger);
@@ -340,7 +340,7 @@ fn first_height(ledger: &View) -> Option<u64> {
 }
 
 /// Describes an error, without the advice that its message includes.
-fn reason(error: &StorageError) -> String {
+fn describe_error(error: &StorageError) -> String {
     match error {
         StorageError::Corrupt { table, key, reason } => {
             format!("table {table}, key {key}: {reason}")
@@ -351,10 +351,10 @@ fn reason(error: &StorageError) -> String {
 
 /// Checks a ledger that has no readable head. This is valid only if the genesis has not been
 /// committed yet.
-fn check_without_head(ledger: &View) -> Outcome {
-    let blocks = ledger.rows(Table::Summaries, Vec::new(), None).next();
-    let absent = matches!(ledger.get(Table::Meta, meta::HEAD), Ok(None));
-    if absent && blocks.is_none() {
+fn check_without_head(ledger: &View) -> CheckResult {
+    let first_summary = ledger.rows(Table::Summaries, Vec::new(), None).next();
+    let is_head_absent = matches!(ledger.get(Table::Meta, meta::HEAD), Ok(None));
+    if is_head_absent && first_summary.is_none() {
         return Ok(0);
     }
     Err(StorageError::corrupt(Table::Meta.name(), meta::HEAD, "the ledger's head cannot be read"))
@@ -401,7 +401,7 @@ mod tests {
             let opened = Err(std::io::Error::from_raw_os_error(errno).into());
             identify_store(opened, Table::Meta, "ledger", &mut Findings::default()).is_ok()
         };
-        assert!(!is_finding(13), "EACCES");
-        assert!(is_finding(5), "EIO");
+        assert!(!is_finding(13), "EACCES must be returned as an error");
+        assert!(is_finding(5), "EIO must be reported as a finding");
     }
 }

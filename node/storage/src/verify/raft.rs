@@ -21,7 +21,9 @@ const MAX_MEMBERSHIP_CHANGE_BYTES: usize = 64;
 /// The bounds, commit index and terms that a scan of the Raft log found.
 #[derive(Default)]
 pub(super) struct RaftLogSummary {
+    /// The index and term of the last compacted entry. The Raft log starts after this entry.
     pub(super) mark: SnapshotMark,
+    /// The index of the last entry, or `mark.index` if the Raft log is empty.
     pub(super) last: u64,
     /// The commit index in this node's hard state.
     pub(super) committed: u64,
@@ -124,7 +126,6 @@ fn check_hard_state(
 /// Checks that the ledger's last applied entry is consistent with the Raft log.
 pub(super) fn check_ledger(summary: &RaftLogSummary, head: &HeadRecord, findings: &mut Findings) {
     let applied = head.applied;
-    let key = (Table::Meta, meta::HEAD);
     if let Some(mark) = summary.announced {
         let detail = format!("a snapshot of entry {} was being installed", mark.index);
         findings.add(Problem::InstallUnfinished, Table::RaftMeta, meta::INSTALLING, detail);
@@ -138,14 +139,14 @@ pub(super) fn check_ledger(summary: &RaftLogSummary, head: &HeadRecord, findings
             "entry {} is applied, but the log starts after {}",
             applied.index, summary.mark.index
         );
-        findings.add(Problem::LogStartsAfterLedger, key.0, key.1, detail);
+        findings.add(Problem::LogStartsAfterLedger, Table::Meta, meta::HEAD, detail);
     } else if applied.index > summary.last {
         let detail =
             format!("entry {} is applied, but the log ends at {}", applied.index, summary.last);
-        findings.add(Problem::LogEndsBeforeLedger, key.0, key.1, detail);
+        findings.add(Problem::LogEndsBeforeLedger, Table::Meta, meta::HEAD, detail);
     } else if applied.index > 0 && summary.term(applied.index) != Some(applied.term) {
         let detail = format!("entry {} was applied with a different term", applied.index);
-        findings.add(Problem::NotTheOrderedBlock, key.0, key.1, detail);
+        findings.add(Problem::NotTheOrderedBlock, Table::Meta, meta::HEAD, detail);
     }
 }
 

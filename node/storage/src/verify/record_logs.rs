@@ -10,10 +10,10 @@ use super::{CheckContext, Problem};
 use crate::{engine::Table, error::StorageError, identity::decode, keys, ledger::RecordLogHead};
 
 /// A record log being read.
-struct Log {
+struct RecordLogScan {
     key: Vec<u8>,
-    next: u64,
-    entries: Frontier,
+    next_index: u64,
+    frontier: Frontier,
     /// Whether all entries so far were readable. If not, the commitment cannot be checked.
     is_intact: bool,
 }
@@ -21,8 +21,8 @@ struct Log {
 /// Checks the entries, and returns the total number of entries and record logs.
 pub(super) fn check(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
     let mut rows = 0;
-    let mut logs = 0;
-    let mut current: Option<Log> = None;
+    let mut non_empty_count = 0;
+    let mut current: Option<RecordLogScan> = None;
     for row in context.ledger.rows(Table::RecordEntries, Vec::new(), None) {
         let row = row?;
         rows += 1;
@@ -36,30 +36,31 @@ pub(super) fn check(context: &mut CheckContext<'_>) -> Result<u64, StorageError>
             continue;
         };
         if current.as_ref().is_none_or(|log| log.key != key) {
-            logs += check_head(context, current.take());
+            non_empty_count += check_head(context, current.take());
             let key = key.to_vec();
-            let entries = Frontier::new();
-            current = Some(Log { key, next: 0, entries, is_intact: true });
+            let frontier = Frontier::new();
+            current = Some(RecordLogScan { key, next_index: 0, frontier, is_intact: true });
         }
         let Some(log) = &mut current else { continue };
-        if index != log.next {
-            let missing = keys::record_entry(&log.key, log.next);
+        if index != log.next_index {
+            let missing = keys::record_entry(&log.key, log.next_index);
             let detail = format!("the next stored entry is {index}");
             context.findings.add(Problem::Missing, Table::RecordEntries, &missing, detail);
             log.is_intact = false;
         }
-        log.next = index + 1;
+        log.next_index = index + 1;
         match row.body {
-            Ok(entry) => log.entries.append(leaf_hash(&entry)),
+            Ok(entry) => log.frontier.append(leaf_hash(&entry)),
             Err(_) => log.is_intact = false,
         }
     }
-    logs += check_head(context, current);
-    Ok(rows + report_empty_logs(context, logs)?)
+    non_empty_count += check_head(context, current);
+    Ok(rows + report_empty_logs(context, non_empty_count)?)
 }
 
-/// Compares a fully read record log with its stored head. Returns 1 if it has a head, otherwise 0.
-fn check_head(context: &mut CheckContext<'_>, log: Option<Log>) -> u64 {
+/// Compares a fully read record log with its stored head. Returns the number of heads found (1 or
+/// 0), which the caller adds up.
+fn check_head(context: &mut CheckContext<'_>, log: Option<RecordLogScan>) -> u64 {
     let Some(log) = log else { return 0 };
     let table = Table::RecordLogs;
     let stored = match context.ledger.get(table, &log.key) {
@@ -78,19 +79,19 @@ fn check_head(context: &mut CheckContext<'_>, log: Option<Log>) -> u64 {
     };
     match decode::<RecordLogHead>(table, &log.key, &stored) {
         Err(error) => context.findings.add(Problem::Undecodable, table, &log.key, error),
-        Ok(head) if head.count > log.next => {
-            let missing = keys::record_entry(&log.key, log.next);
+        Ok(head) if head.count > log.next_index => {
+            let missing = keys::record_entry(&log.key, log.next_index);
             let detail = format!("the record log has {} entries", head.count);
             context.findings.add(Problem::Missing, Table::RecordEntries, &missing, detail);
         }
-        Ok(head) if head.count < log.next => {
+        Ok(head) if head.count < log.next_index => {
             let surplus = keys::record_entry(&log.key, head.count);
             let detail = format!("the record log has {} entries", head.count);
             context.findings.add(Problem::Surplus, Table::RecordEntries, &surplus, detail);
         }
         Ok(head) if log.is_intact => {
             if !cbor::decode::<Frontier>(&head.commitment)
-                .is_ok_and(|frontier| frontier == log.entries)
+                .is_ok_and(|frontier| frontier == log.frontier)
             {
                 let detail = "the commitment does not match the entries";
                 context.findings.add(Problem::WrongFrontier, table, &log.key, detail);

@@ -42,13 +42,13 @@ pub fn differences(
     let mut findings = Findings::default();
     let mut rows = 0;
     for table in DETERMINISTIC_TABLES {
-        rows += compare(table, stored, replayed, &mut findings)?;
+        rows += compare_table(table, stored, replayed, &mut findings)?;
     }
     let (count, retained) = findings.into_parts();
     Ok((rows, count, retained))
 }
 
-fn compare(
+fn compare_table(
     table: Table,
     stored: &LedgerView,
     replayed: &LedgerView,
@@ -85,7 +85,7 @@ fn compare(
                 );
             }
             (Ordering::Equal, Some(stored_row), Some(replayed_row))
-                if differ(stored_row, replayed_row) =>
+                if values_differ(stored_row, replayed_row) =>
             {
                 let detail = "replaying the blocks produces a different value";
                 findings.add(Problem::DiffersFromReplay, table, &stored_row.key, detail);
@@ -140,6 +140,6 @@ fn without_message(outcome: Vec<u8>) -> Vec<u8> {
 }
 
 /// Whether both values are readable and differ. `Check::Values` reports an unreadable value.
-fn differ(stored_row: &Row, replayed_row: &Row) -> bool {
-    matches!((&stored_row.body, &replayed_row.body), (Ok(stored_row), Ok(replayed_row)) if stored_row != replayed_row)
+fn values_differ(stored_row: &Row, replayed_row: &Row) -> bool {
+    matches!((&stored_row.body, &replayed_row.body), (Ok(stored), Ok(replayed)) if stored != replayed)
 }

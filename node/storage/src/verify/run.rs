@@ -31,6 +31,7 @@ impl<'a> NumberedScan<'a> {
         NumberedScan { table, rows: view.rows(table, Vec::new(), None).peekable() }
     }
 
+    /// Advances to the row whose key is `number`, and returns its value.
     pub(super) fn at(
         &mut self,
         number: u64,
@@ -57,28 +58,28 @@ impl<'a> NumberedScan<'a> {
         key: Option<&[u8]>,
         findings: &mut Findings,
     ) -> Result<(), StorageError> {
-        let below = |row: &Result<Row, StorageError>| match (row, key) {
+        let is_below_key = |row: &Result<Row, StorageError>| match (row, key) {
             (Ok(row), Some(key)) => row.key.as_slice() < key,
             _ => true,
         };
-        while let Some(row) = self.rows.next_if(below) {
+        while let Some(row) = self.rows.next_if(is_below_key) {
             findings.add(Problem::Surplus, self.table, &row?.key, "nothing refers to this item");
         }
         Ok(())
     }
 }
 
-/// An ascending scan of the items in a run of pages. Items that the caller does not request are
-/// reported as surplus.
+/// An ascending scan of a paged table. A *page* is a row that holds several consecutive items.
+/// Items that the caller does not request are reported as surplus.
 pub(super) struct PageScan<'a> {
     table: Table,
     rows: Rows<'a>,
     /// The remaining items of the current page. Each is paired with a key that consists of the
-    /// run's prefix and the item's index.
+    /// page's prefix and the item's index.
     items: VecDeque<(Vec<u8>, Vec<u8>)>,
     /// Whether an unreadable page was skipped since the last item. If so, an item that seems to be
     /// missing may be in that page.
-    unreadable: bool,
+    skipped_unreadable_page: bool,
     /// Number of items returned so far.
     pub(super) count: u64,
 }
@@ -87,7 +88,7 @@ impl<'a> PageScan<'a> {
     /// Starts a scan of the keys that start with `prefix`.
     pub(super) fn new(view: &'a View, table: Table, prefix: &[u8]) -> PageScan<'a> {
         let rows = view.rows(table, prefix.to_vec(), keys::after_prefix(prefix));
-        PageScan { table, rows, items: VecDeque::new(), unreadable: false, count: 0 }
+        PageScan { table, rows, items: VecDeque::new(), skipped_unreadable_page: false, count: 0 }
     }
 
     /// Advances to the item with this `prefix` and `index`, and returns it.
@@ -98,19 +99,19 @@ impl<'a> PageScan<'a> {
         findings: &mut Findings,
     ) -> Result<Lookup<Vec<u8>>, StorageError> {
         let key = keys::page(prefix, index);
-        while self.fill(findings)? {
+        while self.load_items(findings)? {
             match self.items.front() {
-                Some((front, _)) if *front < key => self.drop_surplus(findings),
-                Some((front, _)) if *front == key => {
-                    let (_, item) = self.items.pop_front().expect("it was just looked at");
-                    self.unreadable = false;
+                Some((next_key, _)) if *next_key < key => self.drop_surplus(findings),
+                Some((next_key, _)) if *next_key == key => {
+                    let (_, item) = self.items.pop_front().expect("`front` returned an item");
+                    self.skipped_unreadable_page = false;
                     self.count += 1;
                     return Ok(Lookup::Present(item));
                 }
                 _ => break,
             }
         }
-        Ok(if self.unreadable { Lookup::Unreadable } else { Lookup::Absent })
+        Ok(if self.skipped_unreadable_page { Lookup::Unreadable } else { Lookup::Absent })
     }
 
     /// Skips all items with this `prefix`. Used when the caller does not know how many to expect.
@@ -119,10 +120,10 @@ impl<'a> PageScan<'a> {
         prefix: &[u8],
         findings: &mut Findings,
     ) -> Result<(), StorageError> {
-        while self.fill(findings)? {
+        while self.load_items(findings)? {
             match self.items.front() {
-                Some((front, _)) if front.starts_with(prefix) => drop(self.items.pop_front()),
-                Some((front, _)) if front.as_slice() < prefix => self.drop_surplus(findings),
+                Some((next_key, _)) if next_key.starts_with(prefix) => drop(self.items.pop_front()),
+                Some((next_key, _)) if next_key.as_slice() < prefix => self.drop_surplus(findings),
                 _ => return Ok(()),
             }
         }
@@ -131,7 +132,7 @@ impl<'a> PageScan<'a> {
 
     /// Reports all remaining items as surplus.
     pub(super) fn finish(mut self, findings: &mut Findings) -> Result<(), StorageError> {
-        while self.fill(findings)? {
+        while self.load_items(findings)? {
             self.drop_surplus(findings);
         }
         Ok(())
@@ -139,13 +140,13 @@ impl<'a> PageScan<'a> {
 
     fn drop_surplus(&mut self, findings: &mut Findings) {
         if let Some((key, _)) = self.items.pop_front() {
-            self.unreadable = false;
+            self.skipped_unreadable_page = false;
             findings.add(Problem::Surplus, self.table, &key, "nothing refers to this item");
         }
     }
 
     /// Reads pages until an item is available. Returns `false` at the end of the scan.
-    fn fill(&mut self, findings: &mut Findings) -> Result<bool, StorageError> {
+    fn load_items(&mut self, findings: &mut Findings) -> Result<bool, StorageError> {
         while self.items.is_empty() {
             let Some(row) = self.rows.next().transpose()? else { return Ok(false) };
             let Some((prefix, first)) = keys::parse_page(&row.key) else {
@@ -160,9 +161,9 @@ impl<'a> PageScan<'a> {
                 }
                 Ok(Err(_)) => {
                     findings.add(Problem::Undecodable, self.table, &row.key, "not a page of items");
-                    self.unreadable = true;
+                    self.skipped_unreadable_page = true;
                 }
-                Err(_) => self.unreadable = true,
+                Err(_) => self.skipped_unreadable_page = true,
             }
         }
         Ok(true)

@@ -46,13 +46,13 @@ pub(super) fn check(
 fn build_tree(context: &CheckContext<'_>) -> Result<Result<Trie, Vec<u8>>, StorageError> {
     let entries = |table| context.ledger.rows(table, Vec::new(), None);
     let mut plain = entries(Table::State).map(plain_entry).peekable();
-    let mut logs = entries(Table::RecordLogs).map(log_entry).peekable();
+    let mut record_logs = entries(Table::RecordLogs).map(record_log_entry).peekable();
     let mut read_error = None;
     let mut last_key = Vec::new();
     let merged = std::iter::from_fn(|| {
-        let next = match (plain.peek(), logs.peek()) {
-            (Some(Ok((plain, _))), Some(Ok((log, _)))) if log < plain => logs.next(),
-            (Some(Ok(_)), Some(Err(_))) | (None, _) => logs.next(),
+        let next = match (plain.peek(), record_logs.peek()) {
+            (Some(Ok((plain, _))), Some(Ok((log, _)))) if log < plain => record_logs.next(),
+            (Some(Ok(_)), Some(Err(_))) | (None, _) => record_logs.next(),
             _ => plain.next(),
         };
         match next? {
@@ -80,7 +80,7 @@ fn plain_entry(row: Result<Row, StorageError>) -> LoadedEntry {
     Ok((state_key(Table::State, &key)?, Entry::plain(&body?)))
 }
 
-fn log_entry(row: Result<Row, StorageError>) -> LoadedEntry {
+fn record_log_entry(row: Result<Row, StorageError>) -> LoadedEntry {
     let Row { key, body } = row?;
     let head: RecordLogHead = decode(Table::RecordLogs, &key, &body?)?;
     let log: Frontier = cbor::decode(&head.commitment).map_err(|error| {

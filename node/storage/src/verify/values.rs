@@ -1,4 +1,4 @@
-//! Checks the envelope of every value in every table.
+//! Checks the format version and the checksum of every value in every table.
 
 use super::{Findings, Problem};
 use crate::{
@@ -11,9 +11,12 @@ use crate::{
     verify::Severity,
 };
 
+/// Checks the tables of each store that could be opened, and returns the number of rows.
 pub(super) fn check(raft: Option<&View>, ledger: Option<&View>, findings: &mut Findings) -> u64 {
-    let raft = raft.into_iter().flat_map(|view| RAFT_TABLES.iter().map(move |t| (view, *t)));
-    let ledger = ledger.into_iter().flat_map(|view| LEDGER_TABLES.iter().map(move |t| (view, *t)));
+    let raft =
+        raft.into_iter().flat_map(|view| RAFT_TABLES.iter().map(move |table| (view, *table)));
+    let ledger =
+        ledger.into_iter().flat_map(|view| LEDGER_TABLES.iter().map(move |table| (view, *table)));
     raft.chain(ledger).map(|(view, table)| check_table(view, table, findings)).sum()
 }
 
@@ -24,7 +27,8 @@ fn check_table(view: &View, table: Table, findings: &mut Findings) -> u64 {
         let row = match row {
             Ok(row) => row,
             Err(error) => {
-                let detail = format!("failed to read the rest of the table: {}", reason(&error));
+                let detail =
+                    format!("failed to read the rest of the table: {}", describe_error(&error));
                 findings.add(Problem::TableUnreadable, table, &last_key, detail);
                 return rows;
             }
@@ -38,9 +42,14 @@ fn check_table(view: &View, table: Table, findings: &mut Findings) -> u64 {
             if (table, row.key.as_slice()) == (Table::Meta, meta::SIGNED) {
                 // Use the highest severity: rebuilding the ledger cannot restore the record of this
                 // node's last signed checkpoint.
-                findings.add_as(Severity::Promise, problem, (table, &row.key), reason(&error));
+                findings.add_as(
+                    Severity::Promise,
+                    problem,
+                    (table, &row.key),
+                    describe_error(&error),
+                );
             } else {
-                findings.add(problem, table, &row.key, reason(&error));
+                findings.add(problem, table, &row.key, describe_error(&error));
             }
         }
         last_key = row.key;
@@ -49,7 +58,7 @@ fn check_table(view: &View, table: Table, findings: &mut Findings) -> u64 {
 }
 
 /// Describes an error without its table and key, which the finding already has.
-fn reason(error: &StorageError) -> String {
+fn describe_error(error: &StorageError) -> String {
     match error {
         StorageError::Corrupt { reason, .. } => reason.clone(),
         other => other.to_string(),

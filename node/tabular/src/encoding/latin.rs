@@ -43,6 +43,17 @@ pub(super) struct Words {
     current: Vec<u8>,
 }
 
+/// The plausibility of the sampled words in one encoding. Scores are compared field by field.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Score {
+    /// Number of words that are plausible in any language.
+    plausible_words: usize,
+    /// Number of words that fit the best-matching language.
+    same_language_words: usize,
+    /// The rank of the best-matching language. A more common language has a higher rank.
+    language_rank: usize,
+}
+
 impl Words {
     pub(super) fn pass(&mut self, byte: u8) {
         if byte.is_ascii() && !byte.is_ascii_alphabetic() {
@@ -72,68 +83,73 @@ impl Words {
         }
         self.words.retain(|it| it.iter().any(u8::is_ascii));
         let count = self.words.len();
-        let guess_score = self.score(guess, true).0;
-        let central = Charset::Web(WINDOWS_1250);
+        let guess_score = self.score(guess, true).plausible_words;
+        let central_european = Charset::Web(WINDOWS_1250);
         let candidates = [
             Charset::Web(WINDOWS_1252),
-            central,
+            central_european,
             Charset::Dos850,
             Charset::Web(MACINTOSH),
             Charset::Dos852,
         ];
-        let scored = candidates.into_iter().rev().map(|it| (self.score(it, false), it));
+        let scored =
+            candidates.into_iter().rev().map(|charset| (self.score(charset, false), charset));
         // Most Western words also look plausible in windows-1250, so that encoding wins only if all
         // its plausible words fit one language.
-        let better = scored.filter(|((plausible, same_language, _), charset)| {
-            *plausible > guess_score
-                && plausible * 5 >= count * 4
-                && (*charset != central || same_language == plausible)
+        let better = scored.filter(|(score, charset)| {
+            score.plausible_words > guess_score
+                && score.plausible_words * 5 >= count * 4
+                && (*charset != central_european
+                    || score.same_language_words == score.plausible_words)
         });
-        better.max_by_key(|it| it.0).map_or(guess, |it| it.1)
+        better.max_by_key(|(score, _)| *score).map_or(guess, |(_, charset)| charset)
     }
 
-    /// Scores the words as decoded with `charset`. Returns how many words are plausible in any
-    /// language, how many fit the best-matching language, and that language's rank (higher is more
-    /// common).
-    fn score(&self, charset: Charset, is_guess: bool) -> (usize, usize, usize) {
+    /// Scores the words as decoded with `charset`. `is_guess` is true if the detector chose
+    /// `charset`, which relaxes the check of capitals.
+    fn score(&self, charset: Charset, is_guess: bool) -> Score {
         let words: Vec<String> = self.words.iter().map(|it| charset.decode(it)).collect();
         // Rule out Estonian if any word has an acute accent. Otherwise Hungarian text could pass as
         // Estonian, because windows-1252 decodes `ő` as the Estonian `õ`.
         let has_acute =
             words.iter().any(|it| it.to_lowercase().contains(['á', 'é', 'í', 'ó', 'ú']));
-        let mut plausible = 0;
+        let mut plausible_words = 0;
         let mut counts = [0; ALPHABETS.len()];
         for word in words.iter().filter(|it| is_well_formed(it, is_guess)) {
             let word = word.to_lowercase();
-            let fits =
-                ALPHABETS.map(|it| fits_language(&word, it) && !(it == ESTONIAN && has_acute));
-            plausible += usize::from(fits.contains(&true));
+            let fits = ALPHABETS.map(|alphabet| {
+                fits_language(&word, alphabet) && !(alphabet == ESTONIAN && has_acute)
+            });
+            plausible_words += usize::from(fits.contains(&true));
             counts.iter_mut().zip(fits).for_each(|(count, fits)| *count += usize::from(fits));
         }
-        let (same_language, rank) = counts.into_iter().rev().zip(0..).max().unwrap_or_default();
-        (plausible, same_language, rank)
+        let (same_language_words, language_rank) =
+            counts.into_iter().rev().zip(0..).max().unwrap_or_default();
+        Score { plausible_words, same_language_words, language_rank }
     }
 }
 
-fn is_letter(it: char) -> bool {
-    it.is_alphabetic() && !"ºªµ".contains(it)
+fn is_letter(character: char) -> bool {
+    character.is_alphabetic() && !"ºªµ".contains(character)
 }
 
 /// Whether a word has capitals and punctuation in their usual places.
 fn is_well_formed(word: &str, is_guess: bool) -> bool {
     let chars: Vec<char> = word.chars().collect();
-    chars.iter().enumerate().filter(|it| !it.1.is_ascii()).all(|(index, &character)| {
+    let mut non_ascii = chars.iter().enumerate().filter(|(_, character)| !character.is_ascii());
+    non_ascii.all(|(index, &character)| {
         let before = &chars[..index];
         let after = &chars[index + 1..];
-        let is_edge = |side: &[char]| !side.iter().any(|it| is_letter(*it));
+        let has_no_letter = |side: &[char]| !side.iter().any(|it| is_letter(*it));
         match character {
             '’' | '´' | '·' | '…' | 'º' | 'ª' | '°' | '×' | 'ß' | '\u{a0}' | '\u{ad}' => {
                 true
             }
             '–' | '—' => after.len() > 2 || !after.first().is_some_and(|it| it.is_lowercase()),
-            '¿' | '¡' | '„' | 'µ' => is_edge(before),
+            '¿' | '¡' | '„' | 'µ' => has_no_letter(before),
             _ if !is_letter(character) => {
-                "«»‘“”€£¥§©®™•²³½¼¾±".contains(character) && (is_edge(before) || is_edge(after))
+                "«»‘“”€£¥§©®™•²³½¼¾±".contains(character)
+                    && (has_no_letter(before) || has_no_letter(after))
             }
             // For the detector's guess, accept these letters in either case. Some databases convert
             // only ASCII letters to upper case, as in `MUñOZ`.
@@ -150,14 +166,15 @@ fn is_well_formed(word: &str, is_guess: bool) -> bool {
 
 /// Whether a word in lower case can belong to the language with this alphabet.
 fn fits_language(word: &str, alphabet: &str) -> bool {
-    let only_in = |letter: char, groups: &[&str]| {
+    let occurs_only_in = |letter: char, groups: &[&str]| {
         !word.contains(letter) || groups.iter().any(|it| word.contains(it))
     };
-    word.chars().all(|it| it.is_ascii() || !is_letter(it) || alphabet.contains(it))
-        && match alphabet {
-            PORTUGUESE => only_in('õ', &["õe"]),
-            FRENCH => only_in('û', &["oû", "ûr", "ûl", "ût", "ûc", "dû", "eû"]),
-            ESTONIAN => !word.contains(['c', 'y', 'z']),
-            _ => true,
-        }
+    word.chars().all(|character| {
+        character.is_ascii() || !is_letter(character) || alphabet.contains(character)
+    }) && match alphabet {
+        PORTUGUESE => occurs_only_in('õ', &["õe"]),
+        FRENCH => occurs_only_in('û', &["oû", "ûr", "ûl", "ût", "ûc", "dû", "eû"]),
+        ESTONIAN => !word.contains(['c', 'y', 'z']),
+        _ => true,
+    }
 }

@@ -60,18 +60,18 @@ pub(crate) fn choose(
     marked_encoding: Option<&'static Encoding>,
     options: &Options,
 ) -> Result<(Charset, bool), Error> {
-    let user_encoding = options.encoding.as_deref().map(by_label).transpose()?;
+    let user_encoding = options.encoding.as_deref().map(charset_for_label).transpose()?;
     if let Some(encoding) = marked_encoding.map(Charset::Web).or(user_encoding) {
-        return Ok((check(input, encoding)?, false));
+        return Ok((check_decodes(input, encoding)?, false));
     }
-    if let Ok(encoding) = check(input, Charset::Web(UTF_8)) {
+    if let Ok(encoding) = check_decodes(input, Charset::Web(UTF_8)) {
         return Ok((encoding, false));
     }
     let encoding = detect(input, options.as_stored)?;
-    Ok((check(input, encoding)?, true))
+    Ok((check_decodes(input, encoding)?, true))
 }
 
-fn by_label(label: &str) -> Result<Charset, Error> {
+fn charset_for_label(label: &str) -> Result<Charset, Error> {
     let find = |label: &str| Encoding::for_label_no_replacement(label.as_bytes());
     let folded_label = crate::fold(label);
     let code_page = ["cp", "ibm", "dos", "oem", "windows", "win"]
@@ -95,13 +95,14 @@ fn by_label(label: &str) -> Result<Charset, Error> {
         "macroman" | "macosroman" => "macintosh",
         other => other,
     };
-    let found = find(label).or_else(|| find(alias)).or_else(|| find(&format!("cp{code_page}")));
-    found
+    let encoding = find(label).or_else(|| find(alias)).or_else(|| find(&format!("cp{code_page}")));
+    encoding
         .map(Charset::Web)
         .ok_or_else(|| encoding_error("bad-option", format!("the encoding {label:?} is unknown")))
 }
 
-fn check(input: &mut dyn Input, encoding: Charset) -> Result<Charset, Error> {
+/// Decodes the whole file, and returns `encoding` if every byte is valid in that encoding.
+fn check_decodes(input: &mut dyn Input, encoding: Charset) -> Result<Charset, Error> {
     let mut source = Source { input, encoding };
     let mut text = source.text()?;
     loop {
@@ -112,7 +113,8 @@ fn check(input: &mut dyn Input, encoding: Charset) -> Result<Charset, Error> {
     }
 }
 
-/// Detects the encoding of a file that is not valid UTF-8.
+/// Detects the encoding of a file that is not valid UTF-8. With `as_stored` (see
+/// [`Options::as_stored`]), the guess is not refined by examining the decoded words.
 fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
     input.rewind().map_err(Error::io)?;
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
@@ -137,7 +139,7 @@ fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
                 if !run.is_empty() {
                     let in_word =
                         previous_ascii.is_ascii_alphabetic() || byte.is_ascii_alphabetic();
-                    runs.count(&run, in_word, lines.current());
+                    runs.add(&run, in_word, lines.current());
                     run.clear();
                 }
                 previous_ascii = byte;
@@ -149,58 +151,60 @@ fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
         }
     }
     if !run.is_empty() {
-        runs.count(&run, previous_ascii.is_ascii_alphabetic(), lines.current());
+        runs.add(&run, previous_ascii.is_ascii_alphabetic(), lines.current());
     }
     // If most non-ASCII bytes look Western European, assume windows-1252. Such a table has too few
     // accented letters for the detector to be reliable.
-    let is_western = runs.western > 0 && runs.western * 4 >= runs.legacy * 3;
+    let is_western = runs.western_count > 0 && runs.western_count * 4 >= runs.legacy_count * 3;
     let encoding =
         if is_western { WINDOWS_1252 } else { detector.guess(None, Utf8Detection::Deny) };
     // Refuse a file that mixes UTF-8 with another encoding. With a multi-byte encoding, require
     // more evidence, because its short words are sometimes valid UTF-8 by accident.
-    if runs.utf8 > 0 && (encoding.is_single_byte() || runs.utf8 >= runs.legacy || runs.long_utf8) {
+    if runs.utf8_count > 0
+        && (encoding.is_single_byte() || runs.utf8_count >= runs.legacy_count || runs.has_long_utf8)
+    {
         let message = format!(
             "the file mixes encodings: this line is not valid UTF-8, but line {} has UTF-8 text",
-            runs.first_utf8.unwrap_or(1)
+            runs.first_utf8_line.unwrap_or(1)
         );
-        return Err(encoding_error("bad-encoding", message).at(runs.first_legacy.unwrap_or(1)));
+        return Err(encoding_error("bad-encoding", message).at(runs.first_legacy_line.unwrap_or(1)));
     }
     let guess = Charset::Web(encoding);
-    Ok(if as_stored || runs.utf8 > 0 { guess } else { words.improve(guess) })
+    Ok(if as_stored || runs.utf8_count > 0 { guess } else { words.improve(guess) })
 }
 
 /// Statistics about a file's *runs*: sequences of consecutive non-ASCII bytes. A *legacy* run is
 /// one that is not valid UTF-8.
 #[derive(Default)]
 struct Runs {
-    utf8: u64,
+    utf8_count: u64,
     /// Whether some run is too long to be valid UTF-8 by accident.
-    long_utf8: bool,
-    first_utf8: Option<u64>,
-    legacy: u64,
+    has_long_utf8: bool,
+    first_utf8_line: Option<u64>,
+    legacy_count: u64,
     /// Number of legacy runs that look like accents or punctuation in windows-1252.
-    western: u64,
-    first_legacy: Option<u64>,
+    western_count: u64,
+    first_legacy_line: Option<u64>,
 }
 
 impl Runs {
-    fn count(&mut self, run: &[u8], in_word: bool, line: u64) {
+    fn add(&mut self, run: &[u8], in_word: bool, line: u64) {
         match std::str::from_utf8(run) {
             // A two-byte sequence outside Latin-1 is no evidence of UTF-8. For example, `É`
             // followed by a no-break space in windows-1252 is also valid UTF-8.
             Ok(_) if run.len() == 2 && run[0] > 0xc3 => {}
             Ok(text) => {
-                self.utf8 += 1;
-                self.long_utf8 |= text.chars().filter(|it| it.len_utf8() == 3).count() >= 3;
-                self.first_utf8.get_or_insert(line);
+                self.utf8_count += 1;
+                self.has_long_utf8 |= text.chars().filter(|it| it.len_utf8() == 3).count() >= 3;
+                self.first_utf8_line.get_or_insert(line);
             }
             Err(_) if run.len() == MAX_RUN_BYTES => {}
             Err(_) => {
-                self.legacy += 1;
-                self.first_legacy.get_or_insert(line);
+                self.legacy_count += 1;
+                self.first_legacy_line.get_or_insert(line);
                 if run.len() == 1 || (run.len() <= 3 && in_word) {
                     let text = WINDOWS_1252.decode_without_bom_handling(run).0.to_lowercase();
-                    self.western +=
+                    self.western_count +=
                         u64::from(text.chars().all(|it| WESTERN_CHARACTERS.contains(it)));
                 }
             }

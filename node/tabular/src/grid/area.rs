@@ -18,18 +18,19 @@ impl Area {
 
     /// Reads a name such as `B7` or `B7:C9`.
     pub(crate) fn parse(name: &str) -> Option<Area> {
-        let corner = |name: &str| {
+        let parse_cell_name = |name: &str| {
             let (letters, digits) = name.split_at(name.find(|it: char| it.is_ascii_digit())?);
+            // The letters are a number in base 26, with A = 1. `to_digit(36)` gives 10 for A.
             let column = letters.trim_matches('$').chars().try_fold(0_u32, |sum, letter| {
                 sum.checked_mul(26)?.checked_add(letter.to_digit(36)? - 9)
             })?;
             Some((digits.parse::<u32>().ok()?.checked_sub(1)?, column.checked_sub(1)?))
         };
         let Some((first, last)) = name.split_once(':') else {
-            return corner(name).map(|(row, column)| Area::cell(row, column));
+            return parse_cell_name(name).map(|(row, column)| Area::cell(row, column));
         };
-        let (top, left) = corner(first)?;
-        let (bottom, right) = corner(last)?;
+        let (top, left) = parse_cell_name(first)?;
+        let (bottom, right) = parse_cell_name(last)?;
         Some(Area { top, left, bottom, right })
     }
 

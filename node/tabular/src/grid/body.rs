@@ -31,24 +31,24 @@ pub(crate) struct Body {
     headings: Headings,
     /// Number of columns up to the last one that has a heading.
     heading_width: usize,
-    may_be_short: bool,
-    finds_notes: bool,
+    allows_short_rows: bool,
+    detects_notes: bool,
     /// The line number on which the previous row ended.
     previous_row_end: Option<u64>,
     buffered_rows: Vec<Row>,
 }
 
 impl Body {
-    pub(crate) fn new(headings: Headings, may_be_short: bool, as_stored: bool) -> Body {
+    pub(crate) fn new(headings: Headings, allows_short_rows: bool, as_stored: bool) -> Body {
         // Detect notes only in tables with several columns. In a single column, a note looks like
         // any other row.
-        let finds_notes =
+        let detects_notes =
             !as_stored && headings.names.iter().filter(|it| !it.is_empty()).count() > 1;
         Body {
             heading_width: headings.named(),
             headings,
-            may_be_short,
-            finds_notes,
+            allows_short_rows,
+            detects_notes,
             previous_row_end: None,
             buffered_rows: Vec::new(),
         }
@@ -61,10 +61,15 @@ impl Body {
         line: Line,
         mut emit: impl FnMut(Row) -> Result<(), E>,
     ) -> Result<(), E> {
+        // Skip the lines down to the headings, and any later repetition of a heading row.
         let texts = || line.cells[..line.width()].iter().map(Cell::text);
-        if line.number <= self.headings.line || self.headings.rows.iter().any(|it| texts().eq(it)) {
+        if line.number <= self.headings.line
+            || self.headings.rows.iter().any(|heading_row| texts().eq(heading_row))
+        {
             return Ok(());
         }
+        // The margin consists of the unnamed columns to the right of the last heading. A line that
+        // has values only in the margin is a note.
         let is_in_margin = line.width() <= self.headings.names.len()
             && line.cells.iter().take(self.heading_width).all(Cell::is_empty);
         if is_in_margin && self.heading_width < self.headings.names.len() {
@@ -77,7 +82,7 @@ impl Body {
             self.buffered_rows.push(row);
             return Ok(());
         }
-        let is_note = self.finds_notes && self.is_note(&line);
+        let is_note = self.detects_notes && self.is_note(&line);
         self.previous_row_end = Some(line.number + line.breaks);
         let row = self.align_row(line, is_note);
         if !is_note || self.buffered_rows.len() == MAX_NOTES {
@@ -102,7 +107,8 @@ impl Body {
         let filled = line.filled();
         let columns = self.heading_width;
         let mut values = line.cells.iter().take(columns).filter(|it| !it.is_empty());
-        let (Some(previous), Some(Cell::Text(text))) = (self.previous_row_end, values.next())
+        let (Some(previous_row_end), Some(Cell::Text(text))) =
+            (self.previous_row_end, values.next())
         else {
             return false;
         };
@@ -115,40 +121,42 @@ impl Body {
         }
         if TOTAL_LABELS.contains(&fold(text).as_str()) {
             let is_sum = |cell: &Cell| match cell {
-                Cell::Text(text) => {
-                    !text.contains(|it: char| it.is_alphabetic() || "/-".contains(it))
-                }
+                Cell::Text(text) => !text.contains(|character: char| {
+                    character.is_alphabetic() || "/-".contains(character)
+                }),
                 other => !matches!(other, Cell::Time(_)),
             };
             return columns > 2 && values.all(is_sum);
         }
-        let is_apart =
-            line.number > previous + 1 || !line.spans.is_empty() || !self.buffered_rows.is_empty();
+        let is_set_apart = line.number > previous_row_end + 1
+            || !line.spans.is_empty()
+            || !self.buffered_rows.is_empty();
         // A line with an empty first column directly below a row is not a note. It continues a cell
         // of that row.
         let first_column = self.headings.names.iter().position(|it| !it.is_empty()).unwrap_or(0);
-        if !is_apart && line.cells.iter().take(first_column + 1).all(Cell::is_empty) {
+        if !is_set_apart && line.cells.iter().take(first_column + 1).all(Cell::is_empty) {
             return false;
         }
         // A note that is set apart may fill up to three cells: its label can be in a separate cell,
         // and unquoted text is split at commas.
-        if filled > if is_apart { 3 } else { 1 } {
+        if filled > if is_set_apart { 3 } else { 1 } {
             return false;
         }
         let words = text.split_whitespace().count();
         let has_label = text.contains(": ") || text.contains('：') || text.ends_with(':');
         let has_note_marker = words > 1 && text.starts_with(['*', '#', '(', '※', '©']);
-        let is_prose = filled == 1 && is_apart && (words > 2 || !line.spans.is_empty());
+        let is_prose = filled == 1 && is_set_apart && (words > 2 || !line.spans.is_empty());
         text.contains(char::is_alphabetic) && (has_label || has_note_marker || is_prose)
     }
 
+    /// Converts a line to a row that has exactly one cell for each heading.
     fn align_row(&self, mut line: Line, is_note: bool) -> Row {
         let names = &self.headings.names;
         let width = line.width();
         let expected = names.len();
         let count = if width > expected { width } else { line.cells.len().min(expected) };
         let mut problem =
-            (count > expected || (count < expected && !self.may_be_short)).then(|| {
+            (count > expected || (count < expected && !self.allows_short_rows)).then(|| {
                 let cells = if count == 1 { "cell" } else { "cells" };
                 format!("the row has {count} {cells}, but the heading row has {expected}")
             });

@@ -35,6 +35,7 @@ pub(crate) struct Line {
 }
 
 impl Line {
+    /// Returns the number of cells that have a value.
     pub(crate) fn filled(&self) -> usize {
         self.cells.iter().filter(|it| !it.is_empty()).count()
     }
@@ -61,7 +62,9 @@ impl Line {
 pub(crate) struct Headings {
     pub(crate) line: u64,
     pub(crate) names: Vec<String>,
+    /// The group heading above each column, as in [`Head::groups`].
     groups: Vec<String>,
+    /// The line number and text of each cell above the headings.
     titles: Vec<(u64, String)>,
     /// The original text of each heading row, used to skip repeated headings.
     rows: Vec<Vec<String>>,
@@ -107,8 +110,8 @@ pub(crate) struct Sample {
     lines: Vec<Line>,
     bytes: usize,
     /// The title lines above the sample. Their count and size are limited like those of `lines`.
-    above: Vec<Line>,
-    above_bytes: usize,
+    title_lines: Vec<Line>,
+    title_bytes: usize,
 }
 
 impl Sample {
@@ -119,8 +122,8 @@ impl Sample {
             as_stored,
             lines: Vec::new(),
             bytes: 0,
-            above: Vec::new(),
-            above_bytes: 0,
+            title_lines: Vec::new(),
+            title_bytes: 0,
         }
     }
 
@@ -141,15 +144,17 @@ impl Sample {
     /// Adds a title line from above the sample. Returns `false`, and drops the line, if a limit is
     /// reached.
     pub(crate) fn add_title(&mut self, line: Line) -> bool {
-        self.above_bytes += line.bytes() + line.cells.len();
-        let fits = self.above.len() < SAMPLE_LINES && self.above_bytes < MAX_ROW_BYTES;
-        self.above.extend(fits.then_some(line));
+        self.title_bytes += line.bytes() + line.cells.len();
+        let fits = self.title_lines.len() < SAMPLE_LINES && self.title_bytes < MAX_ROW_BYTES;
+        self.title_lines.extend(fits.then_some(line));
         fits
     }
 
+    /// Finds the heading rows in the sample. `is_known` says whether the caller recognizes a text
+    /// as a heading.
     pub(crate) fn headings(&self, is_known: &dyn Fn(&str) -> bool) -> Result<Headings, Error> {
         let count_known = |line: &Line| {
-            line.cells.iter().filter(|it| !it.is_empty() && is_known(it.text())).count()
+            line.cells.iter().filter(|cell| !cell.is_empty() && is_known(cell.text())).count()
         };
         let line = match self.heading_row {
             Some(number) => self.lines.iter().find(|it| it.number == number).ok_or_else(|| {
@@ -164,7 +169,8 @@ impl Sample {
                     .ok_or_else(Error::empty)?
             }
         };
-        let has_same_width = |it: &&Line| line.filled() > 1 && it.cells.len() == line.cells.len();
+        let has_same_width =
+            |other: &&Line| line.filled() > 1 && other.cells.len() == line.cells.len();
         let mut headings = Headings {
             line: line.number,
             names: line.texts(),
@@ -175,12 +181,15 @@ impl Sample {
             same_width_lines: self.lines.iter().filter(has_same_width).count(),
         };
         if !self.as_stored {
-            let index = self.lines.partition_point(|it| it.number < line.number);
+            let index = self.lines.partition_point(|other| other.number < line.number);
             tiers::join(&mut headings, &self.lines, index, is_known);
         }
         let first_heading_line = headings.line + 1 - headings.rows.len() as u64;
-        for line in
-            self.above.iter().chain(&self.lines).take_while(|it| it.number < first_heading_line)
+        for line in self
+            .title_lines
+            .iter()
+            .chain(&self.lines)
+            .take_while(|it| it.number < first_heading_line)
         {
             let is_group =
                 |index: usize| headings.groups.get(index).is_some_and(|it| it == line.text(index));
@@ -200,9 +209,13 @@ impl Sample {
     /// highest count may be a later repetition of the headings, and choosing it would lose the rows
     /// above it.
     fn find_by_names(&self, known_counts: &[usize]) -> Option<&Line> {
-        let best = *known_counts.iter().max()?;
-        let mut candidates =
-            self.lines.iter().zip(known_counts).filter(|it| it.1 * 2 > best).map(|it| it.0);
+        let highest_count = *known_counts.iter().max()?;
+        let mut candidates = self
+            .lines
+            .iter()
+            .zip(known_counts)
+            .filter(|(_, count)| **count * 2 > highest_count)
+            .map(|(line, _)| line);
         let first = candidates.next()?;
         // Prefer a line with several values, because a single recognized word may be a title.
         let line = if first.filled() == 1 {
@@ -210,9 +223,9 @@ impl Sample {
         } else {
             first
         };
-        let above = self.lines.iter().take_while(|it| it.number < line.number);
-        let wide_lines_above = above.filter(|it| it.filled() >= line.filled()).count();
-        (best > 1 || wide_lines_above <= MAX_WIDE_TITLES).then_some(line)
+        let above = self.lines.iter().take_while(|other| other.number < line.number);
+        let wide_lines_above = above.filter(|other| other.filled() >= line.filled()).count();
+        (highest_count > 1 || wide_lines_above <= MAX_WIDE_TITLES).then_some(line)
     }
 
     /// Finds the heading row by its shape: the first line that has more than half the median number

@@ -9,7 +9,7 @@ use crate::Cell;
 /// Maximum number of additional heading rows above or below the detected heading row.
 pub(super) const MAX_TIERS: usize = 2;
 
-/// Extends the headings that were found in `lines[at]` with the rows of headings above and below.
+/// Extends the headings that were found in `lines[index]` with the heading rows above and below.
 pub(super) fn join(
     headings: &mut Headings,
     lines: &[Line],
@@ -25,27 +25,32 @@ pub(super) fn join(
         .unwrap_or(index);
     let first = last - (1..=last).rev().take(MAX_TIERS).take_while(continues_headings).count();
     let tiers = &lines[first..=last];
-    let captions = lines[..first].last().filter(|it| first == last && has_captions(it, &tiers[0]));
+    let captions =
+        lines[..first].last().filter(|above| first == last && has_captions(above, &tiers[0]));
     if first == last && captions.is_none() {
         return;
     }
     // The headings of each column, from the lowest to the highest.
     let mut columns = vec![Vec::new(); tiers.iter().map(Line::width).max().unwrap_or(0)];
     for (line, is_tier) in
-        tiers.iter().rev().map(|it| (it, true)).chain(captions.map(|it| (it, false)))
+        tiers.iter().rev().map(|tier| (tier, true)).chain(captions.map(|line| (line, false)))
     {
-        let owners = owners(line, columns.len());
-        for (index, (texts, owner)) in columns.iter_mut().zip(owners).enumerate() {
-            let text = line.text(owner);
-            let applies = !texts.is_empty() || (is_tier && owner == index);
+        let heading_columns = heading_columns(line, columns.len());
+        for (index, (texts, heading_column)) in columns.iter_mut().zip(heading_columns).enumerate()
+        {
+            let text = line.text(heading_column);
+            let applies = !texts.is_empty() || (is_tier && heading_column == index);
             if applies && !text.is_empty() && texts.last() != Some(&text) {
                 texts.push(text);
             }
         }
     }
     let mut counts = BTreeMap::<&str, usize>::new();
-    columns.iter().filter_map(|it| it.first()).for_each(|it| *counts.entry(it).or_default() += 1);
-    let name = |texts: &Vec<&str>| {
+    columns
+        .iter()
+        .filter_map(|it| it.first())
+        .for_each(|heading| *counts.entry(heading).or_default() += 1);
+    let name_and_group = |texts: &Vec<&str>| {
         let Some((heading, above)) = texts.split_first() else { return Default::default() };
         let group = above.iter().rev().copied().collect::<Vec<_>>().join("/");
         let qualified_name = format!("{group}/{heading}");
@@ -53,7 +58,7 @@ pub(super) fn join(
             !above.is_empty() && (counts[heading] > 1 || is_known(&qualified_name));
         (if needs_qualifier { qualified_name } else { (*heading).to_owned() }, group)
     };
-    (headings.names, headings.groups) = columns.iter().map(name).unzip();
+    (headings.names, headings.groups) = columns.iter().map(name_and_group).unzip();
     headings.rows = tiers.iter().map(Line::texts).collect();
     headings.line = lines[last].number;
 }
@@ -63,11 +68,11 @@ const MAX_GROUP_BYTES: usize = 256;
 
 /// Returns, for each column, the index of the column whose heading spans it. In a line without
 /// merged cells, a heading spans the empty cells to its right.
-fn owners(line: &Line, width: usize) -> Vec<usize> {
-    let mut owners: Vec<usize> = (0..width).collect();
+fn heading_columns(line: &Line, width: usize) -> Vec<usize> {
+    let mut heading_columns: Vec<usize> = (0..width).collect();
     let mut extend = |column: usize| {
-        if (1..=MAX_GROUP_BYTES).contains(&line.text(owners[column - 1]).len()) {
-            owners[column] = owners[column - 1];
+        if (1..=MAX_GROUP_BYTES).contains(&line.text(heading_columns[column - 1]).len()) {
+            heading_columns[column] = heading_columns[column - 1];
         }
     };
     if line.spans.is_empty() {
@@ -78,7 +83,7 @@ fn owners(line: &Line, width: usize) -> Vec<usize> {
         .flat_map(|it| it.columns().skip(1))
         .filter(|column| *column < width)
         .for_each(extend);
-    owners
+    heading_columns
 }
 
 /// Whether `lower` is a second row of headings below `upper`. This must never be true for a row of
@@ -90,16 +95,17 @@ fn is_subheading_row(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool
     if lower.copies.iter().any(|column| is_known(lower.text(*column))) {
         return true;
     }
-    let owners = owners(upper, upper.width().max(lower.width()));
-    let is_grouped =
-        |column: usize| owners[column] != column || owners.get(column + 1) == Some(&column);
+    let heading_columns = heading_columns(upper, upper.width().max(lower.width()));
+    let is_grouped = |column: usize| {
+        heading_columns[column] != column || heading_columns.get(column + 1) == Some(&column)
+    };
     let has_original_value = |column: &usize| {
         !lower.text(*column).is_empty() && lower.copies.binary_search(column).is_err()
     };
     let subheading_columns: Vec<usize> = (0..lower.width()).filter(has_original_value).collect();
     if subheading_columns.len() < 2
         || !subheading_columns.iter().all(|column| is_grouped(*column))
-        || subheading_columns.iter().all(|column| owners[*column] == *column)
+        || subheading_columns.iter().all(|column| heading_columns[*column] == *column)
     {
         return false;
     }
@@ -110,10 +116,14 @@ fn is_subheading_row(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool
     let ungrouped_count = (0..upper.width())
         .filter(|column| !upper.text(*column).is_empty() && !is_grouped(*column))
         .count();
-    let is_word = |column: &usize| matches!(&lower.cells[*column], Cell::Text(it) if it.starts_with(char::is_alphabetic));
+    let is_word = |column: &usize| matches!(&lower.cells[*column], Cell::Text(text) if text.starts_with(char::is_alphabetic));
     let is_heading = |column: &usize| {
         is_known(lower.text(*column))
-            || is_known(&format!("{}/{}", upper.text(owners[*column]), lower.text(*column)))
+            || is_known(&format!(
+                "{}/{}",
+                upper.text(heading_columns[*column]),
+                lower.text(*column)
+            ))
     };
     subheading_columns.iter().all(is_word)
         && (ungrouped_count > 2

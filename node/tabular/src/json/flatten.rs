@@ -23,7 +23,7 @@ pub(super) fn flatten(text: &str) -> Result<Vec<(String, Cell)>, String> {
     let mut cells = Vec::new();
     add_cells(text, "", 0, &mut cells)?;
     let mut seen = BTreeSet::new();
-    match cells.iter().find(|it| !seen.insert(it.0.as_str())) {
+    match cells.iter().find(|(heading, _)| !seen.insert(heading.as_str())) {
         Some((heading, _)) => Err(duplicate_key_message(heading)),
         None => Ok(cells),
     }
@@ -68,8 +68,8 @@ fn add_cells(
         Some(b'[') => {
             let elements: Vec<&RawValue> = serde_json::from_str(text).map_err(invalid)?;
             let mut elements = elements.iter().enumerate();
-            return elements.try_for_each(|(index, it)| {
-                add_cells(it.get(), &format!("{path}/{index}"), depth + 1, cells)
+            return elements.try_for_each(|(index, element)| {
+                add_cells(element.get(), &format!("{path}/{index}"), depth + 1, cells)
             });
         }
         Some(b'"') => Cell::of_text(&serde_json::from_str::<String>(text).map_err(invalid)?),

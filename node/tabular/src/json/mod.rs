@@ -33,11 +33,11 @@ pub(crate) fn begins(source: &mut Source<'_>) -> Result<bool, Error> {
     if text.next_visible()? == Some(b'{') {
         return Ok(true);
     }
-    Ok(text.eat(b'[')? && text.next_visible()?.is_none_or(|it| b"{[]\"".contains(&it)))
+    Ok(text.eat(b'[')? && text.next_visible()?.is_none_or(|byte| b"{[]\"".contains(&byte)))
 }
 
 pub(crate) fn documents(source: &mut Source<'_>) -> Result<Vec<Value>, Error> {
-    let layout = layout(source)?;
+    let layout = detect_layout(source)?;
     let mut documents = Vec::new();
     for_each_value(source, layout, MAX_DOCUMENT_BYTES, |value| {
         documents.push(value);
@@ -52,11 +52,11 @@ pub(crate) fn read<S, E: From<Error>>(
     start: impl FnOnce(Head) -> Result<S, E>,
     mut visit_row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
-    let mut layout = layout(source)?;
+    let mut layout = detect_layout(source)?;
     if layout == Layout::Objects && is_wrapper(source, is_known)? {
         layout = Layout::Wrapped;
     }
-    let head = headings(source, layout)?;
+    let head = collect_headings(source, layout)?;
     let columns: BTreeMap<String, usize> = head.headings.iter().cloned().zip(0..).collect();
     let format = if layout == Layout::Lines { Format::JsonLines } else { Format::Json };
     let encoding = Some(source.encoding.name());
@@ -78,10 +78,17 @@ pub(crate) fn read<S, E: From<Error>>(
     Ok(state)
 }
 
+/// A column that the first pass found.
+struct Column {
+    /// The column's position, in order of first appearance.
+    position: usize,
+    /// Whether any row has a value in the column.
+    has_value: bool,
+}
+
 /// Returns the line of the first row, and the headings of all rows in order of appearance.
-fn headings(source: &mut Source<'_>, layout: Layout) -> Result<Head, Error> {
-    // Maps each heading to its position, and to `true` if any row has a value for it.
-    let mut seen = BTreeMap::<String, (usize, bool)>::new();
+fn collect_headings(source: &mut Source<'_>, layout: Layout) -> Result<Head, Error> {
+    let mut columns_by_heading = BTreeMap::<String, Column>::new();
     let mut first_line = None;
     let mut first_problem = None;
     let mut last_line = None;
@@ -95,23 +102,31 @@ fn headings(source: &mut Source<'_>, layout: Layout) -> Result<Head, Error> {
             Vec::new()
         });
         for (heading, cell) in cells {
-            let position = seen.len();
-            seen.entry(heading).or_insert((position, false)).1 |= !cell.is_empty();
+            let position = columns_by_heading.len();
+            columns_by_heading
+                .entry(heading)
+                .or_insert(Column { position, has_value: false })
+                .has_value |= !cell.is_empty();
         }
-        if seen.len() > MAX_COLUMNS { Err(Error::wide_row(line)) } else { Ok(()) }
+        if columns_by_heading.len() > MAX_COLUMNS { Err(Error::wide_row(line)) } else { Ok(()) }
     })?;
     // Drop an empty column `a` if there is also a column such as `a/b`. The empty column comes from
     // a `null` in place of an object or array.
     let is_parent = |heading: &str| {
         let prefix = format!("{heading}/");
-        seen.range(prefix.clone()..).next().is_some_and(|it| it.0.starts_with(&prefix))
+        columns_by_heading
+            .range(prefix.clone()..)
+            .next()
+            .is_some_and(|(next, _)| next.starts_with(&prefix))
     };
-    let mut columns: Vec<_> =
-        seen.iter().filter(|(heading, it)| it.1 || !is_parent(heading)).collect();
-    columns.sort_by_key(|(_, it)| it.0);
+    let mut columns: Vec<_> = columns_by_heading
+        .iter()
+        .filter(|(heading, column)| column.has_value || !is_parent(heading))
+        .collect();
+    columns.sort_by_key(|(_, column)| column.position);
     match first_line {
         Some(line) if !columns.is_empty() => {
-            let headings = columns.into_iter().map(|it| it.0.clone()).collect();
+            let headings = columns.into_iter().map(|(heading, _)| heading.clone()).collect();
             Ok(Head { line, headings, shares_lines, ..Head::default() })
         }
         _ => Err(first_problem
@@ -160,7 +175,7 @@ fn for_each_value<E: From<Error>>(
 }
 
 /// Detects the layout from the start of the file, even if that part has a syntax error.
-fn layout(source: &mut Source<'_>) -> Result<Layout, Error> {
+fn detect_layout(source: &mut Source<'_>) -> Result<Layout, Error> {
     let mut text = source.text()?;
     let mut start = Vec::new();
     if text.next_visible()? == Some(b'[') {
@@ -178,12 +193,12 @@ fn layout(source: &mut Source<'_>) -> Result<Layout, Error> {
         start.len() <= MAX_ROW_BYTES
     } else {
         let is_broken = serde_json::from_str::<IgnoredAny>(&start)
-            .is_err_and(|it| is_entire_file || !it.is_eof());
-        let objects = other_lines
+            .is_err_and(|error| is_entire_file || !error.is_eof());
+        let object_line_count = other_lines
             .iter()
-            .filter(|it| it.starts_with('{') && !it.ends_with([',', '{']))
+            .filter(|line| line.starts_with('{') && !line.ends_with([',', '{']))
             .count();
-        is_broken && !first.ends_with(['[', '{']) && objects * 2 > other_lines.len()
+        is_broken && !first.ends_with(['[', '{']) && object_line_count * 2 > other_lines.len()
     };
     Ok(if is_json_lines { Layout::Lines } else { Layout::Objects })
 }
@@ -194,11 +209,11 @@ fn is_wrapper(source: &mut Source<'_>, is_known: &dyn Fn(&str) -> bool) -> Resul
     let mut scanner = Scanner { text: source.text()?, limit: MAX_ROW_BYTES };
     let mut array_key = None;
     let mut first_element = None;
-    let mut members = 0_u64;
+    let mut member_count = 0_u64;
     let mut has_known_member = false;
     scanner.expect(b'{')?;
-    while scanner.has_entry(members == 0, b'}')? {
-        members += 1;
+    while scanner.has_entry(member_count == 0, b'}')? {
+        member_count += 1;
         let key = scanner.key()?;
         if scanner.text.peek()? != Some(b'[') {
             has_known_member |= is_known(&key);
@@ -217,7 +232,8 @@ fn is_wrapper(source: &mut Source<'_>, is_known: &dyn Fn(&str) -> bool) -> Resul
     };
     let Some(element) = first_element else { return Ok(!has_known_member) };
     let cells = flatten(&element).unwrap_or_default();
-    let is_list_field = cells.iter().any(|it| is_known(&format!("{array_key}/0/{}", it.0)));
-    let holds_rows = !has_known_member || cells.iter().any(|it| is_known(&it.0));
-    Ok(element.starts_with('{') && (members == 1 || (holds_rows && !is_list_field)))
+    let is_list_field =
+        cells.iter().any(|(heading, _)| is_known(&format!("{array_key}/0/{heading}")));
+    let holds_rows = !has_known_member || cells.iter().any(|(heading, _)| is_known(heading));
+    Ok(element.starts_with('{') && (member_count == 1 || (holds_rows && !is_list_field)))
 }

@@ -7,7 +7,7 @@ use crate::{
     text::{Lines, Text, is_line_end},
 };
 
-/// The text of a value, and the line on which it starts.
+/// The line on which a JSON value starts, and the value's text.
 pub(super) type Value = (u64, String);
 
 pub(super) struct Scanner<'a> {
@@ -41,26 +41,26 @@ impl Scanner<'_> {
         let mut bytes = Vec::new();
         let mut depth = 0_usize;
         let mut in_string = false;
-        let mut escaped = false;
-        let mut ended = false;
-        let mut started = false;
+        let mut is_escaped = false;
+        let mut has_ended = false;
+        let mut has_started = false;
         self.text.until(&mut bytes, self.limit, |byte| {
             let is_delimiter = matches!(byte, b',' | b']' | b'}') || byte.is_ascii_whitespace();
-            if ended || (started && depth == 0 && !in_string && is_delimiter) {
+            if has_ended || (has_started && depth == 0 && !in_string && is_delimiter) {
                 return true;
             }
-            started = true;
+            has_started = true;
             match byte {
-                _ if escaped => escaped = false,
-                b'\\' => escaped = in_string,
+                _ if is_escaped => is_escaped = false,
+                b'\\' => is_escaped = in_string,
                 b'"' => {
                     in_string = !in_string;
-                    ended = !in_string && depth == 0;
+                    has_ended = !in_string && depth == 0;
                 }
                 b'{' | b'[' if !in_string => depth += 1,
                 b'}' | b']' if !in_string => {
                     depth = depth.saturating_sub(1);
-                    ended = depth == 0;
+                    has_ended = depth == 0;
                 }
                 _ => {}
             }
@@ -155,5 +155,5 @@ pub(super) fn syntax(cause: &str, line: u64) -> Error {
 /// Returns the error's message without its position, which is relative to the value.
 pub(super) fn cause(error: &serde_json::Error) -> String {
     let message = error.to_string();
-    message.rsplit_once(" at line ").map_or(message.as_str(), |it| it.0).to_owned()
+    message.rsplit_once(" at line ").map_or(message.as_str(), |(cause, _)| cause).to_owned()
 }

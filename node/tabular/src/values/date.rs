@@ -51,22 +51,25 @@ pub(super) fn invalid() -> Misread {
 /// Reads a date without a time of day.
 pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
     if text.len() == 8 && is_digits(text) {
-        return build(&text[..4], &text[4..6], &text[6..]).ok_or_else(invalid);
+        return date_from_parts(&text[..4], &text[4..6], &text[6..]).ok_or_else(invalid);
     }
-    let integer_part =
-        text.split_once(['.', ',']).filter(|it| is_digits(it.1)).map_or(text, |it| it.0);
+    let integer_part = text
+        .split_once(['.', ','])
+        .filter(|(_, fraction)| is_digits(fraction))
+        .map_or(text, |(integer, _)| integer);
     if integer_part.len() == 5 && is_digits(integer_part) {
         let hint = "format the column as dates before saving, or read serial numbers";
         return Err(Misread::new("looks like a spreadsheet's serial number, not a date", hint)
             .coded("serial-date")
             .with(Remedy::new("date_format", &[SERIAL])));
     }
-    let words = words(text).ok_or_else(invalid)?;
+    let words = split_words(text).ok_or_else(invalid)?;
     let [first, second, third] = &words[..] else { return Err(invalid()) };
-    let with_month_name =
-        |year: &str, name: &str, day: &str| build(year, &month(name)?.to_string(), day);
-    let found = if first.len() == 4 && is_digits(first) {
-        build(first, second, third).or_else(|| with_month_name(first, second, third))
+    let with_month_name = |year: &str, name: &str, day: &str| {
+        date_from_parts(year, &month_number(name)?.to_string(), day)
+    };
+    let parsed_date = if first.len() == 4 && is_digits(first) {
+        date_from_parts(first, second, third).or_else(|| with_month_name(first, second, third))
     } else if third.len() == 2 && is_digits(third) {
         let hint = "write the year with four digits, or name the pattern";
         let separator = text.chars().find(|it| "-./".contains(*it)).unwrap_or(' ');
@@ -91,7 +94,8 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
                 .coded("bad-date")
                 .with(Remedy::new("days", &DAY_ORDERS)))
         };
-        match (order, build(third, second, first), build(third, first, second)) {
+        match (order, date_from_parts(third, second, first), date_from_parts(third, first, second))
+        {
             (DayOrder::DayFirst, None, Some(_)) => return wrong_order_error("day"),
             (DayOrder::MonthFirst, Some(_), None) => return wrong_order_error("month"),
             (DayOrder::YearFirst, Some(one), Some(other)) if one != other => {
@@ -108,7 +112,7 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
             (_, day_first, month_first) => day_first.or(month_first),
         }
     };
-    found.ok_or_else(|| match !is_digits(second) && month(second).is_none() {
+    parsed_date.ok_or_else(|| match !is_digits(second) && month_number(second).is_none() {
         // Do not suggest `date_format`, because a pattern supports only English month names.
         true => Misread {
             hint: "write the month as a number, as in YYYY-MM-DD".into(),
@@ -120,14 +124,15 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
 }
 
 /// Splits a date into numbers and words, and normalizes each with [`fold`].
-fn words(text: &str) -> Option<Vec<String>> {
+fn split_words(text: &str) -> Option<Vec<String>> {
     let mut words = Vec::new();
-    for mut part in
-        text.split(|it: char| it.is_whitespace() || "-/.,\u{2010}\u{2011}\u{2013}°".contains(it))
-    {
+    for mut part in text.split(|character: char| {
+        character.is_whitespace() || "-/.,\u{2010}\u{2011}\u{2013}°".contains(character)
+    }) {
         while let Some(first) = part.chars().next() {
-            let end =
-                part.find(|it: char| it.is_numeric() != first.is_numeric()).unwrap_or(part.len());
+            let end = part
+                .find(|character: char| character.is_numeric() != first.is_numeric())
+                .unwrap_or(part.len());
             let (word, rest) = part.split_at(end);
             if word.chars().any(|it| it.is_ascii_punctuation()) {
                 return None;
@@ -141,13 +146,13 @@ fn words(text: &str) -> Option<Vec<String>> {
 }
 
 /// Returns the only month whose name begins with `word`.
-fn month(word: &str) -> Option<usize> {
+fn month_number(word: &str) -> Option<usize> {
     let mut months =
-        (1..).zip(MONTHS).filter(|it| it.1.split(' ').any(|name| name.starts_with(word)));
-    months.next().filter(|_| word.len() >= 3 && months.next().is_none()).map(|it| it.0)
+        (1..).zip(MONTHS).filter(|(_, names)| names.split(' ').any(|name| name.starts_with(word)));
+    months.next().filter(|_| word.len() >= 3 && months.next().is_none()).map(|(number, _)| number)
 }
 
-fn build(year: &str, month: &str, day: &str) -> Option<Date> {
+fn date_from_parts(year: &str, month: &str, day: &str) -> Option<Date> {
     if year.len() != 4 || year.starts_with('0') || month.len() > 2 || day.len() > 2 {
         return None;
     }

@@ -17,7 +17,7 @@ pub struct Evidence {
     /// Evidence for day-first (index 0) and for month-first (index 1) dates.
     days: Examples,
     /// The first number with a decimal comma that was passed to [`Evidence::other`].
-    stray_comma: Option<Example>,
+    comma_in_other_column: Option<Example>,
 }
 
 /// A decision about a file's conventions that the user should check.
@@ -66,8 +66,8 @@ struct Examples {
 }
 
 impl Examples {
-    fn add(&mut self, readings: [bool; 2], text: &str, line: u64) {
-        let first = match readings {
+    fn add(&mut self, is_valid_under: [bool; 2], text: &str, line: u64) {
+        let first = match is_valid_under {
             [true, false] => &mut self.only[0],
             [false, true] => &mut self.only[1],
             [true, true] => &mut self.ambiguous,
@@ -100,13 +100,15 @@ impl Examples {
                 return None;
             }
         };
-        if let Some(it) = &self.ambiguous {
-            findings.push(it.finding(cause, format!("{it} is read with {name}, like {example}")));
+        if let Some(value) = &self.ambiguous {
+            findings
+                .push(value.finding(cause, format!("{value} is read with {name}, like {example}")));
         }
         Some(convention)
     }
 }
 
+/// Returns the text of a text cell, if the text is short enough to count as evidence.
 pub(super) fn text_of(cell: &Cell) -> Option<&str> {
     matches!(cell, Cell::Text(text) if text.len() <= MAX_BYTES).then(|| cell.text())
 }
@@ -118,7 +120,7 @@ impl Evidence {
             spelling,
             decimal: Examples::default(),
             days: Examples::default(),
-            stray_comma: None,
+            comma_in_other_column: None,
         }
     }
 
@@ -135,8 +137,8 @@ impl Evidence {
         };
         let starts_with_year = text.bytes().take(4).all(|it| it.is_ascii_digit());
         if !starts_with_year {
-            let days =
-                [DayOrder::DayFirst, DayOrder::MonthFirst].map(|it| self.spelling.day(cell, it));
+            let days = [DayOrder::DayFirst, DayOrder::MonthFirst]
+                .map(|order| self.spelling.day(cell, order));
             if days[0] != days[1] {
                 self.days.add(days.map(|it| it.is_some()), text, line);
             }
@@ -147,15 +149,17 @@ impl Evidence {
     /// a value such as `1.250,50` turns off the assumption that JSON and comma-separated files use
     /// a decimal point.
     pub fn other(&mut self, cell: &Cell, line: u64) {
-        let Some(text) = text_of(cell).filter(|_| self.stray_comma.is_none()) else { return };
+        let Some(text) = text_of(cell).filter(|_| self.comma_in_other_column.is_none()) else {
+            return;
+        };
         if text.contains(',') && number::readings(&ascii(text)) == [false, true] {
-            self.stray_comma = Some(Example { text: text.into(), line });
+            self.comma_in_other_column = Some(Example { text: text.into(), line });
         }
     }
 
     /// Returns the conventions of the file, and the findings that explain them to the user.
     pub fn decide(self) -> (Spelling, Vec<Finding>) {
-        let Evidence { mut spelling, decimal, days, stray_comma } = self;
+        let Evidence { mut spelling, decimal, days, comma_in_other_column } = self;
         let mut findings = Vec::new();
         let orders = [
             (DayOrder::DayFirst, "the day first", "day-first"),
@@ -171,18 +175,28 @@ impl Evidence {
         ];
         spelling.inferred_decimal = decimal.decide(signs, "mixed-decimals", &mut findings);
         spelling.point_is_decimal &= decimal.only.iter().all(Option::is_none);
-        if let Some(value) =
-            decimal.ambiguous.filter(|it| spelling.point_is_decimal && it.text.contains('.'))
+        if let Some(value) = decimal
+            .ambiguous
+            .filter(|example| spelling.point_is_decimal && example.text.contains('.'))
         {
-            findings.push(match &stray_comma {
-    Some(other) => value.finding("mixed-decimals", format!("{value} is ambiguous, because {other} may have a decimal comma")),
-    None => {
-        let detail = format!("{value} is read with a decimal point, although the point may separate thousands");
-        Finding { remedy: Some(Remedy::new("decimal", &["comma"])), ..value.finding("decimal-point", detail) }
-    }
-});
+            let finding = match &comma_in_other_column {
+                Some(other) => {
+                    let detail =
+                        format!("{value} is ambiguous, because {other} may have a decimal comma");
+                    value.finding("mixed-decimals", detail)
+                }
+                None => {
+                    let detail = format!(
+                        "{value} is read with a decimal point, although the point may \
+                         separate thousands"
+                    );
+                    let remedy = Some(Remedy::new("decimal", &["comma"]));
+                    Finding { remedy, ..value.finding("decimal-point", detail) }
+                }
+            };
+            findings.push(finding);
         }
-        spelling.point_is_decimal &= stray_comma.is_none();
+        spelling.point_is_decimal &= comma_in_other_column.is_none();
         (spelling, findings)
     }
 }

@@ -206,14 +206,17 @@ impl Spelling {
         };
         // Refuse text with punctuation. `fold` removes it, so `-1` and `yes?` would otherwise be
         // read as yes.
-        let is_word =
-            text.chars().all(|it| it.is_alphanumeric() || matches!(it, '\u{300}'..='\u{36f}'));
+        let is_word = text.chars().all(|character| {
+            character.is_alphanumeric() || matches!(character, '\u{300}'..='\u{36f}')
+        });
         match fold(text).as_str() {
             word if is_word && YES.contains(&word) => Ok(true),
             word if is_word && NO.contains(&word) => Ok(false),
             _ => {
                 match cell {
-                    Cell::Shown(it) if it.value == "0" || it.value == "1" => Ok(it.value == "1"),
+                    Cell::Shown(number) if number.value == "0" || number.value == "1" => {
+                        Ok(number.value == "1")
+                    }
                     _ => Err(Misread::new("is neither yes nor no", "write yes or no")
                         .coded("not-yes-or-no")),
                 }

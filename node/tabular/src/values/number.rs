@@ -42,13 +42,13 @@ impl Spelling {
             Cell::Text(text) => ascii(text),
             _ => return Err(invalid()),
         };
-        let (is_negative, digits, exponent) = split(&text).ok_or_else(invalid)?;
-        let read = |sign| {
+        let (is_negative, digits, exponent) = split_sign_and_exponent(&text).ok_or_else(invalid)?;
+        let parse_with_decimal_sign = |sign| {
             let (integer_part, fraction) = split_at_decimal(digits, sign)?;
             Some(format_plain(is_negative, &integer_part, fraction, exponent.unwrap_or(0)))
         };
         if digits.contains(ARABIC_DECIMAL) {
-            return read(ARABIC_DECIMAL).ok_or_else(invalid);
+            return parse_with_decimal_sign(ARABIC_DECIMAL).ok_or_else(invalid);
         }
         let wrong_sign_error = |name| {
             let reason = format!("is not a valid number with a decimal {name}");
@@ -56,7 +56,7 @@ impl Spelling {
                 .coded("bad-number")
                 .with(Remedy::new("decimal", &DECIMAL_SIGNS)))
         };
-        match (self.decimal, read('.'), read(',')) {
+        match (self.decimal, parse_with_decimal_sign('.'), parse_with_decimal_sign(',')) {
             (_, None, None) => Err(invalid()),
             (Some(DecimalSign::Point), None, _) => wrong_sign_error("point"),
             (Some(DecimalSign::Comma), _, None) => wrong_sign_error("comma"),
@@ -116,7 +116,7 @@ impl Spelling {
 /// Returns whether a text is a valid number with a decimal point (index 0), and with a decimal
 /// comma (index 1). Both are false if the text has neither sign.
 pub(super) fn readings(text: &str) -> [bool; 2] {
-    match split(text) {
+    match split_sign_and_exponent(text) {
         Some((_, digits, None)) if digits.contains(['.', ',']) => {
             ['.', ','].map(|sign| split_at_decimal(digits, sign).is_some())
         }
@@ -126,7 +126,7 @@ pub(super) fn readings(text: &str) -> [bool; 2] {
 
 /// Converts a number that is written in JSON syntax to a cell.
 pub fn typed_number(text: &str) -> Cell {
-    let Some((is_negative, digits, exponent)) = split(text) else {
+    let Some((is_negative, digits, exponent)) = split_sign_and_exponent(text) else {
         return Cell::Error(format!("a number with an exponent beyond {MAX_EXPONENT}"));
     };
     let (integer_part, fraction) = digits.split_once('.').unwrap_or((digits, ""));
@@ -149,14 +149,14 @@ fn without_zero_fraction(value: &str) -> &str {
 }
 
 /// Returns whether the number is negative, its digits with their separators, and its exponent.
-fn split(text: &str) -> Option<(bool, &str, Option<i16>)> {
-    let negated = text.strip_prefix(['-', '\u{2212}']);
-    let rest = negated.or_else(|| text.strip_prefix('+')).unwrap_or(text);
+fn split_sign_and_exponent(text: &str) -> Option<(bool, &str, Option<i16>)> {
+    let after_minus = text.strip_prefix(['-', '\u{2212}']);
+    let rest = after_minus.or_else(|| text.strip_prefix('+')).unwrap_or(text);
     let Some((digits, exponent)) = rest.split_once(['e', 'E']) else {
-        return Some((negated.is_some(), rest, None));
+        return Some((after_minus.is_some(), rest, None));
     };
     let exponent = exponent.parse().ok().filter(|it: &i16| it.unsigned_abs() <= MAX_EXPONENT)?;
-    Some((negated.is_some(), digits, Some(exponent)))
+    Some((after_minus.is_some(), digits, Some(exponent)))
 }
 
 /// Returns the digits before and after the decimal `sign`, without thousands separators. Returns
@@ -168,14 +168,17 @@ fn split_at_decimal(digits: &str, sign: char) -> Option<(String, &str)> {
         Some(both) => both,
         None => (digits, ""),
     };
-    let Some(grouping) = integer_part.chars().find(|it| !it.is_ascii_digit()) else {
+    let Some(group_separator) = integer_part.chars().find(|it| !it.is_ascii_digit()) else {
         return is_digits(integer_part).then(|| (integer_part.to_owned(), fraction));
     };
-    let mut groups = integer_part.split(grouping);
-    let is_valid = (matches!(grouping, '.' | ',') || GROUP_SEPARATORS.contains(&grouping))
-        && groups.next().is_some_and(|it| (1..=3).contains(&it.len()) && !it.starts_with('0'))
-        && groups.all(|it| it.len() == 3 && is_digits(it));
-    is_valid.then(|| (integer_part.replace(grouping, ""), fraction))
+    let mut groups = integer_part.split(group_separator);
+    let is_valid = (matches!(group_separator, '.' | ',')
+        || GROUP_SEPARATORS.contains(&group_separator))
+        && groups
+            .next()
+            .is_some_and(|group| (1..=3).contains(&group.len()) && !group.starts_with('0'))
+        && groups.all(|group| group.len() == 3 && is_digits(group));
+    is_valid.then(|| (integer_part.replace(group_separator, ""), fraction))
 }
 
 /// Writes a number without an exponent or leading zeros.

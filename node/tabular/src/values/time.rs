@@ -59,13 +59,14 @@ impl Spelling {
         let ParsedTime { date_time, offset, .. } = self.parse_date_time(cell, self.days)?;
         let (date_time, offset) = match offset {
             Some(offset) => (date_time, offset),
-            None => self.in_zone(date_time)?,
+            None => self.resolve_in_zone(date_time)?,
         };
         let date = date_time.date();
         let hour = date_time.hour();
         let minute = date_time.minute();
         let second = date_time.second();
         let time = format!("{date}T{hour:02}:{minute:02}:{second:02}{offset}");
+        // If the cell already holds this RFC 3339 text, keep its letter case.
         Ok(if time.eq_ignore_ascii_case(cell.text()) { cell.text().into() } else { time })
     }
 
@@ -80,7 +81,8 @@ impl Spelling {
         self.parse_date_time(cell, order).ok().map(|it| it.date_time.date())
     }
 
-    fn in_zone(&self, mut date_time: DateTime) -> Result<(DateTime, String), Misread> {
+    /// Resolves a local time in the file's time zone, and returns the time with its UTC offset.
+    fn resolve_in_zone(&self, mut date_time: DateTime) -> Result<(DateTime, String), Misread> {
         let Some(zone) = &self.zone else {
             let hint =
                 "add an offset such as -03:00, or name the zone, such as America/Montevideo or UTC";
@@ -127,7 +129,7 @@ impl Spelling {
             return Err(date::invalid());
         }
         if let Some(parsed_time) =
-            self.date_format.as_deref().and_then(|it| parse_with_pattern(it, text))
+            self.date_format.as_deref().and_then(|pattern| parse_with_pattern(pattern, text))
             && !matches!(cell, Cell::Time(_))
         {
             return Ok(parsed_time);
@@ -138,11 +140,13 @@ impl Spelling {
                 None,
             ));
         };
-        let (day, clock) =
+        let (day, time_of_day) =
             text.split_at(text[..colon].trim_end_matches(|it: char| it.is_ascii_digit()).len());
-        let day = day.strip_suffix(|it: char| it.is_whitespace() || matches!(it, 'T' | 't'));
+        let day = day.strip_suffix(|character: char| {
+            character.is_whitespace() || matches!(character, 'T' | 't')
+        });
         let day = date::read(day.ok_or_else(date::invalid)?, order)?;
-        let (time, fraction, offset) = read_clock(clock).ok_or_else(|| {
+        let (time, fraction, offset) = read_time_of_day(time_of_day).ok_or_else(|| {
             Misread::new(
                 "has an invalid time of day or offset",
                 "write a time such as 2026-03-14T09:30:00-03:00",
@@ -173,12 +177,14 @@ fn parse_with_pattern(pattern: &str, text: &str) -> Option<ParsedTime> {
 }
 
 /// Parses a time of day. Also returns the digits of its fractional seconds, and its UTC offset.
-fn read_clock(text: &str) -> Option<(Time, String, Option<String>)> {
-    let end =
-        text.find(|it: char| !it.is_ascii_digit() && !":.,".contains(it)).unwrap_or(text.len());
+fn read_time_of_day(text: &str) -> Option<(Time, String, Option<String>)> {
+    let end = text
+        .find(|character: char| !character.is_ascii_digit() && !":.,".contains(character))
+        .unwrap_or(text.len());
     let (digits, rest) = text.split_at(end);
     let (digits, fraction) = match digits.split_once(['.', ',']) {
-        Some(both) => Some(both).filter(|it| is_digits(it.1))?,
+        Some((_, fraction)) if !is_digits(fraction) => return None,
+        Some(parts) => parts,
         None => (digits, ""),
     };
     let (hour, minute, second) = match digits.split(':').collect::<Vec<_>>()[..] {
@@ -219,7 +225,7 @@ fn read_offset(text: &str) -> Option<Offset> {
     let text = text.strip_prefix("utc").or_else(|| text.strip_prefix("gmt")).unwrap_or(text);
     let digits = text.strip_prefix(['+', '-', '\u{2212}'])?;
     let (hours, minutes) = match digits.split_once(':') {
-        Some(both) => both,
+        Some(parts) => parts,
         None if digits.len() == 4 => digits.split_at_checked(2)?,
         None => (digits, "00"),
     };
@@ -228,8 +234,10 @@ fn read_offset(text: &str) -> Option<Offset> {
     }
     let hours: i32 = hours.parse().ok()?;
     let minutes: i32 = minutes.parse().ok()?;
-    let sign = if text.starts_with('+') { 60 } else { -60 };
-    Offset::from_seconds(sign * (hours * 60 + minutes)).ok().filter(|_| hours < 24 && minutes < 60)
+    let sign = if text.starts_with('+') { 1 } else { -1 };
+    Offset::from_seconds(sign * (hours * 60 + minutes) * 60)
+        .ok()
+        .filter(|_| hours < 24 && minutes < 60)
 }
 
 /// Formats an offset for RFC 3339. Returns `None` if the offset has seconds, which RFC 3339 cannot

@@ -49,7 +49,7 @@ pub struct ConversionEvidence {
     has_convertible_text: bool,
     /// Whether a typed date has a day above 12. A swap cannot produce such a date, so a person
     /// entered it. The column may then hold other correct dates, and must not be swapped.
-    has_late_day: bool,
+    has_day_above_12: bool,
     /// Whether the column holds dates.
     has_dates: bool,
     /// Whether the typed cells are converted back.
@@ -99,27 +99,38 @@ fn date_parts(cell: &Cell) -> Option<(&str, u8, u8, &str)> {
 fn unscaled_value(cell: &Cell) -> Option<&str> {
     match cell {
         Cell::Number(value) => Some(value),
-        Cell::Shown(it) if it.scale == 0 => Some(&it.value),
+        Cell::Shown(number) if number.scale == 0 => Some(&number.value),
         _ => None,
     }
 }
 
-/// Examines a text cell with a date that ends with its year. Returns the text, whether day and
-/// month are ambiguous, and whether the year has four digits.
-fn text_date(cell: &Cell) -> Option<(&str, bool, bool)> {
+/// A date that is stored as text, and that ends with its year.
+struct TextDate<'a> {
+    text: &'a str,
+    /// Whether both leading numbers can be a month, so that a spreadsheet of any locale could have
+    /// converted the date.
+    is_convertible: bool,
+    has_four_digit_year: bool,
+}
+
+/// Examines a text cell. Returns `None` unless the cell has a date that ends with its year.
+fn text_date(cell: &Cell) -> Option<TextDate<'_>> {
     let text = text_of(cell)?;
     let plain = ascii(text);
     let mut parts = plain.splitn(3, ['/', '.', '-']);
     let mut number =
-        || parts.next().filter(|it| it.len() <= 2 && is_digits(it))?.parse::<u8>().ok();
+        || parts.next().filter(|part| part.len() <= 2 && is_digits(part))?.parse::<u8>().ok();
     let first = number()?;
     let second = number()?;
     let year = parts.next()?;
-    Some((
+    Some(TextDate {
         text,
-        first <= 12 && second <= 12,
-        year.split(' ').next().is_some_and(|it| it.len() == 4 && is_digits(it)),
-    ))
+        is_convertible: first <= 12 && second <= 12,
+        has_four_digit_year: year
+            .split(' ')
+            .next()
+            .is_some_and(|part| part.len() == 4 && is_digits(part)),
+    })
 }
 
 /// Whether a number's decimal point may originally have been a thousands separator.
@@ -139,12 +150,12 @@ impl ConversionEvidence {
     pub fn date(&mut self, cell: &Cell, line: u64) {
         self.has_dates = true;
         if let Some((_, month, day, _)) = date_parts(cell) {
-            self.has_late_day |= day > 12;
+            self.has_day_above_12 |= day > 12;
             if month != day {
                 record_first_example(&mut self.typed, cell.text(), line);
             }
         }
-        if let Some((text, is_convertible, _)) = text_date(cell) {
+        if let Some(TextDate { text, is_convertible, .. }) = text_date(cell) {
             record_first_example(&mut self.text, text, line);
             self.has_convertible_text |= is_convertible;
         }
@@ -153,14 +164,14 @@ impl ConversionEvidence {
     /// Adds a cell from a column that is not imported as dates. A date that remained text in such a
     /// column is also evidence of a partial conversion.
     pub fn other(&mut self, cell: &Cell, line: u64) {
-        if text_date(cell).is_some_and(|(_, _, has_year)| has_year) {
+        if text_date(cell).is_some_and(|date| date.has_four_digit_year) {
             self.date(cell, line);
         }
     }
 
     /// Adds a cell of a column of numbers.
     pub fn number(&mut self, cell: &Cell, line: u64) {
-        match unscaled_value(cell).map(|it| (it, it.split_once('.'))) {
+        match unscaled_value(cell).map(|value| (value, value.split_once('.'))) {
             Some((value, Some((_, decimals)))) if decimals.len() <= 3 => {
                 record_first_example(&mut self.typed, value, line)
             }
@@ -189,7 +200,7 @@ impl ConversionEvidence {
         other_cells: &ConversionEvidence,
         decision: Option<TypedDates>,
     ) -> Result<Vec<Finding>, Error> {
-        settle(columns, other_cells, &DATES, decision.map(|it| it == TypedDates::Swap))
+        apply_decision(columns, other_cells, &DATES, decision.map(|it| it == TypedDates::Swap))
     }
 
     /// Decides how to read the number columns of one file, like
@@ -202,7 +213,7 @@ impl ConversionEvidence {
         decision: Option<TypedNumbers>,
     ) -> Result<Vec<Finding>, Error> {
         let should_undo = decision.map(|it| it == TypedNumbers::Thousands);
-        settle(columns, &ConversionEvidence::default(), &NUMBERS, should_undo)
+        apply_decision(columns, &ConversionEvidence::default(), &NUMBERS, should_undo)
     }
 
     /// Returns the value that a cell had before the spreadsheet converted it, or `None` if the cell
@@ -217,7 +228,8 @@ impl ConversionEvidence {
         if let Some((year, month, day, time)) = date_parts(cell).filter(|_| self.has_dates) {
             return Ok(Some(Cell::Time(format!("{year}-{day:02}-{month:02}{time}"))));
         }
-        let Some(value) = unscaled_value(cell).filter(|it| !self.has_dates && *it != "0") else {
+        let Some(value) = unscaled_value(cell).filter(|value| !self.has_dates && *value != "0")
+        else {
             return Ok(None);
         };
         if may_be_thousands(value) {
@@ -231,7 +243,7 @@ impl ConversionEvidence {
 
 /// Applies the user's decision to each column with typed values. `should_undo` is `None` if the
 /// user has not decided; evidence of a partial conversion is then an error.
-fn settle(
+fn apply_decision(
     columns: &mut [(&str, &mut ConversionEvidence)],
     other_cells: &ConversionEvidence,
     conversion: &Conversion,
@@ -239,14 +251,15 @@ fn settle(
 ) -> Result<Vec<Finding>, Error> {
     // The evidence may be in another column. For example, start dates on the 1st of a month are all
     // converted, while end dates on the 31st all stay text.
-    let all = columns.iter().map(|it| &*it.1).chain([other_cells]);
-    let unconverted_text = all.filter(|it| !it.has_convertible_text).find_map(|it| it.text.clone());
+    let all_evidence = columns.iter().map(|(_, column)| &**column).chain([other_cells]);
+    let unconverted_text =
+        all_evidence.filter(|it| !it.has_convertible_text).find_map(|it| it.text.clone());
     let mut findings = Vec::new();
     for (heading, column) in columns {
         let Some(typed) = column.typed.as_ref().or(column.typed_integer.as_ref()) else { continue };
         let text =
             column.text.as_ref().or(unconverted_text.as_ref().filter(|_| column.typed.is_some()));
-        let is_reversible = column.typed.is_some() && !column.has_late_day;
+        let is_reversible = column.typed.is_some() && !column.has_day_above_12;
         let values = format!("the typed values of {heading:?}, such as {typed},");
         match (text, should_undo) {
             (Some(_), Some(true)) if is_reversible => {
@@ -259,9 +272,9 @@ fn settle(
                 findings.push(typed.finding(conversion.unchanged_cause, detail));
             }
             (Some(text), None | Some(true)) => {
-                let doubt = conversion.suspected_error;
+                let suspected_error = conversion.suspected_error;
                 let message = format!(
-                    "{values} may be wrong, because {text} is text: a spreadsheet may have {doubt}"
+                    "{values} may be wrong, because {text} is text: a spreadsheet may have {suspected_error}"
                 );
                 let hint = "import the original text file, or compare the typed cells with their source and decide for this run";
                 let choices = &conversion.choices[..=usize::from(is_reversible)];

@@ -88,7 +88,7 @@ pub(super) struct Appearance {
     hidden_columns: Vec<(u32, u32)>,
     /// The entries of [`Head::comments`](crate::Head::comments).
     pub(super) comments: Vec<(u64, String)>,
-    bytes: usize,
+    used_bytes: usize,
 }
 
 impl Appearance {
@@ -102,30 +102,34 @@ impl Appearance {
             self.styles.resize(column + 1, Vec::new());
         }
         let changes = &mut self.styles[column];
-        if changes.last().map(|it| it.1).unwrap_or_default() == style {
+        if changes.last().map(|(_, previous)| *previous).unwrap_or_default() == style {
             return Ok(());
         }
-        push(changes, (row, style), &mut self.bytes)
+        push_within_limit(changes, (row, style), &mut self.used_bytes)
     }
 
     pub(super) fn merge(&mut self, area: Area) -> Result<(), Error> {
         if area.top > area.bottom || area.left > area.right || area.right as usize >= MAX_COLUMNS {
             return Err(damaged(format!("the merged range {area} is not valid")));
         }
-        push(&mut self.merges, area, &mut self.bytes)
+        push_within_limit(&mut self.merges, area, &mut self.used_bytes)
     }
 
     pub(super) fn hide_rows(&mut self, rows: RangeInclusive<u32>) -> Result<(), Error> {
-        push(&mut self.hidden_rows, rows.into_inner(), &mut self.bytes)
+        push_within_limit(&mut self.hidden_rows, rows.into_inner(), &mut self.used_bytes)
     }
 
     pub(super) fn hide_columns(&mut self, columns: RangeInclusive<u32>) -> Result<(), Error> {
-        push(&mut self.hidden_columns, columns.into_inner(), &mut self.bytes)
+        push_within_limit(&mut self.hidden_columns, columns.into_inner(), &mut self.used_bytes)
     }
 
     /// Starts a comment on a cell of this row.
     pub(super) fn open_comment(&mut self, row: u32) -> Result<(), Error> {
-        push(&mut self.comments, (u64::from(row) + 1, String::new()), &mut self.bytes)
+        push_within_limit(
+            &mut self.comments,
+            (u64::from(row) + 1, String::new()),
+            &mut self.used_bytes,
+        )
     }
 
     /// Appends text to the last comment.
@@ -135,7 +139,7 @@ impl Appearance {
             return Err(Error::long_row(*line, MAX_ROW_BYTES));
         }
         comment.push_str(text);
-        charge_memory(text.len(), &mut self.bytes)
+        charge_memory(text.len(), &mut self.used_bytes)
     }
 
     /// Sorts the merged and hidden ranges. Must be called before they are queried.
@@ -164,7 +168,7 @@ impl Appearance {
         let style = self
             .styles
             .get(column as usize)
-            .and_then(|it| floor_value(it, row))
+            .and_then(|changes| floor_value(changes, row))
             .unwrap_or_default();
         let cause = match self.results {
             _ if !style.formula => None,
@@ -190,11 +194,11 @@ impl Appearance {
 
 /// Returns the value of the last entry whose key is at most `index`. `list` must be sorted by key.
 fn floor_value<T: Copy>(list: &[(u32, T)], index: u32) -> Option<T> {
-    list[..list.partition_point(|it| it.0 <= index)].last().map(|it| it.1)
+    list[..list.partition_point(|(key, _)| *key <= index)].last().map(|(_, value)| *value)
 }
 
-fn push<T>(list: &mut Vec<T>, entry: T, bytes: &mut usize) -> Result<(), Error> {
-    charge_memory(size_of::<T>(), bytes).map(|()| list.push(entry))
+fn push_within_limit<T>(list: &mut Vec<T>, entry: T, used_bytes: &mut usize) -> Result<(), Error> {
+    charge_memory(size_of::<T>(), used_bytes).map(|()| list.push(entry))
 }
 
 fn charge_memory(added_bytes: usize, used_bytes: &mut usize) -> Result<(), Error> {

@@ -14,7 +14,7 @@ use crate::{
 
 const MAX_PARTS: usize = 10_000;
 /// Maximum size, in bytes, of a metadata part such as `styles.xml`.
-const MAX_DESCRIPTION_BYTES: u64 = 16 << 20;
+const MAX_METADATA_BYTES: u64 = 16 << 20;
 /// Maximum number of XML tags in the shared strings. A plain string has four.
 const MAX_STRING_TAGS: u64 = 12_000_000;
 /// Limit on the estimated memory for styles. The estimate is the number of XML tags times the
@@ -37,7 +37,7 @@ pub(crate) fn kind(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
         part.take(100).read_to_end(&mut media_type).map_err(damaged)?;
     }
     let has_part =
-        |end: &str| zip.file_names().flatten().any(|it| it.to_ascii_lowercase().ends_with(end));
+        |end: &str| zip.file_names().flatten().any(|name| name.to_ascii_lowercase().ends_with(end));
     let save_hint = "save the table as CSV or XLSX";
     if media_type.starts_with(b"application/vnd.oasis.opendocument.spreadsheet") {
         Ok(Kind::Workbook(Format::Ods))
@@ -76,7 +76,7 @@ pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(u
             "/.rels",
             "manifest.xml",
         ]) {
-            ("a description in the workbook", MAX_DESCRIPTION_BYTES)
+            ("a description in the workbook", MAX_METADATA_BYTES)
         } else {
             ("the workbook", limit)
         };
@@ -85,14 +85,15 @@ pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(u
         } else {
             ("the workbook", limit)
         };
-        let allowed = part_limit.min(remaining_bytes);
+        let allowed_bytes = part_limit.min(remaining_bytes);
         let too_large =
             || Error::too_large(format!("{subject} inflates to more than {reported_limit} bytes"));
-        if part.size() > allowed {
+        if part.size() > allowed_bytes {
             return Err(too_large());
         }
-        let size = Size::of(part.take(allowed + 1), name_ends_with(&[".xml", ".rels"]))?;
-        if size.bytes > allowed {
+        let size =
+            PartSize::measure(part.take(allowed_bytes + 1), name_ends_with(&[".xml", ".rels"]))?;
+        if size.bytes > allowed_bytes {
             return Err(too_large());
         }
         if name_ends_with(&["sharedstrings.xml"]) && size.tags > MAX_STRING_TAGS {
@@ -103,12 +104,12 @@ pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(u
         }
         if format == Format::Xlsx
             && name_ends_with(&["styles.xml"])
-            && size.tags * size.longest.max(1024) > MAX_STYLE_BYTES
+            && size.tags * size.longest_tag_distance.max(1024) > MAX_STYLE_BYTES
         {
             return Err(Error::too_large("the workbook has too many styles"));
         }
         if name_ends_with(&["sharedstrings.xml"]) {
-            longest_string = longest_string.max(size.longest);
+            longest_string = longest_string.max(size.longest_tag_distance);
         }
         remaining_bytes -= size.bytes;
         if format == Format::Ods && name_ends_with(&["content.xml"]) {
@@ -121,17 +122,17 @@ pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(u
 
 /// Measurements of a decompressed part.
 #[derive(Default)]
-struct Size {
+struct PartSize {
     bytes: u64,
     tags: u64,
     /// Longest distance between the starts of two tags, in bytes.
-    longest: u64,
+    longest_tag_distance: u64,
 }
 
-impl Size {
-    fn of(part: impl Read, is_xml: bool) -> Result<Size, Error> {
+impl PartSize {
+    fn measure(part: impl Read, is_xml: bool) -> Result<PartSize, Error> {
         let mut part = BufReader::with_capacity(64 << 10, part);
-        let mut size = Size::default();
+        let mut size = PartSize::default();
         let mut bytes_since_tag = 0;
         loop {
             let chunk = part.fill_buf().map_err(damaged)?;
@@ -142,12 +143,12 @@ impl Size {
             for &byte in if is_xml { chunk } else { &[] } {
                 if byte == b'<' {
                     size.tags += 1;
-                    size.longest = size.longest.max(bytes_since_tag);
+                    size.longest_tag_distance = size.longest_tag_distance.max(bytes_since_tag);
                     bytes_since_tag = 0;
                 }
                 bytes_since_tag += 1;
             }
-            if size.longest.max(bytes_since_tag) > MAX_ROW_BYTES as u64 {
+            if size.longest_tag_distance.max(bytes_since_tag) > MAX_ROW_BYTES as u64 {
                 return Err(Error::too_large(format!(
                     "the workbook has a value of more than {MAX_ROW_BYTES} bytes"
                 )));

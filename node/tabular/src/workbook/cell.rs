@@ -11,25 +11,26 @@ const FIRST_INEXACT: f64 = 1e15;
 pub(super) const NO_RESULT: &str =
     "a formula without a result; open and save the workbook to calculate it";
 
+/// Converts a value from the `calamine` library to a cell.
 pub(super) fn of(value: &Data) -> Cell {
     match value {
         Data::Empty => Cell::Empty,
         Data::String(text) => Cell::of_text(text),
         Data::Bool(value) => Cell::Bool(*value),
-        Data::Int(value) => number(*value as f64),
-        Data::Float(value) => number(*value),
-        Data::DateTime(value) => serial(value),
-        Data::DateTimeIso(text) if text.contains('-') => time(text),
+        Data::Int(value) => number_cell(*value as f64),
+        Data::Float(value) => number_cell(*value),
+        Data::DateTime(value) => serial_date_cell(value),
+        Data::DateTimeIso(text) if text.contains('-') => time_cell(text),
         Data::DateTimeIso(text) => Cell::of_text(text),
         Data::DurationIso(text) => match text.parse::<jiff::SignedDuration>() {
-            Ok(value) => duration(value.as_secs_f64()),
+            Ok(value) => duration_cell(value.as_secs_f64()),
             Err(_) => Cell::of_text(text),
         },
         Data::Error(error) => Cell::Error(error.to_string()),
     }
 }
 
-fn number(value: f64) -> Cell {
+fn number_cell(value: f64) -> Cell {
     if !value.is_finite() {
         return Cell::Error("#NUM!".into());
     }
@@ -44,25 +45,26 @@ fn number(value: f64) -> Cell {
     }
 }
 
-fn serial(value: &ExcelDateTime) -> Cell {
+/// Converts a date or duration that the workbook stores as a count of days (a serial number).
+fn serial_date_cell(value: &ExcelDateTime) -> Cell {
     let days = value.as_f64();
     if value.is_duration() || (0.0..1.0).contains(&days) {
-        return duration(days * 86_400.0);
+        return duration_cell(days * 86_400.0);
     }
     // Detect the 1904 date system by comparison, because calamine has no accessor for it. Convert
     // the date here, because calamine's conversion clamps values that are out of range.
     let is_1904 = *value == ExcelDateTime::new(days, ExcelDateTimeType::DateTime, true);
     match values::serial_date(days, is_1904) {
-        Some(date) => time(&date.to_string()),
+        Some(date) => time_cell(&date.to_string()),
         None => Cell::Error(format!("{days} is formatted as a date, but is not a valid date")),
     }
 }
 
-fn time(text: &str) -> Cell {
+fn time_cell(text: &str) -> Cell {
     Cell::Time(text.strip_suffix("T00:00:00").unwrap_or(text).into())
 }
 
-fn duration(seconds: f64) -> Cell {
+fn duration_cell(seconds: f64) -> Cell {
     let sign = if seconds < 0.0 { "-" } else { "" };
     let seconds = seconds.abs().round() as u64;
     Cell::Text(format!("{sign}{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60))

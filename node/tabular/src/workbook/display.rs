@@ -54,26 +54,26 @@ struct Section {
     scale: i16,
     /// Whether the number is shown as a fraction or in scientific notation. Such sections are
     /// ignored, because they do not change the number's meaning.
-    is_notation: bool,
+    is_fraction_or_scientific: bool,
     time: Option<ExcelDateTimeType>,
 }
 
 /// A parsed display format.
 pub(super) struct DisplayFormat {
-    numbers: Vec<Section>,
+    number_sections: Vec<Section>,
     text: Option<Section>,
 }
 
 impl DisplayFormat {
     pub(super) fn parse(code: &str) -> DisplayFormat {
-        let mut numbers = Vec::new();
+        let mut number_sections = Vec::new();
         let mut section = Section::default();
         let mut chars = code.chars();
-        while let Some(it) = chars.next() {
+        while let Some(character) = chars.next() {
             let rest = chars.as_str();
             let tokens = &mut section.tokens;
-            match it.to_ascii_lowercase() {
-                ';' => numbers.push(std::mem::take(&mut section)),
+            match character.to_ascii_lowercase() {
+                ';' => number_sections.push(std::mem::take(&mut section)),
                 '"' => {
                     tokens.extend(chars.by_ref().take_while(|it| *it != '"').map(Token::Literal))
                 }
@@ -87,7 +87,12 @@ impl DisplayFormat {
                 '#' | '?' => tokens.push(Token::Digit),
                 '@' => tokens.push(Token::Text),
                 '.' if !tokens.contains(&Token::Point) => tokens.push(Token::Point),
-                ',' if tokens.last().is_some_and(|it| it.is_digit() || *it == Token::Point) => {
+                // A comma between digits only groups them. A comma after the last digit shows the
+                // number in thousands.
+                ',' if tokens
+                    .last()
+                    .is_some_and(|token| token.is_digit() || *token == Token::Point) =>
+                {
                     if !rest.trim_start_matches(',').starts_with(['0', '#', '?']) {
                         section.scale -= 3;
                     }
@@ -96,39 +101,44 @@ impl DisplayFormat {
                     section.scale += 2;
                     tokens.push(Token::Literal('%'));
                 }
+                // The keyword `General` shows the plain number.
                 'g' if rest.get(..6).is_some_and(|it| it.eq_ignore_ascii_case("eneral")) => {
                     chars.nth(5);
                     tokens.push(Token::Zero);
                 }
-                'e' if rest.starts_with(['+', '-']) => section.is_notation = true,
-                '/' if tokens.last() == Some(&Token::Digit) => section.is_notation = true,
+                'e' if rest.starts_with(['+', '-']) => section.is_fraction_or_scientific = true,
+                '/' if tokens.last() == Some(&Token::Digit) => {
+                    section.is_fraction_or_scientific = true
+                }
                 'd' | 'm' | 'y' | 'h' | 's' => {
                     section.time.get_or_insert(ExcelDateTimeType::DateTime);
                 }
-                _ => tokens.push(Token::Literal(it)),
+                _ => tokens.push(Token::Literal(character)),
             }
         }
-        numbers.push(section);
-        let text = numbers.pop_if(|it| it.tokens.contains(&Token::Text));
-        numbers.truncate(3);
-        DisplayFormat { numbers, text }
+        number_sections.push(section);
+        let text = number_sections.pop_if(|it| it.tokens.contains(&Token::Text));
+        number_sections.truncate(3);
+        DisplayFormat { number_sections, text }
     }
 
     /// Returns the kind of time value that the format shows (date or duration), or `None` for other
     /// formats.
     pub(super) fn time(&self) -> Option<ExcelDateTimeType> {
-        self.numbers.first()?.time
+        self.number_sections.first()?.time
     }
 
     pub(super) fn apply(&self, cell: Cell) -> Cell {
         let shown = match (&cell, &self.text) {
-            (Cell::Number(value), _) if !self.numbers.is_empty() => self.number(value),
+            (Cell::Number(value), _) if !self.number_sections.is_empty() => {
+                self.apply_to_number(value)
+            }
             (Cell::Text(text) | Cell::Number(text), Some(section)) if section.tokens.len() > 1 => {
                 let mut shown = String::new();
                 let mut text = Some(text.as_str());
                 for token in &section.tokens {
                     match token {
-                        Token::Literal(it) => shown.push(*it),
+                        Token::Literal(character) => shown.push(*character),
                         Token::Point => shown.push('.'),
                         Token::Text => shown.extend(text.take()),
                         Token::Zero | Token::Digit => {}
@@ -142,11 +152,13 @@ impl DisplayFormat {
     }
 
     /// Applies the format to a number. Returns `None` if the plain number should be used instead.
-    fn number(&self, value: &str) -> Option<Cell> {
+    fn apply_to_number(&self, value: &str) -> Option<Cell> {
         let number = value.parse::<f64>().ok()?;
-        let count = self.numbers.len();
-        let (index, section) = self.numbers.iter().enumerate().find(|(index, candidate)| {
-            match &candidate.condition {
+        let count = self.number_sections.len();
+        let (index, section) =
+            self.number_sections.iter().enumerate().find(|(index, candidate)| match &candidate
+                .condition
+            {
                 Some((operator, operand)) => operator.contains(match number.total_cmp(operand) {
                     Ordering::Less => '<',
                     Ordering::Equal => '=',
@@ -155,16 +167,16 @@ impl DisplayFormat {
                 None if index + 1 == count => true,
                 None if *index == 0 => number > 0.0 || (number == 0.0 && count == 2),
                 None => number < 0.0,
-            }
-        })?;
-        if section.is_notation || section.time.is_some() {
+            })?;
+        if section.is_fraction_or_scientific || section.time.is_some() {
             return None;
         }
         let Section { tokens, scale, .. } = section;
         let point = tokens.iter().position(|it| *it == Token::Point).unwrap_or(tokens.len());
         let padded = tokens[..point].iter().filter(|it| **it == Token::Zero).count() > 1;
-        let has_text =
-            tokens.iter().any(|it| matches!(it, Token::Literal(it) if !it.is_whitespace()));
+        let has_text = tokens
+            .iter()
+            .any(|token| matches!(token, Token::Literal(character) if !character.is_whitespace()));
         // Do not add decimals to a whole number, which may be an identifier in a column formatted
         // as `0.00`.
         if !padded && !has_text && *scale == 0 && !value.contains('.') {
@@ -208,36 +220,36 @@ fn format_digits((before, after): (&[Token], &[Token]), number: &str) -> String 
     let mut integer_part = integer_part;
     let mut fraction = fraction.chars();
     let mut text = String::new();
-    let mut places = count(before);
+    let mut placeholders_left = count(before);
     for token in before {
-        if let Token::Literal(it) = token {
-            text.push(*it);
+        if let Token::Literal(character) = token {
+            text.push(*character);
         } else if token.is_digit() {
-            places -= 1;
+            placeholders_left -= 1;
             let digits;
             (digits, integer_part) =
-                integer_part.split_at(integer_part.len().saturating_sub(places));
+                integer_part.split_at(integer_part.len().saturating_sub(placeholders_left));
             text += if digits.is_empty() && *token == Token::Zero { "0" } else { digits };
-            if places == 0 && after.is_empty() && !fraction.as_str().is_empty() {
+            if placeholders_left == 0 && after.is_empty() && !fraction.as_str().is_empty() {
                 text.extend([".", fraction.as_str()]);
             }
         }
     }
-    places = count(after);
+    placeholders_left = count(after);
     for token in after {
         match token {
-            Token::Literal(it) => text.push(*it),
+            Token::Literal(character) => text.push(*character),
             Token::Point if fraction.as_str().is_empty() && !after.contains(&Token::Zero) => {
                 text += integer_part
             }
             Token::Point => text.extend([integer_part, "."]),
             Token::Zero | Token::Digit => {
-                places -= 1;
+                placeholders_left -= 1;
                 text.extend(fraction.next().or((*token == Token::Zero).then_some('0')));
             }
             Token::Text => {}
         }
-        if places == 0 {
+        if placeholders_left == 0 {
             text.extend(fraction.by_ref());
         }
     }

@@ -16,24 +16,25 @@ const MERGED_CELL_BYTES: usize = 8;
 /// merged cells, are skipped.
 ///
 /// `cells` yields `(row, column, value)`, counted from 0. Display formats and merged cells may add
-/// at most `max_text` bytes of text.
+/// at most `max_text_bytes` bytes of text.
 pub(super) fn assemble<E: From<Error>>(
     cells: impl Iterator<Item = Result<(u32, u32, Cell), Error>>,
     appearance: &Appearance,
-    max_text: u64,
+    max_text_bytes: u64,
     mut visit: impl FnMut(Line) -> Result<bool, E>,
 ) -> Result<(), E> {
     let mut merges =
         Merges { upcoming: appearance.merges(), open: BTreeMap::new(), added_bytes: 0 };
-    let mut finish = |mut line: Line, format_added_bytes: u64| {
+    let mut finish_line = |mut line: Line, format_added_bytes: u64| {
+        // Line 0 is the placeholder that is used before the first cell is read.
         if line.number == 0 {
             return Ok(true);
         }
-        merges.fill(&mut line)?;
-        if merges.added_bytes + format_added_bytes > max_text {
+        merges.apply_to(&mut line)?;
+        if merges.added_bytes + format_added_bytes > max_text_bytes {
             let message = format!(
                 "merged cells and display formats add more than {} MiB of text, the limit for a workbook of this size",
-                max_text >> 20
+                max_text_bytes >> 20
             );
             return Err(Error::too_large(message).at(line.number).into());
         }
@@ -41,7 +42,7 @@ pub(super) fn assemble<E: From<Error>>(
         if line.filled() > line.copies.len() { visit(line) } else { Ok(true) }
     };
     let mut line = Line::default();
-    let mut bytes = 0;
+    let mut line_bytes = 0;
     let mut format_added_bytes = 0;
     for result in cells {
         let (row, column, stored) = result?;
@@ -57,14 +58,14 @@ pub(super) fn assemble<E: From<Error>>(
         }
         if number > line.number {
             let next = Line { number, hidden: appearance.hides_row(row), ..Line::default() };
-            if !finish(std::mem::replace(&mut line, next), format_added_bytes)? {
+            if !finish_line(std::mem::replace(&mut line, next), format_added_bytes)? {
                 return Ok(());
             }
-            bytes = 0;
+            line_bytes = 0;
         }
-        bytes += cell.text().len();
+        line_bytes += cell.text().len();
         format_added_bytes += cell.text().len().saturating_sub(stored_len) as u64;
-        if bytes > MAX_ROW_BYTES {
+        if line_bytes > MAX_ROW_BYTES {
             return Err(Error::long_row(number, MAX_ROW_BYTES).into());
         }
         if column >= MAX_COLUMNS {
@@ -74,7 +75,7 @@ pub(super) fn assemble<E: From<Error>>(
         line.cells.push(cell);
         line.struck.extend(struck.then_some(column));
     }
-    finish(line, format_added_bytes).map(drop)
+    finish_line(line, format_added_bytes).map(drop)
 }
 
 /// The merged ranges of a sheet, during one pass.
@@ -96,13 +97,13 @@ struct OpenMerge {
 
 impl Merges<'_> {
     /// Puts each range's value into its first column, and removes the values that the range hides.
-    fn fill(&mut self, line: &mut Line) -> Result<(), Error> {
+    fn apply_to(&mut self, line: &mut Line) -> Result<(), Error> {
         let row = (line.number - 1) as u32;
         self.open.retain(|_, merge| merge.area.bottom >= row);
-        let started;
-        (started, self.upcoming) =
+        let started_areas;
+        (started_areas, self.upcoming) =
             self.upcoming.split_at(self.upcoming.partition_point(|it| it.top <= row));
-        for area in started.iter().filter(|it| it.bottom >= row) {
+        for area in started_areas.iter().filter(|it| it.bottom >= row) {
             if let Some((_, OpenMerge { area: other, .. })) =
                 self.open.range(..=area.right).next_back()
                 && other.right >= area.left

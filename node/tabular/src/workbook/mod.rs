@@ -57,7 +57,7 @@ pub(crate) fn read<S, E: From<Error>>(
     let mut headings = book.sample(&sheet, options)?.headings(is_known)?;
     let mut width = options.width.unwrap_or(0);
     if longest_string > LONG_TEXT_BYTES || (options.width.is_none() && !options.as_stored) {
-        book.lines(&sheet, |line| {
+        book.for_each_line(&sheet, |line| {
             width = width.max(if line.number > headings.line { line.width() } else { 0 });
             Ok::<bool, Error>(true)
         })?;
@@ -65,21 +65,28 @@ pub(crate) fn read<S, E: From<Error>>(
     if !options.as_stored {
         headings.widen(width);
     }
-    let is_hidden =
-        |column: &usize| book.appearance.as_ref().is_some_and(|it| it.hides_column(*column as u32));
+    let is_hidden = |column: &usize| {
+        book.appearance.as_ref().is_some_and(|appearance| appearance.hides_column(*column as u32))
+    };
     let hidden_columns = (0..headings.names.len()).filter(is_hidden).collect();
-    let comments =
-        book.appearance.as_mut().map(|it| std::mem::take(&mut it.comments)).unwrap_or_default();
+    let comments = book
+        .appearance
+        .as_mut()
+        .map(|appearance| std::mem::take(&mut appearance.comments))
+        .unwrap_or_default();
     let mut state = start(Head {
         sheet: Some(sheet.clone()),
         hidden_columns,
         comments,
-        other_sheets: std::mem::take(&mut book.others),
+        other_sheets: std::mem::take(&mut book.other_sheets),
         ..headings.head(format)
     })?;
-    let mut body = Body::new(headings, true, options.as_stored);
-    book.lines(&sheet, |line| body.add(line, |it| visit_row(&mut state, it)).map(|()| true))?;
-    body.notes().try_for_each(|it| visit_row(&mut state, it))?;
+    let allows_short_rows = true;
+    let mut body = Body::new(headings, allows_short_rows, options.as_stored);
+    book.for_each_line(&sheet, |line| {
+        body.add(line, |row| visit_row(&mut state, row)).map(|()| true)
+    })?;
+    body.notes().try_for_each(|row| visit_row(&mut state, row))?;
     Ok(state)
 }
 
@@ -93,8 +100,8 @@ pub(crate) fn read_lines(
 ) -> Result<Head, Error> {
     let input = RefCell::new(input);
     let (mut book, sheet, _) = open(&input, format, options, is_known)?;
-    book.lines(&sheet, |line| visit(line.number, line.cells).map(|()| true))?;
-    Ok(Head { format, sheet: Some(sheet), other_sheets: book.others, ..Head::default() })
+    book.for_each_line(&sheet, |line| visit(line.number, line.cells).map(|()| true))?;
+    Ok(Head { format, sheet: Some(sheet), other_sheets: book.other_sheets, ..Head::default() })
 }
 
 /// Opens a workbook. Also returns the sheet that holds the table, and the length of the longest
@@ -109,23 +116,24 @@ fn open<'a, R: Read + Seek>(
         Format::Xls => (0, 0),
         _ => archive::check(&mut SharedInput(input), format)?,
     };
-    let max_text = (MAX_SHARED_STRINGS_BYTES + MAX_EXPANSION * inflated_bytes).min(MAX_FILE_BYTES);
+    let max_text_bytes =
+        (MAX_SHARED_STRINGS_BYTES + MAX_EXPANSION * inflated_bytes).min(MAX_FILE_BYTES);
     SharedInput(input).rewind().map_err(Error::io)?;
     let values = match format {
         Format::Xls => Values::Xls(Box::new(Xls::open(SharedInput(input))?)),
         Format::Ods => Values::Ods(Box::new(Ods::new(SharedInput(input)).map_err(damaged)?)),
         _ => Values::Xlsx(Box::new(Xlsx::new(SharedInput(input)).map_err(damaged)?)),
     };
-    let mut book = Book { values, appearance: None, max_text, others: Vec::new() };
-    let sheet = book.choose(options, is_known)?;
+    let mut book = Book { values, appearance: None, max_text_bytes, other_sheets: Vec::new() };
+    let sheet = book.choose_sheet(options, is_known)?;
     if !options.as_stored && !options.ignores_sheets {
-        book.others = book.describe_others(&sheet);
+        book.other_sheets = book.describe_other_sheets(&sheet);
     }
     if !options.as_stored {
         let appearance = match &book.values {
             Values::Xlsx(_) => xlsx::appearance(SharedInput(input), &sheet)?,
             Values::Ods(_) => ods::appearance(SharedInput(input), &sheet)?,
-            Values::Xls(book) => book.sheet(&sheet, max_text)?.appearance,
+            Values::Xls(book) => book.sheet(&sheet, max_text_bytes)?.appearance,
         };
         book.appearance = Some(appearance.sorted());
     }
@@ -176,9 +184,9 @@ struct Book<R> {
     /// formatting.
     appearance: Option<Appearance>,
     /// Maximum number of bytes of repeated text in the cells of a sheet.
-    max_text: u64,
+    max_text_bytes: u64,
     /// The visible sheets with values, other than the chosen one.
-    others: Vec<OtherSheet>,
+    other_sheets: Vec<OtherSheet>,
 }
 
 impl<R: Read + Seek> Book<R> {
@@ -192,12 +200,12 @@ impl<R: Read + Seek> Book<R> {
         sheets
     }
 
-    fn describe_others(&mut self, chosen: &str) -> Vec<OtherSheet> {
+    fn describe_other_sheets(&mut self, chosen: &str) -> Vec<OtherSheet> {
         let mut sheets = self.worksheets();
-        sheets.retain(|it| it.visible == SheetVisible::Visible && it.name != chosen);
+        sheets.retain(|sheet| sheet.visible == SheetVisible::Visible && sheet.name != chosen);
         let describe = |sheet: &Sheet| {
             let mut other = OtherSheet::new(&sheet.name);
-            let result = self.lines(&sheet.name, |line| {
+            let result = self.for_each_line(&sheet.name, |line| {
                 other.add(&line);
                 Ok::<bool, Error>(true)
             });
@@ -207,7 +215,7 @@ impl<R: Read + Seek> Book<R> {
     }
 
     /// Returns the sheet that holds the table.
-    fn choose(
+    fn choose_sheet(
         &mut self,
         options: &Options,
         is_known: &dyn Fn(&str) -> bool,
@@ -228,8 +236,8 @@ impl<R: Read + Seek> Book<R> {
             Some(name) if sheets.iter().any(|it| it.name == *name) => {
                 sheets.iter().filter(|it| it.name == *name).collect()
             }
-            Some(name) => sheets.iter().filter(|it| fold(&it.name) == fold(name)).collect(),
-            None => sheets.iter().filter(|it| it.visible == SheetVisible::Visible).collect(),
+            Some(name) => sheets.iter().filter(|sheet| fold(&sheet.name) == fold(name)).collect(),
+            None => sheets.iter().filter(|sheet| sheet.visible == SheetVisible::Visible).collect(),
         };
         if let (Some(name), []) = (&options.sheet, &candidates[..]) {
             return Err(which_sheet_error(
@@ -247,9 +255,9 @@ impl<R: Read + Seek> Book<R> {
         }
         // Keep only the sheets with more than half as many recognized headings as the best sheet.
         // This drops sheets of notes that merely mention a few headings.
-        let best = tables.iter().map(|it| it.1).max().unwrap_or(0);
-        tables.retain(|it| best == 0 || it.1 * 2 > best);
-        let names: Vec<&str> = tables.iter().map(|it| it.0.as_str()).collect();
+        let best = tables.iter().map(|(_, recognized_count)| *recognized_count).max().unwrap_or(0);
+        tables.retain(|(_, recognized_count)| best == 0 || *recognized_count * 2 > best);
+        let names: Vec<&str> = tables.iter().map(|(name, _)| name.as_str()).collect();
         match names[..] {
             [only] => Ok(only.to_owned()),
             [_, _, ..] => Err(which_sheet_error("several sheets could hold the table", &names)),
@@ -267,18 +275,18 @@ impl<R: Read + Seek> Book<R> {
 
     fn sample(&mut self, sheet: &str, options: &Options) -> Result<Sample, Error> {
         let mut sample = Sample::new(options);
-        self.lines(sheet, |line| Ok::<bool, Error>(sample.add(line)))?;
+        self.for_each_line(sheet, |line| Ok::<bool, Error>(sample.add(line)))?;
         Ok(sample)
     }
 
     /// Passes each non-empty row of a sheet to `visit`. Stops when `visit` returns `false`.
-    fn lines<E: From<Error>>(
+    fn for_each_line<E: From<Error>>(
         &mut self,
         sheet: &str,
         visit: impl FnMut(Line) -> Result<bool, E>,
     ) -> Result<(), E> {
         let default_appearance = Appearance::default();
-        let max_text = self.max_text;
+        let max_text_bytes = self.max_text_bytes;
         let appearance = self.appearance.as_ref().unwrap_or(&default_appearance);
         match &mut self.values {
             Values::Xlsx(book) => {
@@ -287,25 +295,26 @@ impl<R: Read + Seek> Book<R> {
                 let cells =
                     std::iter::from_fn(|| reader.next_cell_with_formula_metadata().transpose());
                 let cells = cells.filter(|result| {
-                    !result
-                        .as_ref()
-                        .is_ok_and(|it| it.value == DataRef::Empty && it.formula.is_none())
+                    !result.as_ref().is_ok_and(|raw_cell| {
+                        raw_cell.value == DataRef::Empty && raw_cell.formula.is_none()
+                    })
                 });
                 let cells = cells.map(|raw_cell| {
                     let raw_cell = raw_cell.map_err(damaged)?;
+                    let (row, column) = raw_cell.pos;
                     if let DataRef::SharedString(shared) = raw_cell.value {
                         shared_text_bytes += shared.len() as u64;
-                        if shared_text_bytes > max_text {
-                            return Err(too_much_text(max_text).at(u64::from(raw_cell.pos.0) + 1));
+                        if shared_text_bytes > max_text_bytes {
+                            return Err(too_much_text(max_text_bytes).at(u64::from(row) + 1));
                         }
                     }
                     let cell = match raw_cell.value {
                         DataRef::Empty => Cell::Error(cell::NO_RESULT.into()),
                         value => cell::of(&value.into()),
                     };
-                    Ok((raw_cell.pos.0, raw_cell.pos.1, cell))
+                    Ok((row, column, cell))
                 });
-                assemble(cells, appearance, max_text, visit)
+                assemble(cells, appearance, max_text_bytes, visit)
             }
             Values::Ods(book) => {
                 let values = book.worksheet_range(sheet).map_err(damaged)?;
@@ -315,9 +324,10 @@ impl<R: Read + Seek> Book<R> {
                 };
                 // Scan the ranges of both values and formulas, because a formula without a result
                 // can be outside the range of the values.
-                let ends = [values.end(), formulas.end()].map(Option::unwrap_or_default);
-                let bottom = ends[0].0.max(ends[1].0);
-                let right = ends[0].1.max(ends[1].1);
+                let (values_bottom, values_right) = values.end().unwrap_or_default();
+                let (formulas_bottom, formulas_right) = formulas.end().unwrap_or_default();
+                let bottom = values_bottom.max(formulas_bottom);
+                let right = values_right.max(formulas_right);
                 let positions =
                     (0..=bottom).flat_map(|row| (0..=right).map(move |column| (row, column)));
                 let cells = positions.filter_map(|position| {
@@ -332,11 +342,14 @@ impl<R: Read + Seek> Book<R> {
                     };
                     Some(Ok((position.0, position.1, cell)))
                 });
-                assemble(cells, appearance, max_text, visit)
+                assemble(cells, appearance, max_text_bytes, visit)
             }
-            Values::Xls(book) => {
-                assemble(book.sheet(sheet, max_text)?.cells().map(Ok), appearance, max_text, visit)
-            }
+            Values::Xls(book) => assemble(
+                book.sheet(sheet, max_text_bytes)?.cells().map(Ok),
+                appearance,
+                max_text_bytes,
+                visit,
+            ),
         }
     }
 }

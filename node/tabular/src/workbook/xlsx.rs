@@ -1,5 +1,7 @@
 //! Reads the appearance of an XLSX sheet. This needs a separate pass, because the file lists the
 //! merged ranges after all cells.
+//!
+//! An XLSX file is a ZIP archive, and a *part* is a file in that archive.
 
 use std::{
     collections::BTreeMap,
@@ -18,12 +20,13 @@ use crate::{Error, grid::Area};
 
 pub(super) fn appearance(input: impl Read + Seek, sheet: &str) -> Result<Appearance, Error> {
     let zip = &mut ZipArchive::new(input).map_err(damaged)?;
-    let book = relationship_target(zip, "", "", |it| it.text("Type").ends_with("/officeDocument"))?;
-    let book = book.as_deref().unwrap_or("xl/workbook.xml");
-    let (directory, name) = book.split_at(book.rfind('/').map_or(0, |it| it + 1));
+    let workbook_path =
+        relationship_target(zip, "", "", |tag| tag.text("Type").ends_with("/officeDocument"))?;
+    let workbook_path = workbook_path.as_deref().unwrap_or("xl/workbook.xml");
+    let (directory, name) = workbook_path.split_at(workbook_path.rfind('/').map_or(0, |it| it + 1));
     let mut appearance = Appearance::default();
     let mut id = None;
-    walk(zip, book, |node| {
+    walk(zip, workbook_path, |node| {
         match node {
             Node::Open("sheet", tag) if id.is_none() && tag.text("name") == sheet => {
                 id = Some(tag.text("id"))
@@ -33,10 +36,10 @@ pub(super) fn appearance(input: impl Read + Seek, sheet: &str) -> Result<Appeara
         }
         Ok(())
     })?;
-    let missing = || damaged("the sheet's part is missing");
-    let path = relationship_target(zip, directory, name, |it| Some(it.text("Id")) == id)?
-        .ok_or_else(missing)?;
-    let styles = styles(zip, &format!("{directory}styles.xml"), &mut appearance.formats)?;
+    let missing_error = || damaged("the sheet's part is missing");
+    let path = relationship_target(zip, directory, name, |tag| Some(tag.text("Id")) == id)?
+        .ok_or_else(missing_error)?;
+    let styles = read_styles(zip, &format!("{directory}styles.xml"), &mut appearance.formats)?;
     let mut struck_texts = Vec::new();
     let mut runs = Runs::default();
     walk(zip, &format!("{directory}sharedStrings.xml"), |node| {
@@ -46,21 +49,23 @@ pub(super) fn appearance(input: impl Read + Seek, sheet: &str) -> Result<Appeara
         }
         Ok(())
     })?;
-    comments(zip, &path, &mut appearance)?;
+    read_comments(zip, &path, &mut appearance)?;
     let mut sheet = Sheet { appearance, styles, struck_texts, ..Sheet::default() };
-    walk(zip, &path, |node| sheet.handle(node))?.then_some(sheet.appearance).ok_or_else(missing)
+    walk(zip, &path, |node| sheet.handle(node))?
+        .then_some(sheet.appearance)
+        .ok_or_else(missing_error)
 }
 
 /// Reads the comments of a sheet. This includes threaded comments, because Excel also saves each of
 /// them as an ordinary comment.
-fn comments(
+fn read_comments(
     zip: &mut ZipArchive<impl Read + Seek>,
     sheet: &str,
     appearance: &mut Appearance,
 ) -> Result<(), Error> {
     let (directory, name) = sheet.split_at(sheet.rfind('/').map_or(0, |it| it + 1));
     let path =
-        relationship_target(zip, directory, name, |it| it.text("Type").ends_with("/comments"))?;
+        relationship_target(zip, directory, name, |tag| tag.text("Type").ends_with("/comments"))?;
     let Some(path) = path else { return Ok(()) };
     walk(zip, &path, |node| match node {
         Node::Open("comment", tag) => {
@@ -80,16 +85,16 @@ fn relationship_target(
     name: &str,
     is_match: impl Fn(Tag<'_>) -> bool,
 ) -> Result<Option<String>, Error> {
-    let mut found = None;
+    let mut first_target = None;
     walk(zip, &format!("{directory}_rels/{name}.rels"), |node| {
         if let Node::Open("Relationship", tag) = node
             && is_match(tag)
         {
-            found.get_or_insert(tag.text("Target"));
+            first_target.get_or_insert(tag.text("Target"));
         }
         Ok(())
     })?;
-    Ok(found.map(|target| {
+    Ok(first_target.map(|target| {
         let mut path = Vec::new();
         for step in directory.split_terminator('/').chain(target.split('/')) {
             match step {
@@ -117,13 +122,13 @@ fn formula_results(settings: Tag<'_>) -> FormulaResults {
 }
 
 /// Returns the cell styles. A cell refers to its style by an index into this list.
-fn styles(
+fn read_styles(
     zip: &mut ZipArchive<impl Read + Seek>,
     path: &str,
     formats: &mut Formats,
 ) -> Result<Vec<Style>, Error> {
-    let mut codes = BTreeMap::new();
-    let mut fonts = Vec::new();
+    let mut format_codes = BTreeMap::new();
+    let mut font_is_struck = Vec::new();
     let mut styles = Vec::new();
     // Read only inside `numFmts`, `fonts` and `cellXfs`: conditional and named styles use the same
     // element names elsewhere.
@@ -134,11 +139,11 @@ fn styles(
             Node::Close("numFmts" | "fonts" | "cellXfs") => in_relevant_section = false,
             _ if !in_relevant_section => {}
             Node::Open("numFmt", tag) => {
-                _ = codes.insert(tag.number("numFmtId"), tag.text("formatCode"))
+                _ = format_codes.insert(tag.number("numFmtId"), tag.text("formatCode"))
             }
-            Node::Open("font", _) => fonts.push(false),
+            Node::Open("font", _) => font_is_struck.push(false),
             Node::Open("strike", tag) => {
-                if let Some(struck) = fonts.last_mut() {
+                if let Some(struck) = font_is_struck.last_mut() {
                     *struck = tag.flag("val").unwrap_or(true);
                 }
             }
@@ -149,10 +154,10 @@ fn styles(
     })?;
     let style = |(id, font): (Option<u32>, Option<u32>)| {
         let format =
-            formats.add(codes.get(&id).map_or(built_in(id.unwrap_or(0)), String::as_str))?;
+            formats.add(format_codes.get(&id).map_or(built_in(id.unwrap_or(0)), String::as_str))?;
         Ok(Style {
             format,
-            struck: fonts.get(font.unwrap_or(0) as usize) == Some(&true),
+            struck: font_is_struck.get(font.unwrap_or(0) as usize) == Some(&true),
             formula: false,
         })
     };
@@ -215,6 +220,8 @@ impl Sheet {
                 || tag.get(size).is_some_and(|it| it.parse() == Ok(0.0))
         };
         self.cell.runs.handle(&node);
+        // `c` is a cell, with the attributes `r` (name), `s` (style index) and `t` (type). Its
+        // children are `f` (formula), `v` (value) and `is` (inline string).
         match node {
             Node::Open("c", tag) => {
                 let [name, index, kind] = tag.all(["r", "s", "t"]);

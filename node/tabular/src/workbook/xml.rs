@@ -62,7 +62,7 @@ impl<'a> Tag<'a> {
     }
 
     pub(super) fn flag(self, name: &str) -> Option<bool> {
-        self.get(name).map(|it| it == "1" || it.eq_ignore_ascii_case("true"))
+        self.get(name).map(|value| value == "1" || value.eq_ignore_ascii_case("true"))
     }
 }
 
@@ -75,7 +75,8 @@ pub(super) fn walk(
 ) -> Result<bool, Error> {
     let is_match =
         |name: &str| name.replace('\\', "/").trim_start_matches('/').eq_ignore_ascii_case(path);
-    let Some(index) = zip.file_names().position(|it| it.is_ok_and(|it| is_match(&it))) else {
+    let Some(index) = zip.file_names().position(|name| name.is_ok_and(|name| is_match(&name)))
+    else {
         return Ok(false);
     };
     let mut reader = Reader::from_reader(BufReader::with_capacity(

@@ -43,8 +43,8 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
     reader.config_mut().expand_empty_elements = true;
     let mut buffer = Vec::new();
     let mut sheet = Sheet::default();
-    // `stored_cells` counts the cells that calamine holds in memory before it trims the sheets.
     let mut earlier_sheet_cells = 0;
+    // The number of cells that calamine holds in memory before it trims the sheets.
     let mut stored_cells = 0;
     let mut text_bytes = 0_u64;
     // Track the nesting depth, because a drawing inside a cell can contain another table.
@@ -52,13 +52,13 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
     let mut cell_depth = 0_u64;
     loop {
         buffer.clear();
-        let mut bytes = 0;
+        let mut event_bytes = 0;
         match reader.read_event_into(&mut buffer).map_err(damaged)? {
             Event::Eof => return Ok(()),
             Event::Start(tag) => match tag.name().as_ref() {
                 "table:table" => table_depth += 1,
                 "table:table-row" if cell_depth == 0 => {
-                    sheet.row_repeats = repeats(&tag, "table:number-rows-repeated")?;
+                    sheet.row_repeats = repeat_count(&tag, "table:number-rows-repeated")?;
                     sheet.rows += sheet.row_repeats;
                     sheet.columns = 0;
                     sheet.cell_repeats = 0;
@@ -69,19 +69,19 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
                         // Count the previous cell's repeats only now, because calamine stores empty
                         // cells only if another cell follows them.
                         stored_cells += sheet.cell_repeats;
-                        sheet.cell_repeats = repeats(&tag, "table:number-columns-repeated")?;
+                        sheet.cell_repeats = repeat_count(&tag, "table:number-columns-repeated")?;
                         sheet.columns += sheet.cell_repeats;
                     }
                     for attribute in tag.attributes().with_checks(false) {
                         let attribute = attribute.map_err(damaged)?;
                         let key: &str = attribute.key.as_ref();
                         if VALUE_ATTRIBUTES.contains(&key) || key.ends_with(":value-type") {
-                            bytes += attribute.value.len().max(1) as u64;
+                            event_bytes += attribute.value.len().max(1) as u64;
                         }
                     }
                 }
-                "text:s" => bytes = repeats(&tag, "text:c")?,
-                "text:p" | "text:tab" | "text:line-break" => bytes = 1,
+                "text:s" => event_bytes = repeat_count(&tag, "text:c")?,
+                "text:p" | "text:tab" | "text:line-break" => event_bytes = 1,
                 _ => {}
             },
             Event::End(tag) => match tag.name().as_ref() {
@@ -97,11 +97,11 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
                 }
                 _ => {}
             },
-            Event::Text(content) => bytes = content.len() as u64,
-            Event::GeneralRef(_) => bytes = 4,
+            Event::Text(content) => event_bytes = content.len() as u64,
+            Event::GeneralRef(_) => event_bytes = 4,
             _ => {}
         }
-        if cell_depth > 0 && bytes > 0 {
+        if cell_depth > 0 && event_bytes > 0 {
             if sheet.columns > MAX_COLUMNS as u64 {
                 return Err(Error::wide_row(sheet.rows));
             }
@@ -111,7 +111,7 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
             sheet.height = sheet.rows;
             sheet.width = sheet.width.max(sheet.columns);
             text_bytes = text_bytes
-                .saturating_add(bytes.saturating_mul(sheet.row_repeats * sheet.cell_repeats));
+                .saturating_add(event_bytes.saturating_mul(sheet.row_repeats * sheet.cell_repeats));
         }
         if (earlier_sheet_cells + sheet.height * sheet.width).max(stored_cells) > MAX_ODS_CELLS {
             return Err(Error::too_large(format!(
@@ -126,7 +126,7 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
     }
 }
 
-fn repeats(tag: &BytesStart<'_>, name: &str) -> Result<u64, Error> {
+fn repeat_count(tag: &BytesStart<'_>, name: &str) -> Result<u64, Error> {
     let Some(attribute) = tag.try_get_attribute(name).map_err(damaged)? else { return Ok(1) };
     match attribute.value.parse::<u32>() {
         Ok(count) if count > 0 => Ok(count.into()),

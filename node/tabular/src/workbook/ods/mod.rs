@@ -22,11 +22,11 @@ pub(super) fn appearance(input: impl Read + Seek, name: &str) -> Result<Appearan
     let mut sheet = Sheet::default();
     walk(zip, "styles.xml", |node| sheet.styles.handle(&node))?;
     let mut setting = String::new();
-    let mut is_manual = false;
+    let mut is_calculation_manual = false;
     walk(zip, "settings.xml", |node| {
         match node {
             Node::Open(_, tag) => setting = tag.text("name"),
-            Node::Text("false") => is_manual |= setting == "AutoCalculate",
+            Node::Text("false") => is_calculation_manual |= setting == "AutoCalculate",
             _ => {}
         }
         Ok(())
@@ -34,11 +34,11 @@ pub(super) fn appearance(input: impl Read + Seek, name: &str) -> Result<Appearan
     // Track the nesting depth, so that a comment or a nested table inside a cell is not mistaken
     // for the sheet's own content.
     let mut depth = 0_u32;
-    let mut is_chosen = false;
+    let mut in_chosen_sheet = false;
     let mut in_comment = false;
     walk(zip, "content.xml", |node| {
         match node {
-            Node::Open("annotation", _) if depth == 1 && is_chosen => {
+            Node::Open("annotation", _) if depth == 1 && in_chosen_sheet => {
                 in_comment = true;
                 sheet.appearance.open_comment(sheet.rows.start)?;
             }
@@ -50,12 +50,13 @@ pub(super) fn appearance(input: impl Read + Seek, name: &str) -> Result<Appearan
         }
         match node {
             Node::Open("table" | "annotation", tag) => {
-                is_chosen = if depth == 0 { tag.text("name") == name } else { is_chosen };
+                in_chosen_sheet =
+                    if depth == 0 { tag.text("name") == name } else { in_chosen_sheet };
                 depth += 1;
             }
             Node::Close("table" | "annotation") => depth = depth.saturating_sub(1),
             _ if depth == 0 => sheet.styles.handle(&node)?,
-            _ if depth == 1 && is_chosen => sheet.handle(node)?,
+            _ if depth == 1 && in_chosen_sheet => sheet.handle(node)?,
             _ => {}
         }
         Ok(())
@@ -63,16 +64,16 @@ pub(super) fn appearance(input: impl Read + Seek, name: &str) -> Result<Appearan
     // Trust saved formula results only if an office suite wrote the file. Other programs may rely
     // on LibreOffice to calculate the formulas when it opens the file.
     let mut in_generator = false;
-    let mut is_office = false;
+    let mut is_from_office_suite = false;
     walk(zip, "meta.xml", |node| {
         match node {
             Node::Open(name, _) => in_generator = name == "generator",
-            Node::Text(text) => is_office |= in_generator && text.contains("Office"),
+            Node::Text(text) => is_from_office_suite |= in_generator && text.contains("Office"),
             Node::Close(_) => {}
         }
         Ok(())
     })?;
-    sheet.appearance.results = match (is_manual, is_office) {
+    sheet.appearance.results = match (is_calculation_manual, is_from_office_suite) {
         (true, _) => FormulaResults::Outdated,
         (false, true) => FormulaResults::Calculated,
         (false, false) => FormulaResults::OnLoad,
@@ -93,9 +94,9 @@ struct Sheet {
     /// The current cell, if it has a value.
     cell: Option<OpenCell>,
     /// Number of cells with values so far.
-    cells: u64,
+    cell_count: u64,
     /// Whether each open paragraph or span is struck through.
-    spans: Vec<bool>,
+    span_is_struck: Vec<bool>,
 }
 
 struct OpenCell {
@@ -110,7 +111,9 @@ struct OpenCell {
 
 impl Sheet {
     fn style(&mut self, tag: Tag<'_>, attribute: &str) -> Result<Option<Style>, Error> {
-        tag.get(attribute).map(|it| self.styles.get(&it, &mut self.appearance.formats)).transpose()
+        tag.get(attribute)
+            .map(|name| self.styles.get(&name, &mut self.appearance.formats))
+            .transpose()
     }
 
     fn handle(&mut self, node: Node<'_>) -> Result<(), Error> {
@@ -136,12 +139,12 @@ impl Sheet {
             Node::Open("table-cell" | "covered-table-cell", tag) => self.open_cell(tag)?,
             Node::Open("p" | "span", tag) => {
                 let is_struck = self.style(tag, "style-name")?.is_some_and(|it| it.struck);
-                self.spans.push(is_struck || self.spans.last() == Some(&true));
+                self.span_is_struck.push(is_struck || self.span_is_struck.last() == Some(&true));
             }
-            Node::Close("p" | "span") => _ = self.spans.pop(),
+            Node::Close("p" | "span") => _ = self.span_is_struck.pop(),
             Node::Text(text) if !text.trim().is_empty() => {
                 if let Some(cell) = &mut self.cell {
-                    cell.has_struck_text |= self.spans.last() == Some(&true);
+                    cell.has_struck_text |= self.span_is_struck.last() == Some(&true);
                     cell.has_result |= cell.is_text;
                 }
             }
@@ -154,7 +157,7 @@ impl Sheet {
     fn open_cell(&mut self, tag: Tag<'_>) -> Result<(), Error> {
         let left = self.columns.end;
         self.columns = left..range_end(left, tag, "number-columns-repeated");
-        self.spans.clear();
+        self.span_is_struck.clear();
         let [kind, formula, number, other_values @ ..] = tag.all([
             "value-type",
             "formula",
@@ -200,8 +203,8 @@ impl Sheet {
 
     fn close_cell(&mut self) -> Result<(), Error> {
         let Some(cell) = self.cell.take() else { return Ok(()) };
-        self.cells += self.columns.len() as u64;
-        if self.cells > MAX_ODS_CELLS {
+        self.cell_count += self.columns.len() as u64;
+        if self.cell_count > MAX_ODS_CELLS {
             return Err(Error::too_large(format!("the sheet has more than {MAX_ODS_CELLS} cells")));
         }
         for column in self.columns.clone() {

@@ -23,6 +23,7 @@ const MAX_PLACES: u32 = 100;
 #[derive(Default)]
 struct NamedStyle {
     parent: String,
+    /// The name of the number style that this style uses.
     number: Option<String>,
     struck: Option<bool>,
 }
@@ -30,22 +31,26 @@ struct NamedStyle {
 /// A style of numbers.
 #[derive(Default)]
 struct NumberStyle {
+    /// The format code, in Excel's notation.
     code: String,
     /// Pairs of (condition, style name). A number that meets the condition uses that style.
     cases: Vec<(String, String)>,
     is_percentage: bool,
     /// The digit placeholders before the decimal point, from right to left, each with the text that
     /// follows it.
-    places: Vec<String>,
+    placeholders: Vec<String>,
+    /// The end of the number's code: the point, the decimals, and any commas that scale the number.
     decimals: String,
+    /// The literal text of the element that is being read, escaped for the format code.
     text: String,
+    /// The index in `placeholders` at which embedded text is inserted.
     position: usize,
 }
 
 #[derive(Default)]
 pub(super) struct Styles {
     named: BTreeMap<String, NamedStyle>,
-    numbers: BTreeMap<String, NumberStyle>,
+    number_styles: BTreeMap<String, NumberStyle>,
     resolved: BTreeMap<String, Style>,
     open_named: Option<(String, NamedStyle)>,
     open_number: Option<(String, NumberStyle)>,
@@ -54,7 +59,7 @@ pub(super) struct Styles {
 
 impl Styles {
     pub(super) fn handle(&mut self, node: &Node<'_>) -> Result<(), Error> {
-        let is_number = |name| {
+        let is_number_style = |name| {
             matches!(name, "number-style" | "percentage-style" | "currency-style" | "text-style")
         };
         match *node {
@@ -70,23 +75,28 @@ impl Styles {
             Node::Open("text-properties", tag) => {
                 if let Some((_, style)) = &mut self.open_named {
                     let lines = tag.all(["text-line-through-style", "text-line-through-type"]);
+                    // The text is struck through unless one of the attributes is `none`. If both
+                    // are absent, `min` gives `None`, and the parent style decides.
                     style.struck = lines.iter().flatten().map(|it| it != "none").min();
                 }
             }
             Node::Close("style") => self.named.extend(self.open_named.take()),
-            Node::Open(name, tag) if is_number(name) => {
+            Node::Open(name, tag) if is_number_style(name) => {
                 let number = NumberStyle {
                     is_percentage: name == "percentage-style",
                     ..NumberStyle::default()
                 };
                 self.open_number = Some((tag.text("name"), number));
             }
-            Node::Close(name) if is_number(name) => {
+            Node::Close(name) if is_number_style(name) => {
                 if let Some((name, NumberStyle { code, cases, .. })) = self.open_number.take() {
                     self.bytes += name.len()
                         + code.len()
-                        + cases.iter().map(|it| it.0.len() + it.1.len()).sum::<usize>();
-                    self.numbers
+                        + cases
+                            .iter()
+                            .map(|(condition, style)| condition.len() + style.len())
+                            .sum::<usize>();
+                    self.number_styles
                         .insert(name, NumberStyle { code, cases, ..NumberStyle::default() });
                 }
             }
@@ -100,7 +110,8 @@ impl Styles {
                 }
             }
         }
-        if self.named.len() + self.numbers.len() > MAX_STYLES || self.bytes > MAX_STYLE_BYTES {
+        if self.named.len() + self.number_styles.len() > MAX_STYLES || self.bytes > MAX_STYLE_BYTES
+        {
             return Err(Error::too_large("the workbook has too many styles"));
         }
         Ok(())
@@ -112,26 +123,27 @@ impl Styles {
             return Ok(*style);
         }
         let Some(named_style) = self.named.get(name) else { return Ok(Style::default()) };
-        let chain = || {
-            std::iter::successors(Some(named_style), |it| self.named.get(&it.parent))
+        let inheritance_chain = || {
+            std::iter::successors(Some(named_style), |style| self.named.get(&style.parent))
                 .take(MAX_PARENTS)
         };
         let mut code = String::new();
-        if let Some(number) =
-            chain().find_map(|it| it.number.as_ref()).and_then(|it| self.numbers.get(it))
+        if let Some(number) = inheritance_chain()
+            .find_map(|style| style.number.as_ref())
+            .and_then(|name| self.number_styles.get(name))
         {
             for (condition, name) in &number.cases {
                 code.extend([
                     "[",
                     condition,
                     "]",
-                    self.numbers.get(name).map_or("", |it| &it.code),
+                    self.number_styles.get(name).map_or("", |it| &it.code),
                     ";",
                 ]);
             }
             code += &number.code;
         }
-        let struck = chain().find_map(|it| it.struck).unwrap_or(false);
+        let struck = inheritance_chain().find_map(|it| it.struck).unwrap_or(false);
         let style = Style { format: formats.add(&code)?, struck, formula: false };
         self.resolved.insert(name.into(), style);
         Ok(style)
@@ -141,9 +153,9 @@ impl Styles {
 impl NumberStyle {
     fn handle(&mut self, node: &Node<'_>) {
         match *node {
-            Node::Open("number", tag) => self.digits(tag),
+            Node::Open("number", tag) => self.read_digit_placeholders(tag),
             Node::Close("number") => {
-                self.code.extend(self.places.drain(..).rev());
+                self.code.extend(self.placeholders.drain(..).rev());
                 self.code += &self.decimals;
             }
             Node::Open("scientific-number" | "fraction", _) => self.code += "0E+0",
@@ -153,15 +165,16 @@ impl NumberStyle {
                 self.position = tag.number("position").unwrap_or(0).min(MAX_PLACES) as usize;
             }
             Node::Text(text) if self.text.len() <= MAX_CODE_BYTES => {
-                for it in text.chars() {
-                    self.text.extend((it != '%' || !self.is_percentage).then_some('\\'));
-                    self.text.push(it);
+                for character in text.chars() {
+                    self.text.extend((character != '%' || !self.is_percentage).then_some('\\'));
+                    self.text.push(character);
                 }
             }
             Node::Close("text" | "currency-symbol") => self.code += &self.text,
             Node::Close("embedded-text") => {
-                self.places.resize(self.places.len().max(self.position + 1), "#".into());
-                let place = &mut self.places[self.position];
+                self.placeholders
+                    .resize(self.placeholders.len().max(self.position + 1), "#".into());
+                let place = &mut self.placeholders[self.position];
                 place.extend(self.text.chars().take(MAX_CODE_BYTES.saturating_sub(place.len())));
             }
             Node::Open("map", tag) if self.cases.len() < 3 => {
@@ -172,9 +185,9 @@ impl NumberStyle {
         }
     }
 
-    fn digits(&mut self, tag: Tag<'_>) {
+    fn read_digit_placeholders(&mut self, tag: Tag<'_>) {
         let count = |name| tag.number(name).map(|it| it.min(MAX_PLACES) as usize);
-        self.places = match count("min-integer-digits").unwrap_or(1) {
+        self.placeholders = match count("min-integer-digits").unwrap_or(1) {
             0 => vec!["#".into()],
             count => vec!["0".into(); count],
         };

@@ -1,5 +1,5 @@
-//! The records of a BIFF8 stream (MS-XLS 2.1.4). Every read is checked against the end of its
-//! record.
+//! The records of a BIFF8 stream, the format of Excel 97-2003 (MS-XLS 2.1.4). Every read is checked
+//! against the end of its record.
 
 use crate::{Error, workbook::damaged};
 
@@ -15,7 +15,7 @@ pub(super) struct Record<'a> {
     rest: &'a [u8],
 }
 
-fn incomplete() -> Error {
+fn incomplete_error() -> Error {
     damaged("an XLS record is incomplete")
 }
 
@@ -27,7 +27,7 @@ pub(super) fn each(
 ) -> Result<(), Error> {
     let mut depth = 0_u32;
     loop {
-        let record = Record::first(stream)?;
+        let record = Record::parse_first(stream)?;
         stream = record.rest;
         depth += u32::from(record.kind == BOF);
         match (record.kind, depth) {
@@ -41,17 +41,19 @@ pub(super) fn each(
 }
 
 impl<'a> Record<'a> {
-    fn first(stream: &'a [u8]) -> Result<Record<'a>, Error> {
-        let (&[a, b, c, d], rest) = stream.split_first_chunk().ok_or_else(incomplete)?;
-        let (data, rest) =
-            rest.split_at_checked(u16::from_le_bytes([c, d]).into()).ok_or_else(incomplete)?;
-        Ok(Record { kind: u16::from_le_bytes([a, b]), data, rest })
+    fn parse_first(stream: &'a [u8]) -> Result<Record<'a>, Error> {
+        let (&[kind_low, kind_high, length_low, length_high], rest) =
+            stream.split_first_chunk().ok_or_else(incomplete_error)?;
+        let (data, rest) = rest
+            .split_at_checked(u16::from_le_bytes([length_low, length_high]).into())
+            .ok_or_else(incomplete_error)?;
+        Ok(Record { kind: u16::from_le_bytes([kind_low, kind_high]), data, rest })
     }
 
     /// Whether the record has more bytes. Moves on to a `Continue` record if necessary.
     pub(super) fn has_more(&mut self) -> bool {
         while self.data.is_empty() {
-            match Record::first(self.rest) {
+            match Record::parse_first(self.rest) {
                 Ok(Record { kind: CONTINUE, data, rest }) => {
                     self.data = data;
                     self.rest = rest;
@@ -64,7 +66,7 @@ impl<'a> Record<'a> {
 
     pub(super) fn u8(&mut self) -> Result<u8, Error> {
         self.has_more();
-        self.data.split_off_first().copied().ok_or_else(incomplete)
+        self.data.split_off_first().copied().ok_or_else(incomplete_error)
     }
 
     pub(super) fn u16(&mut self) -> Result<u16, Error> {
@@ -102,7 +104,9 @@ impl<'a> Record<'a> {
     /// fonts that format its non-blank parts.
     pub(super) fn characters(&mut self, length: u16) -> Result<(String, Vec<u32>), Error> {
         let mut flags = self.u8()?;
-        let runs = if flags & 8 == 0 { 0 } else { self.u16()? };
+        // The flag 8 announces formatting runs, and the flag 4 announces phonetic data. Both follow
+        // the characters.
+        let run_count = if flags & 8 == 0 { 0 } else { self.u16()? };
         let phonetic_bytes = if flags & 4 == 0 { 0 } else { self.u32()? };
         let mut units = Vec::new();
         for _ in 0..length {
@@ -114,10 +118,11 @@ impl<'a> Record<'a> {
             units.push(if flags & 1 == 0 { self.u8()?.into() } else { self.u16()? });
         }
         let text = String::from_utf16(&units).map_err(damaged)?;
-        let runs = (0..runs).map(|_| self.fields()).collect::<Result<Vec<[u32; 2]>, Error>>()?;
+        let runs =
+            (0..run_count).map(|_| self.fields()).collect::<Result<Vec<[u32; 2]>, Error>>()?;
         let mut fonts = Vec::new();
         for [start, font] in runs.into_iter().rev() {
-            if units.drain(units.len().min(start as usize)..).any(|it| it > 0x20) {
+            if units.drain(units.len().min(start as usize)..).any(|unit| unit > 0x20) {
                 fonts.push(font);
             }
         }

@@ -15,6 +15,8 @@ use crate::{
     },
 };
 
+// Record types, named as in the MS-XLS specification. `RK` is a number packed into 32 bits,
+// `MUL_RK` is several such numbers in one row, and `LABEL_SST` refers to a shared string.
 const FORMULA: u16 = 0x0006;
 const CALC_MODE: u16 = 0x000d;
 const UNCALCED: u16 = 0x005e;
@@ -50,7 +52,7 @@ pub(in crate::workbook) struct Content<'a> {
     styles: Vec<Style>,
     /// Row, column, style and value of each cell.
     cells: Vec<(u32, u32, Style, Value<'a>)>,
-    is_manual: bool,
+    is_calculation_manual: bool,
     calculates_on_save: bool,
 }
 
@@ -71,26 +73,26 @@ impl Xls {
             appearance,
             styles,
             cells: Vec::new(),
-            is_manual: false,
+            is_calculation_manual: false,
             calculates_on_save: true,
         };
         let stream = self.substream(name).ok_or_else(|| damaged("an XLS sheet is missing"))?;
         record::each(stream, |record| sheet.handle(record))?;
-        if sheet.is_manual && !sheet.calculates_on_save {
+        if sheet.is_calculation_manual && !sheet.calculates_on_save {
             sheet.appearance.results = FormulaResults::Outdated;
         }
-        sheet.cells.sort_unstable_by_key(|it| (it.0, it.1));
-        let mut text = 0;
+        sheet.cells.sort_unstable_by_key(|(row, column, ..)| (*row, *column));
+        let mut shared_text_bytes = 0;
         for (row, column, style, value) in &sheet.cells {
             sheet.appearance.set(*row, *column, *style)?;
             match value {
-                Value::Shared(shared) => text += shared.len() as u64,
+                Value::Shared(shared) => shared_text_bytes += shared.len() as u64,
                 Value::Number(0.0) => {}
                 Value::Text(text) if text.is_empty() => {}
                 _ => sheet.appearance.calculated.extend(style.formula.then_some(column)),
             }
         }
-        if text > max_text { Err(too_much_text(max_text)) } else { Ok(sheet) }
+        if shared_text_bytes > max_text { Err(too_much_text(max_text)) } else { Ok(sheet) }
     }
 }
 
@@ -123,10 +125,11 @@ impl<'a> Content<'a> {
         match record.kind {
             NUMBER | RK | MUL_RK | LABEL_SST | LABEL | RICH_LABEL | BOOL_ERR | FORMULA => {
                 let [row, mut column] = record.fields()?;
-                self.add(row, column, &mut record)?;
+                self.read_cell(row, column, &mut record)?;
+                // A `MUL_RK` record ends with a two-byte column index, which is not a cell.
                 while record.kind == MUL_RK && record.data.len() > 2 {
                     column += 1;
-                    self.add(row, column, &mut record)?;
+                    self.read_cell(row, column, &mut record)?;
                 }
             }
             STRING => {
@@ -136,6 +139,8 @@ impl<'a> Content<'a> {
             }
             ROW => {
                 let [row, _, _, height, _, _, flags] = record.fields()?;
+                // The flag 0x20 hides the row. The flag 0x40 means that its height was set
+                // manually.
                 if flags & 0x20 != 0 || (height == 0 && flags & 0x40 != 0) {
                     self.appearance.hide_rows(row..=row)?;
                 }
@@ -152,7 +157,7 @@ impl<'a> Content<'a> {
                     self.appearance.merge(Area { top, left, bottom, right })?;
                 }
             }
-            CALC_MODE => self.is_manual = record.u16()? == 0,
+            CALC_MODE => self.is_calculation_manual = record.u16()? == 0,
             CALC_SAVE_RECALC => self.calculates_on_save = record.u16()? != 0,
             UNCALCED => self.appearance.results = FormulaResults::Outdated,
             _ => {}
@@ -161,7 +166,7 @@ impl<'a> Content<'a> {
     }
 
     /// Reads the style and the value of a cell.
-    fn add(&mut self, row: u32, column: u32, record: &mut Record<'_>) -> Result<(), Error> {
+    fn read_cell(&mut self, row: u32, column: u32, record: &mut Record<'_>) -> Result<(), Error> {
         let book: &'a Xls = self.book;
         let mut style = self.styles.get(usize::from(record.u16()?)).copied().unwrap_or_default();
         style.formula = record.kind == FORMULA;
