@@ -1,4 +1,7 @@
 //! Controls and findings by group, member and kind of check, from which the features are computed.
+//!
+//! Findings are counted for each *head* of a model: one head scores all findings, and each threat
+//! has its own. In every function, `sign` is 1 to add a control result and -1 to remove it.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -24,11 +27,11 @@ const HALF_LIFE_DAYS: f64 = 30.0;
 
 /// The day (in 2060) whose weight is 1. The weights of all days within 80 years of it fit in an
 /// `f64`.
-const EPOCH: Date = Date(32_872);
+const UNIT_WEIGHT_DAY: Date = Date(32_872);
 
 /// Cap on the recovered amount as a multiple of the value, so that one wrong amount cannot dominate
 /// the mean.
-const MAX_RECOVERED: f64 = 10.0;
+const MAX_RECOVERED_SHARE: f64 = 10.0;
 
 /// Statistics of a set of labelled control results.
 #[derive(Default)]
@@ -49,7 +52,7 @@ pub(crate) struct Counts {
     /// sum of `recovered amount / value` over those findings.
     pub(crate) recovered: HashMap<Key, (i64, f64)>,
     /// The number of results per day. The key is the start of the day.
-    days_ms: BTreeMap<u64, i64>,
+    results_by_day_ms: BTreeMap<u64, i64>,
 }
 
 pub(crate) struct Member {
@@ -75,7 +78,14 @@ pub(crate) struct Cell {
 #[derive(Default)]
 pub(crate) struct Findings {
     pub(crate) by_head: [Sum; HEADS],
-    pub(crate) by_type: Vec<(Arc<str>, Heads, i64)>,
+    pub(crate) by_type: Vec<IrregularityCount>,
+}
+
+/// The number of irregularities that have the same type and count for the same heads.
+pub(crate) struct IrregularityCount {
+    pub(crate) kind: Arc<str>,
+    pub(crate) heads: Heads,
+    pub(crate) count: i64,
 }
 
 /// A sum of results. A result with several lines contributes the share of its lines that belong to
@@ -91,7 +101,7 @@ pub(crate) struct Sum {
 
 /// The contribution of one result to one group.
 #[derive(Default)]
-struct Part {
+struct Contribution {
     /// Indices of the lines, sorted.
     lines: Vec<usize>,
     findings: [f64; HEADS],
@@ -99,7 +109,7 @@ struct Part {
 
 /// Returns the weight of a day. Only ratios of weights are used, so no sum changes as time passes.
 pub(crate) fn weight(day_ms: u64) -> f64 {
-    let days = (day_ms / DAY_MS) as f64 - f64::from(EPOCH.0);
+    let days = (day_ms / DAY_MS) as f64 - f64::from(UNIT_WEIGHT_DAY.0);
     (days / HALF_LIFE_DAYS).clamp(-980.0, 980.0).exp2()
 }
 
@@ -128,7 +138,7 @@ impl Counts {
 
     /// Returns the start of the day of the newest control.
     pub(crate) fn newest_day_ms(&self) -> Option<u64> {
-        self.days_ms.keys().next_back().copied()
+        self.results_by_day_ms.keys().next_back().copied()
     }
 
     pub(crate) fn member(&self, id: &str) -> Option<usize> {
@@ -138,7 +148,7 @@ impl Counts {
     /// Adds a result (`sign` 1) or removes it (`sign` -1). A removal must use the same references
     /// as the addition.
     pub(crate) fn count(&mut self, result: &ControlResult, references: &References, sign: i64) {
-        let Some(found) = result.label() else { return };
+        let Some(has_finding) = result.label() else { return };
         let consignment = &result.consignment;
         let member = self.member(&result.member).unwrap_or_else(|| {
             let id = result.member.clone();
@@ -146,14 +156,15 @@ impl Counts {
             self.members.push(Member { id, presence, currencies: BTreeMap::new() });
             self.members.len() - 1
         });
-        self.members[member].presence.count(result, found, sign);
-        change(&mut self.days_ms, consignment.day_ms, sign);
-        let shares = found.then(|| std::array::from_fn::<_, HEADS, _>(|head| result.shares(head)));
-        let revenue = shares.as_ref().map_or(&[][..], |it| &it[Threat::Revenue.head()]);
-        let mut recovering_goods = BTreeSet::from([None]);
+        self.members[member].presence.count(result, has_finding, sign);
+        change(&mut self.results_by_day_ms, consignment.day_ms, sign);
+        let shares =
+            has_finding.then(|| std::array::from_fn::<_, HEADS, _>(|head| result.shares(head)));
+        let revenue_shares = shares.as_ref().map_or(&[][..], |it| &it[Threat::Revenue.head()]);
+        let mut goods_with_recovery = BTreeSet::from([None]);
         // The key `None` holds the total for a kind of group. The total counts each line once, even
         // if the line's HS code has several successors.
-        let mut parts: BTreeMap<(usize, Option<Key>), Part> = BTreeMap::new();
+        let mut contributions: BTreeMap<(usize, Option<Key>), Contribution> = BTreeMap::new();
         let operators = consignment.operators(self.version, references);
         for (index, line) in consignment.lines.iter().enumerate() {
             if let Some(value) = line.value {
@@ -167,20 +178,20 @@ impl Counts {
                     self.count_amounts((consignment, line), hs6, references, sign);
                     // A code found under an earlier HS edition must not be suggested for a
                     // declaration under a later edition.
-                    if let Some(found) = line.found_hs.filter(|_| generation == 0) {
-                        self.count_found_code(hs6, found, sign);
+                    if let Some(found_code) = line.found_hs.filter(|_| generation == 0) {
+                        self.count_found_code(hs6, found_code, sign);
                     }
                 }
-                if revenue.get(index).is_some_and(|it| *it > 0.0) {
-                    recovering_goods.insert(keys[Group::Hs6Origin as usize]);
+                if revenue_shares.get(index).is_some_and(|it| *it > 0.0) {
+                    goods_with_recovery.insert(keys[Group::Hs6Origin as usize]);
                 }
-                let keys = keys.into_iter().enumerate().filter(|it| it.1.is_some());
+                let keys = keys.into_iter().enumerate().filter(|(_, key)| key.is_some());
                 for key in keys.flat_map(|(group, key)| [(group, key), (group, None)]) {
-                    let part = parts.entry(key).or_default();
-                    if part.lines.last() != Some(&index) {
-                        part.lines.push(index);
+                    let contribution = contributions.entry(key).or_default();
+                    if contribution.lines.last() != Some(&index) {
+                        contribution.lines.push(index);
                         for (finding, shares) in
-                            part.findings.iter_mut().zip(shares.iter().flatten())
+                            contribution.findings.iter_mut().zip(shares.iter().flatten())
                         {
                             *finding += shares[index];
                         }
@@ -188,8 +199,8 @@ impl Counts {
                 }
             }
         }
-        if let Some(share) = recovered_share(result, revenue, references) {
-            for key in recovering_goods.into_iter().map(|goods| recovery_key(member, goods)) {
+        if let Some(share) = recovered_share(result, revenue_shares, references) {
+            for key in goods_with_recovery.into_iter().map(|goods| recovery_key(member, goods)) {
                 let (findings, sum) = self.recovered.entry(key).or_default();
                 *findings += sign;
                 *sum += sign as f64 * share;
@@ -200,14 +211,14 @@ impl Counts {
         }
         let stratum = member * CHECKS + result.check as usize;
         let weight = weight(consignment.day_ms);
-        for ((group, key), part) in parts {
+        for ((group, key), contribution) in contributions {
             let Some(key) = key else {
                 let totals = self.totals.entry(baseline_direction(consignment, group)).or_default();
-                totals[group].count(result, &part, (stratum, weight), sign);
+                totals[group].count(result, &contribution, (stratum, weight), sign);
                 continue;
             };
             let tally = self.groups.entry(key).or_default();
-            tally.count(result, &part, (stratum, weight), sign);
+            tally.count(result, &contribution, (stratum, weight), sign);
             if tally.0.is_empty() {
                 self.groups.remove(&key);
             }
@@ -233,9 +244,9 @@ impl Counts {
         }
     }
 
-    fn count_found_code(&mut self, hs6: Key, found: Hs, sign: i64) {
+    fn count_found_code(&mut self, hs6: Key, found_code: Hs, sign: i64) {
         let codes = self.found_codes.entry(hs6).or_default();
-        change(codes, found, sign);
+        change(codes, found_code, sign);
         if codes.is_empty() {
             self.found_codes.remove(&hs6);
         }
@@ -247,16 +258,17 @@ fn recovered_share(result: &ControlResult, shares: &[f64], references: &Referenc
     let recovered = result.recovered?;
     let consignment = &result.consignment;
     let lines = consignment.lines.iter().zip(shares).filter(|(_, share)| **share > 0.0);
-    let value = |line: &Line| references.convert(line.value?, recovered.currency, consignment.day);
-    let value: f64 = lines.map(|(line, _)| Some(value(line)?.amount)).sum::<Option<f64>>()?;
-    (value > 0.0).then(|| (recovered.amount / value).min(MAX_RECOVERED))
+    let line_value =
+        |line: &Line| references.convert(line.value?, recovered.currency, consignment.day);
+    let value: f64 = lines.map(|(line, _)| Some(line_value(line)?.amount)).sum::<Option<f64>>()?;
+    (value > 0.0).then(|| (recovered.amount / value).min(MAX_RECOVERED_SHARE))
 }
 
 impl Tally {
     fn count(
         &mut self,
         result: &ControlResult,
-        part: &Part,
+        contribution: &Contribution,
         (stratum, weight): (usize, f64),
         sign: i64,
     ) {
@@ -267,11 +279,11 @@ impl Tally {
                 index
             });
         let cell = &mut self.0[index];
-        let share = part.lines.len() as f64 / result.consignment.lines.len() as f64;
+        let share = contribution.lines.len() as f64 / result.consignment.lines.len() as f64;
         cell.controls.count(share, weight, sign);
-        if part.findings.iter().any(|share| *share > 0.0) {
+        if contribution.findings.iter().any(|share| *share > 0.0) {
             let findings = cell.findings.get_or_insert_default();
-            findings.count(result, part, weight, sign);
+            findings.count(result, contribution, weight, sign);
             if findings.by_head.iter().all(|it| it.results == 0) {
                 cell.findings = None;
             }
@@ -283,27 +295,42 @@ impl Tally {
 }
 
 impl Findings {
-    fn count(&mut self, result: &ControlResult, part: &Part, weight: f64, sign: i64) {
-        for (sum, share) in self.by_head.iter_mut().zip(part.findings).filter(|it| it.1 > 0.0) {
+    fn count(
+        &mut self,
+        result: &ControlResult,
+        contribution: &Contribution,
+        weight: f64,
+        sign: i64,
+    ) {
+        for (sum, share) in
+            self.by_head.iter_mut().zip(contribution.findings).filter(|(_, share)| *share > 0.0)
+        {
             sum.count(share, weight, sign);
         }
         for irregularity in &result.irregularities {
-            if irregularity.line.is_some_and(|line| part.lines.binary_search(&line).is_err()) {
+            if irregularity
+                .line
+                .is_some_and(|line| contribution.lines.binary_search(&line).is_err())
+            {
                 continue;
             }
             match self
                 .by_type
                 .iter_mut()
-                .find(|known| known.0 == irregularity.kind && known.1 == irregularity.heads)
+                .find(|entry| entry.kind == irregularity.kind && entry.heads == irregularity.heads)
             {
-                Some(known) => known.2 += sign,
+                Some(entry) => entry.count += sign,
                 None => {
                     self.by_type.reserve_exact(1);
-                    self.by_type.push((irregularity.kind.clone(), irregularity.heads, sign));
+                    self.by_type.push(IrregularityCount {
+                        kind: irregularity.kind.clone(),
+                        heads: irregularity.heads,
+                        count: sign,
+                    });
                 }
             }
         }
-        self.by_type.retain(|it| it.2 != 0);
+        self.by_type.retain(|entry| entry.count != 0);
     }
 }
 
@@ -313,8 +340,8 @@ impl Sum {
         let sign = sign as f64;
         // Removing a result leaves a rounding error. Reset the sum when no result is left, and
         // never let it become negative.
-        let updated_sum = |sum: f64, more: f64| {
-            if self.results == 0 { 0.0 } else { (sum + sign * more).max(0.0) }
+        let updated_sum = |sum: f64, amount: f64| {
+            if self.results == 0 { 0.0 } else { (sum + sign * amount).max(0.0) }
         };
         *self = Sum {
             results: self.results,

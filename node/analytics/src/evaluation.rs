@@ -2,6 +2,10 @@
 //!
 //! During training, the newest 25 % of the member's own results form the test period, and a model
 //! is fitted to the earlier results. `review.rs` tests registered models later.
+//!
+//! A *head* is the part of a model that computes one score: overall, or for one threat. The
+//! *pooled* model is trained on all members' results, and the *local* model only on the member's
+//! own results.
 
 use std::{
     cmp::Reverse,
@@ -57,10 +61,11 @@ pub(crate) struct Case<'a> {
 pub(crate) struct Prediction {
     /// For each head of the model, the highest score among the lines.
     pub(crate) scores: [f64; HEADS],
-    hs_origin: f64,
+    /// The score of the baseline that ranks by the rate of findings for HS subheading and origin.
+    hs_origin_rate: f64,
     at_stake: Option<Money>,
     value: Option<Money>,
-    known: DriftInput,
+    drift_input: DriftInput,
 }
 
 /// A member's test cases in the period that starts on the day `from`.
@@ -80,7 +85,7 @@ impl TrainingSet {
     /// The test cases are the declarations in `truth`, if any, and otherwise the member's own cases
     /// in the test period. Returns `None` if there is no `holdout`, or if all test cases have the
     /// same outcome.
-    pub(crate) fn test(
+    pub(crate) fn evaluate_holdout(
         &self,
         model: &mut Model,
         holdout: Option<Model>,
@@ -88,20 +93,20 @@ impl TrainingSet {
         truth: Option<&Truth>,
     ) -> Result<Option<Evaluations>, ModelError> {
         let Some((from_ms, from)) = self.test else { return Ok(None) };
-        let is_own = |it: &&Input| it.record.owner == self.member;
-        let controlled = self.cases().filter(|it| is_own(&it.0)).map(|it| it.1);
-        let controlled = Vec::from_iter(controlled.filter(|it| it.consignment.day_ms >= from_ms));
+        let is_own = |input: &&Input| input.record.owner == self.member;
+        let own_results = self.cases().filter(|(input, _)| is_own(input)).map(|(_, case)| case);
+        let own_results = Vec::from_iter(own_results.filter(|it| it.consignment.day_ms >= from_ms));
         let mut cases: Vec<Case<'_>> = match truth {
-            Some(truth) => truth.iter().map(Case::declared).collect(),
-            None => controlled
+            Some(truth) => truth.iter().map(Case::from_declaration).collect(),
+            None => own_results
                 .iter()
-                .map(|it| Case::controlled(it, &self.presence[&it.member]))
+                .map(|result| Case::controlled(result, &self.presence[&result.member]))
                 .collect(),
         };
         cases.retain(|case| case.consignment.day_ms >= from_ms);
         // Use the same order as a review, so that the same cases give the same bootstrap intervals.
         cases.sort_by_key(|case| (case.consignment.day, case.result.map(|it| it.seed)));
-        let earlier = self.cases().map(|it| it.1).filter(|it| !self.is_holdout(it));
+        let earlier = self.cases().map(|(_, case)| case).filter(|case| !self.is_holdout(case));
         let lookup = Lookup::new(earlier, &cases);
         let test = Test { member: &self.member, references: &self.references, from, cases, lookup };
         let models: Vec<&Model> = [&*model].into_iter().chain(&holdout).collect();
@@ -147,46 +152,53 @@ impl Test<'_> {
         local: Option<&[Prediction]>,
     ) -> Option<Evaluations> {
         let Test { cases, lookup, from, .. } = self;
-        let is_truth = cases.first()?.result.is_none();
-        let column = |predictions: &[Prediction], head: usize| -> Vec<f64> {
+        let is_synthetic = cases.first()?.result.is_none();
+        let head_scores = |predictions: &[Prediction], head: usize| -> Vec<f64> {
             predictions.iter().map(|it| it.scores[head]).collect()
         };
-        let pooled = column(predictions, OVERALL);
-        let mut scores = vec![(Method::Pooled, pooled.clone())];
-        scores.extend(local.map(|it| (Method::Local, column(it, OVERALL))));
-        scores.push((Method::HsOrigin, predictions.iter().map(|it| it.hs_origin).collect()));
-        let looked_up =
-            cases.iter().map(|it| lookup.rate(&it.consignment).unwrap_or(lookup.overall));
-        scores.push((Method::Lookup, looked_up.collect()));
+        let pooled_scores = head_scores(predictions, OVERALL);
+        let mut scores = vec![(Method::Pooled, pooled_scores.clone())];
+        scores.extend(local.map(|it| (Method::Local, head_scores(it, OVERALL))));
+        scores.push((Method::HsOrigin, predictions.iter().map(|it| it.hs_origin_rate).collect()));
+        let lookup_scores =
+            cases.iter().map(|it| lookup.rate(&it.consignment).unwrap_or(lookup.overall_rate));
+        scores.push((Method::Lookup, lookup_scores.collect()));
         scores.push((Method::Random, vec![0.0; cases.len()]));
 
         let rank = |scores: &[f64], head: usize| {
             Ranking::new(scores.iter().copied().zip(cases.iter().map(|case| case.labels[head])))
         };
         let findings = |head: usize| cases.iter().filter(|case| case.labels[head]).count() as u64;
-        let rankings: Vec<_> = scores.iter().map(|(of, it)| (*of, rank(it, OVERALL))).collect();
+        let rankings: Vec<_> =
+            scores.iter().map(|(method, scores)| (*method, rank(scores, OVERALL))).collect();
         let methods = rankings.iter().map(performance).collect::<Option<_>>()?;
         let local = rankings.iter().find(|(method, _)| *method == Method::Local);
         let evaluation = Evaluation {
             from: from.to_string(),
-            basis: if is_truth { "truth" } else { "controls" }.into(),
+            basis: if is_synthetic { "truth" } else { "controls" }.into(),
             cases: cases.len() as u64,
             findings: findings(OVERALL),
             methods,
             gain: local.and_then(|(_, local)| estimate(&rankings[0].1, Some(local))),
-            segments: segments(cases, &pooled, lookup),
-            random: (!is_truth).then(|| random_controls(cases, &pooled)),
-            money: model.currency.and_then(|it| self.recovered(predictions, it)),
+            segments: segments(cases, &pooled_scores, lookup),
+            random: (!is_synthetic).then(|| random_controls(cases, &pooled_scores)),
+            money: model.currency.and_then(|currency| self.recovered_shares(predictions, currency)),
         };
         let evaluate_threat = |threat: Threat| {
             let head = threat.head();
-            let metrics = estimate(&rank(&column(predictions, head), head), None)?;
-            let single = estimate(&rank(&pooled, head), None)?;
+            let metrics = estimate(&rank(&head_scores(predictions, head), head), None)?;
+            let overall_score_metrics = estimate(&rank(&pooled_scores, head), None)?;
             let cases = cases.len() as u64;
             let findings = findings(head);
-            Some((threat, ThreatEvaluation { cases, findings, metrics, single }))
+            Some((
+                threat,
+                ThreatEvaluation { cases, findings, metrics, single: overall_score_metrics },
+            ))
         };
-        Some((evaluation, model.threats.iter().filter_map(|it| evaluate_threat(it.0)).collect()))
+        Some((
+            evaluation,
+            model.threats.iter().filter_map(|(threat, _)| evaluate_threat(*threat)).collect(),
+        ))
     }
 
     /// Returns each model's prediction for each case. A prediction uses only the `results` that
@@ -197,21 +209,29 @@ impl Test<'_> {
         results: impl Iterator<Item = (Fingerprint, &'r PackedResult)>,
     ) -> Vec<Vec<Prediction>> {
         let cases: Vec<_> = self.cases.iter().map(|case| &case.consignment).collect();
-        let by_case =
-            History::new(self.references.clone()).replay(results, &cases, |history, day| {
-                let scorers: Vec<_> =
-                    models.iter().map(|it| (*it, history.scorer(it, self.member))).collect();
-                let rank = |at: &usize| {
-                    let rank = |(model, scorer): &(&Model, Scorer<'_>)| {
-                        Prediction::new(model, scorer, cases[*at])
+        let by_case = History::new(self.references.clone()).replay(
+            results,
+            &cases,
+            |history, case_indices| {
+                let scorers: Vec<_> = models
+                    .iter()
+                    .map(|model| (*model, history.scorer(model, self.member)))
+                    .collect();
+                let predict_case = |index: &usize| {
+                    let predict_with = |(model, scorer): &(&Model, Scorer<'_>)| {
+                        Prediction::new(model, scorer, cases[*index])
                     };
-                    scorers.iter().map(rank).collect::<Vec<_>>()
+                    scorers.iter().map(predict_with).collect::<Vec<_>>()
                 };
-                day.iter().map(rank).collect()
-            });
+                case_indices.iter().map(predict_case).collect()
+            },
+        );
         let mut by_model: Vec<Vec<Prediction>> = models.iter().map(|_| Vec::new()).collect();
         for case in by_case {
-            by_model.iter_mut().zip(case).for_each(|(all, it)| all.push(it));
+            by_model
+                .iter_mut()
+                .zip(case)
+                .for_each(|(predictions, prediction)| predictions.push(prediction));
         }
         by_model
     }
@@ -219,18 +239,28 @@ impl Test<'_> {
     /// Builds the profile from the unbiased cases, or from all cases if too few are unbiased.
     fn profile(&self, predictions: &[Prediction]) -> Option<Profile> {
         let is_unbiased = |case: &Case<'_>| case.result.is_none() || case.is_random();
-        let has_enough = self.cases.iter().filter(|it| is_unbiased(it)).count() >= MIN_CASES;
-        let cases =
-            self.cases.iter().zip(predictions).filter(|it| !has_enough || is_unbiased(it.0));
+        let has_enough_unbiased =
+            self.cases.iter().filter(|it| is_unbiased(it)).count() >= MIN_CASES;
+        let cases = self
+            .cases
+            .iter()
+            .zip(predictions)
+            .filter(|(case, _)| !has_enough_unbiased || is_unbiased(case));
         Profile::new(
-            &Vec::from_iter(cases.map(|(_, it)| (it.known, it.scores[OVERALL]))),
-            has_enough,
+            &Vec::from_iter(
+                cases.map(|(_, prediction)| (prediction.drift_input, prediction.scores[OVERALL])),
+            ),
+            has_enough_unbiased,
         )
     }
 
     /// Ranks the cases in three ways. For each ranking, returns the share of the recovered money
     /// that comes from its top cases.
-    fn recovered(&self, predictions: &[Prediction], currency: Currency) -> Option<Recovered> {
+    fn recovered_shares(
+        &self,
+        predictions: &[Prediction],
+        currency: Currency,
+    ) -> Option<Recovered> {
         let cases = predictions.iter().any(|it| it.at_stake.is_some()).then_some(&self.cases)?;
         let amount = |money: Option<Money>| {
             money.filter(|it| it.currency == currency).map_or(0.0, |it| it.amount)
@@ -272,8 +302,8 @@ impl Prediction {
         let rates = lines.iter().map(|it| it.features[OVERALL][HS_ORIGIN]);
         let rates = rates.map(|rate| if rate.is_nan() { 1.0 } else { rate.into() });
         Prediction {
-            hs_origin: rates.fold(0.0, f64::max),
-            known: drift_input(&lines),
+            hs_origin_rate: rates.fold(0.0, f64::max),
+            drift_input: drift_input(&lines),
             ..prediction
         }
     }
@@ -291,7 +321,7 @@ impl<'a> Case<'a> {
         self.result.is_some_and(|it| it.selection == Selection::Random)
     }
 
-    fn declared((consignment, irregularity): &(Consignment, Option<String>)) -> Case<'a> {
+    fn from_declaration((consignment, irregularity): &(Consignment, Option<String>)) -> Case<'a> {
         let heads = irregularity.as_deref().map(|it| Heads::of(it, false));
         let labels = std::array::from_fn(|head| heads.is_some_and(|it| it.has(head)));
         Case { consignment: consignment.clone(), labels, result: None }
@@ -300,14 +330,15 @@ impl<'a> Case<'a> {
 
 fn random_controls(cases: &[Case<'_>], scores: &[f64]) -> RandomControls {
     let random = cases.iter().zip(scores).filter(|(case, _)| case.is_random());
-    let random: Vec<(f64, bool)> = random.map(|(case, it)| (*it, case.labels[OVERALL])).collect();
-    let findings = random.iter().filter(|it| it.1).count() as u64;
+    let random: Vec<(f64, bool)> =
+        random.map(|(case, score)| (*score, case.labels[OVERALL])).collect();
+    let findings = random.iter().filter(|(_, has_finding)| *has_finding).count() as u64;
     let ranking = (findings >= FEW_RANDOM_FINDINGS).then(|| Ranking::new(random.iter().copied()));
     RandomControls {
         cases: random.len() as u64,
         findings,
         mean_score: Figure(
-            random.iter().fold(0.0, |sum, it| sum + it.0) / random.len().max(1) as f64,
+            random.iter().fold(0.0, |sum, (score, _)| sum + *score) / random.len().max(1) as f64,
         ),
         metrics: ranking.and_then(|it| estimate(&it, None)),
     }
@@ -316,6 +347,7 @@ fn random_controls(cases: &[Case<'_>], scores: &[f64]) -> RandomControls {
 fn performance((method, ranking): &(Method, Ranking)) -> Option<Performance> {
     let metrics = estimate(ranking, None)?;
     let curve = ranking.curve();
+    // The card stores the recall at inspection budgets of 2 %, 4 %, and so on up to 100 %.
     let curve = (1..=50).map(|step| Figure(curve.at(2 * step).1)).collect();
     Some(Performance { method: *method, metrics, curve })
 }
@@ -325,25 +357,26 @@ fn performance((method, ranking): &(Method, Ranking)) -> Option<Performance> {
 pub(crate) struct Lookup {
     /// The numbers of earlier lines and findings, for each key that occurs in the test cases.
     seen: HashMap<Key, (f64, f64)>,
-    overall: f64,
+    overall_rate: f64,
 }
 
 impl Lookup {
     pub(crate) fn new(earlier: impl Iterator<Item = ControlResult>, cases: &[Case<'_>]) -> Lookup {
         let keys = cases.iter().flat_map(|it| Lookup::keys(&it.consignment)).flatten();
         let mut seen: HashMap<Key, (f64, f64)> = keys.map(|key| (key, (0.0, 0.0))).collect();
-        let mut all = (0.0, 0.0);
+        let mut totals = (0.0, 0.0);
         for result in earlier {
             for (key, share) in Lookup::keys(&result.consignment).zip(result.shares(OVERALL)) {
                 let Some(key) = key else { continue };
-                for (lines, findings) in seen.get_mut(&key).into_iter().chain([&mut all]) {
+                for (lines, findings) in seen.get_mut(&key).into_iter().chain([&mut totals]) {
                     *lines += 1.0;
                     *findings += share;
                 }
             }
         }
         seen.retain(|_, (lines, _)| *lines > 0.0);
-        Lookup { seen, overall: all.1 / f64::max(all.0, 1.0) }
+        let (total_lines, total_findings) = totals;
+        Lookup { seen, overall_rate: total_findings / f64::max(total_lines, 1.0) }
     }
 
     fn keys(consignment: &Consignment) -> impl Iterator<Item = Option<Key>> {
@@ -369,6 +402,7 @@ impl Lookup {
 fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &Lookup) -> Vec<Segment> {
     let mut order: Vec<usize> = (0..cases.len()).collect();
     order.sort_by(|a, b| scores[*b].total_cmp(&scores[*a]));
+    // A case counts as selected if its score is in the top 5 %.
     let mut selected = vec![false; cases.len()];
     order.iter().take(cases.len().div_ceil(20)).for_each(|index| selected[*index] = true);
     let segment = |kind: &str, origin: Option<String>, indices: Vec<usize>| {
@@ -399,7 +433,7 @@ fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &Lookup) -> Vec<Segment>
     let indices_where = |predicate: &dyn Fn(&Case<'_>) -> bool| {
         (0..cases.len()).filter(|index| predicate(&cases[*index])).collect()
     };
-    let others = [
+    let other_segments = [
         segment(
             "unbiased",
             None,
@@ -408,7 +442,7 @@ fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &Lookup) -> Vec<Segment>
         segment("unseen", None, indices_where(&|case| lookup.rate(&case.consignment).is_none())),
     ];
     let by_origin = origins.map(|(origin, indices)| segment("origin", Some(origin), indices));
-    others.into_iter().filter(|it| it.cases > 0).chain(by_origin).collect()
+    other_segments.into_iter().filter(|it| it.cases > 0).chain(by_origin).collect()
 }
 
 impl Evaluation {

@@ -46,6 +46,7 @@ pub(crate) fn keys(
     });
     let origin = line.origin.map(key);
     let single_field = |value: Option<Key>| Some((value?, 0));
+    // The field values of each group, in the order of the variants of `Group`.
     let values = [
         single_field(importer),
         single_field(exporter),
@@ -107,6 +108,7 @@ pub(crate) enum Scope {
     Recent,
 }
 
+/// The quantity that a feature measures.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Kind {
     Rate(Group, Scope),

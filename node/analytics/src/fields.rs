@@ -60,7 +60,13 @@ pub(crate) struct Fields(u16);
 impl Fields {
     /// Returns the fields for which `predicate` is true.
     pub(crate) fn matching(mut predicate: impl FnMut(Field) -> bool) -> Fields {
-        Fields(Field::ALL.into_iter().filter(|it| predicate(*it)).map(|it| 1 << it as u16).sum())
+        Fields(
+            Field::ALL
+                .into_iter()
+                .filter(|field| predicate(*field))
+                .map(|field| 1 << field as u16)
+                .sum(),
+        )
     }
 
     pub(crate) fn has(self, field: Field) -> bool {
@@ -80,21 +86,23 @@ impl Fields {
 /// findings.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Presence {
+    /// The number of results by outcome: index 0 for clean results, and index 1 for findings.
     results: [i64; 2],
     /// The sum of [`Consignment::completeness`](crate::Consignment::completeness), by field and
     /// outcome. A complete field counts 3.
-    stated: [[i64; 2]; Field::ALL.len()],
+    completeness_sums: [[i64; 2]; Field::ALL.len()],
 }
 
 impl Presence {
-    pub(crate) fn count(&mut self, result: &ControlResult, found: bool, sign: i64) {
+    /// Adds a result (`sign` 1) or removes it (`sign` -1).
+    pub(crate) fn count(&mut self, result: &ControlResult, has_finding: bool, sign: i64) {
         let consignment = &result.consignment;
-        let outcome = usize::from(found);
+        let outcome = usize::from(has_finding);
         self.results[outcome] += sign;
-        for (stated, field) in self.stated.iter_mut().zip(Field::ALL) {
-            let thirds =
+        for (completeness_sums, field) in self.completeness_sums.iter_mut().zip(Field::ALL) {
+            let completeness =
                 consignment.lines.iter().map(|line| consignment.completeness(line, field)).max();
-            stated[outcome] += sign * i64::from(thirds.unwrap_or(0));
+            completeness_sums[outcome] += sign * i64::from(completeness.unwrap_or(0));
         }
     }
 
@@ -105,19 +113,22 @@ impl Presence {
     /// Returns a field's fill rates in clean results and in findings, and their difference measured
     /// in standard errors. Returns `None` unless both outcomes occur.
     fn fill_rates(&self, field: Field) -> Option<([f64; 2], f64)> {
-        let [clean, found] = self.results.map(|it| it as f64);
-        let stated = self.stated[field as usize].map(|it| it as f64 / 3.0);
-        let shares = [stated[0] / clean, stated[1] / found];
-        let common = (stated[0] + stated[1]) / (clean + found);
-        let error = (common * (1.0 - common) * (1.0 / clean + 1.0 / found)).sqrt();
-        (error > 0.0 && error.is_finite()).then(|| (shares, (shares[0] - shares[1]).abs() / error))
+        let [clean_count, finding_count] = self.results.map(|it| it as f64);
+        let filled_counts = self.completeness_sums[field as usize].map(|it| it as f64 / 3.0);
+        let rates = [filled_counts[0] / clean_count, filled_counts[1] / finding_count];
+        let pooled_rate = (filled_counts[0] + filled_counts[1]) / (clean_count + finding_count);
+        let standard_error =
+            (pooled_rate * (1.0 - pooled_rate) * (1.0 / clean_count + 1.0 / finding_count)).sqrt();
+        (standard_error > 0.0 && standard_error.is_finite())
+            .then(|| (rates, (rates[0] - rates[1]).abs() / standard_error))
     }
 
     /// Returns the fields whose presence leaks the outcome.
     pub(crate) fn leaking_fields(&self) -> Fields {
         Fields::matching(|field| {
-            self.fill_rates(field).is_some_and(|([clean, found], errors)| {
-                (clean - found).abs() >= MIN_FILL_RATE_GAP && errors >= MIN_STANDARD_ERRORS
+            self.fill_rates(field).is_some_and(|([clean_rate, finding_rate], standard_errors)| {
+                (clean_rate - finding_rate).abs() >= MIN_FILL_RATE_GAP
+                    && standard_errors >= MIN_STANDARD_ERRORS
             })
         })
     }
@@ -130,29 +141,30 @@ impl Presence {
         result: &ControlResult,
         masked_share: f64,
     ) -> Consignment {
-        let found = result.has_finding(OVERALL);
-        let mut state = result.seed;
-        let ignored = self.leaking_fields();
-        let mut draw = || split_mix(&mut state) as f64 / u64::MAX as f64;
+        let has_finding = result.has_finding(OVERALL);
+        let mut rng_state = result.seed;
+        let leaking_fields = self.leaking_fields();
+        let mut draw = || split_mix(&mut rng_state) as f64 / u64::MAX as f64;
         let mut masked = result.consignment.without(Fields::matching(|field| {
             let kept_share = if field == Field::Hs { 1.0 } else { 1.0 - masked_share };
-            draw() > kept_share * self.keep_probability(field, found) || ignored.has(field)
+            draw() > kept_share * self.keep_probability(field, has_finding)
+                || leaking_fields.has(field)
         }));
         if draw() < masked_share {
             masked
                 .lines
                 .iter_mut()
-                .for_each(|it| it.hs = it.hs.map(|hs| hs.first(4).unwrap_or(hs)));
+                .for_each(|line| line.hs = line.hs.map(|hs| hs.first(4).unwrap_or(hs)));
         }
         masked
     }
 
-    /// Returns the probability of keeping `field` in a result with the outcome `found`. The
+    /// Returns the probability of keeping `field` in a result with the specified outcome. The
     /// probability is chosen so that findings and clean results end up with the same fill rate.
-    fn keep_probability(&self, field: Field, found: bool) -> f64 {
+    fn keep_probability(&self, field: Field, has_finding: bool) -> f64 {
         match self.fill_rates(field) {
-            Some((shares, errors)) if errors >= MIN_STANDARD_ERRORS / 2.0 => {
-                (shares[usize::from(!found)] / shares[usize::from(found)]).min(1.0)
+            Some((rates, standard_errors)) if standard_errors >= MIN_STANDARD_ERRORS / 2.0 => {
+                (rates[usize::from(!has_finding)] / rates[usize::from(has_finding)]).min(1.0)
             }
             _ => 1.0,
         }

@@ -62,7 +62,9 @@ impl TrainingRecords {
 
     /// Returns, for each owner, the number of training records that are missing from `history`.
     pub fn count_missing(&self, history: &History) -> Vec<u64> {
-        let missing = |all: &Vec<_>| all.iter().filter(|it| !history.contains(**it)).count() as u64;
+        let missing = |fingerprints: &Vec<_>| {
+            fingerprints.iter().filter(|it| !history.contains(**it)).count() as u64
+        };
         self.0.values().map(missing).collect()
     }
 
@@ -74,7 +76,9 @@ impl TrainingRecords {
             || self.0.iter().zip(uncovered).filter(|(_, missing_count)| **missing_count > 0);
         let mut warnings = Vec::new();
         if missing_count as f64 >= UNCOVERED_WARNING_SHARE * records as f64 && missing_count > 0
-            || affected_owners().any(|((_, all), missing_count)| *missing_count == all.len() as u64)
+            || affected_owners().any(|((_, fingerprints), missing_count)| {
+                *missing_count == fingerprints.len() as u64
+            })
         {
             let message = format!(
                 "{missing_count} of the model's {records} training records are withdrawn, erased or no longer \
@@ -86,7 +90,10 @@ impl TrainingRecords {
             );
             warnings.push(Warning::new("uncovered-data", message));
         }
-        let members = history.members().map(|it| it.0).filter(|it| !self.0.contains_key(*it));
+        let members = history
+            .members()
+            .map(|(member, _)| member)
+            .filter(|member| !self.0.contains_key(*member));
         let mut new_members: Vec<String> = members.map(str::to_owned).collect();
         new_members.sort();
         if !new_members.is_empty() {

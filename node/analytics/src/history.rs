@@ -1,4 +1,6 @@
 //! The control results that a member may use at one moment.
+//!
+//! A *case* combines all results of one member about one consignment.
 
 use std::sync::{Arc, OnceLock};
 
@@ -30,7 +32,7 @@ impl Fingerprint {
 pub struct History {
     pub(crate) results: Results,
     /// Number of results with a label.
-    labelled: u64,
+    labelled_count: u64,
     pub(crate) references: Arc<References>,
     /// The counts of the cases, under the newest feature version.
     pub(crate) counts: Counts,
@@ -62,9 +64,10 @@ impl History {
         self.results.remove(record);
     }
 
+    /// Adds a result to all counts (`sign` 1), or removes it from them (`sign` -1).
     fn count(&mut self, record: Fingerprint, result: &ControlResult, sign: i64) {
         if result.label().is_some() {
-            self.labelled = self.labelled.saturating_add_signed(sign);
+            self.labelled_count = self.labelled_count.saturating_add_signed(sign);
         }
         for (case, sign) in self.results.changes(record, result, sign) {
             self.counts.count(&case, &self.references, sign);
@@ -85,12 +88,16 @@ impl History {
 
     /// Returns the number of results with a label.
     pub fn labelled_count(&self) -> u64 {
-        self.labelled
+        self.labelled_count
     }
 
     /// Returns the members that have labelled results, each with the number of its cases.
     pub fn members(&self) -> impl Iterator<Item = (&str, u64)> {
-        self.counts.members.iter().map(|it| (&*it.id, it.presence.results())).filter(|it| it.1 > 0)
+        self.counts
+            .members
+            .iter()
+            .map(|member| (&*member.id, member.presence.results()))
+            .filter(|(_, cases)| *cases > 0)
     }
 
     /// Returns the hit rates by member, month and model. Within a month, the random controls come
@@ -128,8 +135,11 @@ impl History {
     /// Returns the most frequent currency in the member's results. If none of them has a customs
     /// value, uses the results of all members.
     pub(crate) fn usual_currency(&self, member: &str) -> Option<Currency> {
-        Currency::most_used(self.counts.members.iter().flat_map(|it| {
-            it.currencies.iter().map(|(currency, count)| (*it.id == *member, *currency, *count))
+        Currency::most_used(self.counts.members.iter().flat_map(|owner| {
+            owner
+                .currencies
+                .iter()
+                .map(|(currency, count)| (*owner.id == *member, *currency, *count))
         }))
     }
 
@@ -152,23 +162,26 @@ impl History {
         mut visit_day: impl FnMut(&History, &[usize]) -> Vec<T>,
     ) -> Vec<T> {
         // Sorting by the seed makes the order of the floating-point sums independent of record ids.
-        let sort_key = |it: ControlResult| (it.known_ms, it.consignment.day_ms, it.seed);
-        let mut results = Vec::from_iter(results.map(|it| (sort_key(it.1.unpack()), it)));
-        results.sort_by_key(|it| it.0);
+        let sort_key =
+            |result: ControlResult| (result.known_ms, result.consignment.day_ms, result.seed);
+        let mut results = Vec::from_iter(
+            results.map(|(record, result)| (sort_key(result.unpack()), (record, result))),
+        );
+        results.sort_by_key(|(key, _)| *key);
         let mut results = results.into_iter().peekable();
         let mut order: Vec<usize> = (0..cases.len()).collect();
         order.sort_by_cached_key(|index| cases[*index].day_ms);
         let mut outputs = Vec::with_capacity(cases.len());
-        for day in order.chunk_by(|a, b| cases[*a].day_ms == cases[*b].day_ms) {
-            let day_ms = cases[day[0]].day_ms;
+        for case_indices in order.chunk_by(|a, b| cases[*a].day_ms == cases[*b].day_ms) {
+            let day_ms = cases[case_indices[0]].day_ms;
             while let Some((_, (record, result))) =
                 results.next_if(|((known_ms, ..), _)| *known_ms < day_ms)
             {
                 self.insert(record, result.clone());
             }
-            outputs.extend(day.iter().copied().zip(visit_day(&self, day)));
+            outputs.extend(case_indices.iter().copied().zip(visit_day(&self, case_indices)));
         }
-        outputs.sort_unstable_by_key(|it| it.0);
-        outputs.into_iter().map(|it| it.1).collect()
+        outputs.sort_unstable_by_key(|(index, _)| *index);
+        outputs.into_iter().map(|(_, output)| output).collect()
     }
 }

@@ -20,15 +20,18 @@ impl TrainingSet {
         }
         let cases: Vec<_> = self.sample.iter().map(|it| &it.case.consignment).collect();
         let results = self.inputs.iter().map(Input::entry);
-        let pairs =
-            History::new(self.references.clone()).replay(results, &cases, |history, day| {
+        let pairs = History::new(self.references.clone()).replay(
+            results,
+            &cases,
+            |history, case_indices| {
                 let scorer = history.scorer(model, &self.member);
-                let pair = |index: &usize| {
+                let log_odds_of_both = |index: &usize| {
                     let features = scorer.measure(cases[*index])[0].features[OVERALL];
                     [model, holdout].map(|it| it.overall.log_odds(&features))
                 };
-                day.iter().map(pair).collect()
-            });
+                case_indices.iter().map(log_odds_of_both).collect()
+            },
+        );
         if pairs.iter().all(|[a, b]| a == b) {
             return refuse(
                 "gives the same scores as the model, so it has seen the test period".into(),
@@ -43,12 +46,14 @@ impl TrainingSet {
         // The file does not say whether the rows were weighted. Compute the share of rows before
         // the test period both ways, and use the larger share.
         let rows = self.rows();
-        let before_test = |weight: fn(&Row<'_>) -> f64| {
-            let before_test: f64 = rows.iter().filter(|it| !it.holdout).map(weight).sum();
-            before_test / rows.iter().map(weight).sum::<f64>()
+        let share_before_test = |weight: fn(&Row<'_>) -> f64| {
+            let weight_before_test: f64 = rows.iter().filter(|it| !it.holdout).map(weight).sum();
+            weight_before_test / rows.iter().map(weight).sum::<f64>()
         };
-        let expected_share = before_test(|_| 1.0).max(before_test(|it| it.weight));
+        let expected_share = share_before_test(|_| 1.0).max(share_before_test(|it| it.weight));
         let trained_share = holdout.overall.trained_weight() / model.overall.trained_weight();
+        // Refuse a holdout model that left out less than a quarter of the expected rows. The check
+        // is skipped if the test period has at most 10 % of the rows.
         if expected_share < 0.9 && trained_share > 1.0 - (1.0 - expected_share) / 4.0 {
             return refuse(format!(
                 "was trained on {:.0} % as many rows as the model, but only {:.0} % of the rows precede the test period",
@@ -64,9 +69,9 @@ impl TrainingSet {
 fn correlation(pairs: &[[f64; 2]]) -> f64 {
     let means =
         [0, 1].map(|side| pairs.iter().map(|it| it[side]).sum::<f64>() / pairs.len() as f64);
-    let product = |a: usize, b: usize| -> f64 {
+    let sum_of_products = |a: usize, b: usize| -> f64 {
         pairs.iter().map(|it| (it[a] - means[a]) * (it[b] - means[b])).sum()
     };
-    let scale = (product(0, 0) * product(1, 1)).sqrt();
-    if scale > 1e-12 { product(0, 1) / scale } else { 0.0 }
+    let scale = (sum_of_products(0, 0) * sum_of_products(1, 1)).sqrt();
+    if scale > 1e-12 { sum_of_products(0, 1) / scale } else { 0.0 }
 }

@@ -43,9 +43,11 @@ pub(crate) fn check(file: &[u8]) -> Result<(), ModelError> {
 
 fn check_at(value: &Value, pointer: &str) -> Result<(), ModelError> {
     if let Some(trees) = value.as_array().filter(|_| pointer.ends_with("/trees")) {
-        return trees.iter().try_for_each(|it| check_at(it, &format!("{pointer}/*")));
+        return trees.iter().try_for_each(|tree| check_at(tree, &format!("{pointer}/*")));
     }
-    let Some((_, known_keys)) = KNOWN_KEYS.iter().find(|it| it.0 == pointer) else { return Ok(()) };
+    let Some((_, known_keys)) = KNOWN_KEYS.iter().find(|(path, _)| *path == pointer) else {
+        return Ok(());
+    };
     for (key, value) in value.as_object().into_iter().flatten() {
         if !known_keys.split(' ').any(|it| it == key) {
             let message = format!(

@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// Result codes of a finding.
-const FOUND: [&str; 4] = ["A4", "A5", "B1", "B3"];
+const FINDING_CODES: [&str; 4] = ["A4", "A5", "B1", "B3"];
 /// Result code of goods that were examined and were as declared.
 const SATISFACTORY: &str = "A1";
 /// Result code of any other check that found nothing, and of a dismissal.
@@ -27,12 +27,13 @@ const CONSIDERED_SATISFACTORY: &str = "A2";
 /// an imported history.
 pub(crate) const LATE_DAYS: u64 = 30;
 
-/// A member's late entries of one day count as an import if there are at least this many. They must
-/// also be at least [`IMPORTED_SHARE`] of the member's results, and their controls must span
-/// [`IMPORTED_DAYS`]. That span excludes a laboratory's monthly batch.
-const IMPORTED_RESULTS: usize = 20;
-const IMPORTED_SHARE: f64 = 0.05;
-const IMPORTED_DAYS: u64 = 45;
+/// The late results that a member entered on one day count as an import if there are at least this
+/// many. They must also be at least [`MIN_IMPORT_SHARE`] of the member's results, and their
+/// controls must span [`MIN_IMPORT_SPAN_DAYS`]. A laboratory's monthly batch spans fewer days, so
+/// it is not mistaken for an import.
+const MIN_IMPORT_RESULTS: usize = 20;
+const MIN_IMPORT_SHARE: f64 = 0.05;
+const MIN_IMPORT_SPAN_DAYS: u64 = 45;
 
 /// A control result, reduced to what training and scoring need.
 #[derive(Clone, Debug, Encode, Decode)]
@@ -185,7 +186,9 @@ impl ControlResult {
             recovered: Money::read(&document["recovered"]),
             selection: Selection::read(document),
             seed: u64::from_le_bytes(seed),
-            scores: name.zip(score).map_or_else(Vec::new, |(name, it)| vec![(name.into(), it)]),
+            scores: name
+                .zip(score)
+                .map_or_else(Vec::new, |(name, score)| vec![(name.into(), score)]),
             consignment,
         }
     }
@@ -202,12 +205,12 @@ impl ControlResult {
 
     /// Returns the score that a risk system's model gave the consignment.
     pub(crate) fn score(&self, model: &str) -> Option<f64> {
-        self.scores.iter().find(|it| it.0 == model).map(|it| it.1)
+        self.scores.iter().find(|(name, _)| name == model).map(|(_, score)| *score)
     }
 
     /// Replaces or removes the score of a model.
     pub fn set_score(&mut self, model: &str, score: Option<f64>) {
-        self.scores.retain(|it| it.0 != model);
+        self.scores.retain(|(name, _)| name != model);
         self.scores.extend(score.map(|it| (model.into(), it)));
     }
 
@@ -231,12 +234,12 @@ impl ControlResult {
             return shares;
         }
         let lines = self.irregularities.iter().filter(|it| it.heads.has(head)).map(|it| it.line);
-        match lines.collect::<Option<Vec<usize>>>().filter(|named| !named.is_empty()) {
-            Some(named) => named.into_iter().for_each(|at| shares[at] = 1.0),
+        match lines.collect::<Option<Vec<usize>>>().filter(|named_lines| !named_lines.is_empty()) {
+            Some(named_lines) => named_lines.into_iter().for_each(|index| shares[index] = 1.0),
             None => shares.fill(1.0),
         }
-        let lines: f64 = shares.iter().sum();
-        shares.into_iter().map(|it| it / lines).collect()
+        let affected_lines: f64 = shares.iter().sum();
+        shares.into_iter().map(|share| share / affected_lines).collect()
     }
 
     /// Whether the consignment was selected without regard to its risk.
@@ -262,11 +265,11 @@ pub fn backdate_imported<'a>(results: impl Iterator<Item = &'a mut PackedResult>
         }
     }
     late_batches.retain(|(member, _), batch| {
-        let times = batch.iter().map(|it| it.0);
+        let times = batch.iter().map(|(controlled_ms, _)| *controlled_ms);
         let span_ms = times.clone().max().zip(times.min()).map_or(0, |(last, first)| last - first);
-        span_ms >= IMPORTED_DAYS * DAY_MS
-            && batch.len() >= IMPORTED_RESULTS
-            && batch.len() as f64 >= IMPORTED_SHARE * count_by_member[member] as f64
+        span_ms >= MIN_IMPORT_SPAN_DAYS * DAY_MS
+            && batch.len() >= MIN_IMPORT_RESULTS
+            && batch.len() as f64 >= MIN_IMPORT_SHARE * count_by_member[member] as f64
     });
     for (known_ms, packed) in late_batches.into_values().flatten() {
         *packed = ControlResult { known_ms, is_entry_assumed: true, ..packed.unpack() }.pack();
@@ -289,7 +292,7 @@ fn outcome(document: &Value) -> Outcome {
     let is_dismissal = document["kind"] == "dismissal"
         || document["controls"].as_array().is_some_and(Vec::is_empty);
     match document["result"].as_str() {
-        Some(code) if FOUND.contains(&code) => Outcome::Found,
+        Some(code) if FINDING_CODES.contains(&code) => Outcome::Found,
         Some(SATISFACTORY) => Outcome::Satisfactory,
         Some(CONSIDERED_SATISFACTORY) if !is_dismissal => Outcome::Passed,
         _ => Outcome::Unknown,
@@ -313,12 +316,16 @@ mod tests {
 
     #[test]
     fn a_finding_is_shared_among_the_lines_that_it_names() {
-        for result in FOUND {
+        for result in FINDING_CODES {
             assert_eq!(read(result, &["40"], json!([{"line": 7}])).shares(OVERALL), [0.0, 1.0]);
         }
-        let two = read("A5", &["10"], json!([{"line": 7, "type": "wrong-hs"}, {"type": "drugs"}]));
+        let two_irregularities =
+            read("A5", &["10"], json!([{"line": 7, "type": "wrong-hs"}, {"type": "drugs"}]));
         let heads = [Threat::Revenue, Threat::Narcotics, Threat::Weapons].map(Threat::head);
-        assert_eq!(heads.map(|it| two.shares(it)), [[0.0, 1.0], [0.5, 0.5], [0.0, 0.0]]);
+        assert_eq!(
+            heads.map(|it| two_irregularities.shares(it)),
+            [[0.0, 1.0], [0.5, 0.5], [0.0, 0.0]]
+        );
         assert_eq!(read("A5", &["40"], Value::Null).shares(OVERALL), [0.5, 0.5], "withheld");
         assert_eq!(read("A1", &["40"], Value::Null).shares(OVERALL), [0.0, 0.0]);
     }
@@ -347,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn the_day_is_local_and_precedes_the_result() {
+    fn the_control_day_is_local_and_starts_before_the_result_is_known() {
         let document =
             json!({"controlled": "2026-01-01T00:01:00+09:00", "entered": "2025-12-31T14:59:00Z"});
         let result = ControlResult::read(&document, "kr", 0);

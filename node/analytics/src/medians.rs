@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use crate::consignment::Key;
 
 /// Resolution: steps per unit of the natural logarithm, about 3 % each.
-const STEPS: f32 = 32.0;
+const STEPS_PER_LOG_UNIT: f32 = 32.0;
 
 /// For each group, the number of amounts and their histogram.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -13,28 +13,29 @@ pub(crate) struct Medians(HashMap<Key, (i64, BTreeMap<i16, i64>)>);
 
 impl Medians {
     /// Adds an amount (`sign` 1) or removes it (`sign` -1).
-    pub(crate) fn count(&mut self, group: Key, log: f32, sign: i64) {
-        let (amounts, histogram) = self.0.entry(group).or_default();
-        *amounts += sign;
-        change(histogram, (log * STEPS).round() as i16, sign);
-        if *amounts == 0 {
+    pub(crate) fn count(&mut self, group: Key, log_amount: f32, sign: i64) {
+        let (amount_count, histogram) = self.0.entry(group).or_default();
+        *amount_count += sign;
+        change(histogram, (log_amount * STEPS_PER_LOG_UNIT).round() as i16, sign);
+        if *amount_count == 0 {
             self.0.remove(&group);
         }
     }
 
     /// Returns the number of amounts in a group.
     pub(crate) fn amounts(&self, group: Key) -> i64 {
-        self.0.get(&group).map_or(0, |it| it.0)
+        self.0.get(&group).map_or(0, |(amount_count, _)| *amount_count)
     }
 
+    /// Returns the median of a group's logarithmic amounts; `None` if the group is empty.
     pub(crate) fn of(&self, group: Key) -> Option<f32> {
-        let (amounts, histogram) = self.0.get(&group)?;
-        let mut below = 0;
+        let (amount_count, histogram) = self.0.get(&group)?;
+        let mut cumulative_count = 0;
         let middle = histogram.iter().find(|(_, count)| {
-            below += **count;
-            2 * below >= *amounts
+            cumulative_count += **count;
+            2 * cumulative_count >= *amount_count
         });
-        middle.map(|(step, _)| f32::from(*step) / STEPS)
+        middle.map(|(step, _)| f32::from(*step) / STEPS_PER_LOG_UNIT)
     }
 }
 

@@ -12,7 +12,7 @@ pub(crate) const BUDGETS: [u8; 4] = [1, 2, 5, 10];
 const RESAMPLES: usize = 200;
 
 /// The AUC, then precision and recall at each budget.
-type Values = [f64; 1 + 2 * BUDGETS.len()];
+type MetricValues = [f64; 1 + 2 * BUDGETS.len()];
 
 /// Cases in descending order of score. For tied scores, a metric is its expected value over random
 /// orders.
@@ -20,7 +20,7 @@ pub(crate) struct Ranking {
     /// Index and label of each case.
     cases: Vec<(usize, bool)>,
     /// Number of cases in each run of equal scores.
-    ties: Vec<usize>,
+    tie_sizes: Vec<usize>,
 }
 
 /// The ROC polygon: cumulative cases and findings after each run of equal scores.
@@ -31,26 +31,29 @@ impl Ranking {
     pub(crate) fn new(cases: impl Iterator<Item = (f64, bool)>) -> Ranking {
         let mut cases: Vec<_> = cases.enumerate().collect();
         cases.sort_by(|(_, a), (_, b)| b.0.total_cmp(&a.0));
-        let ties = cases.chunk_by(|(_, a), (_, b)| a.0 == b.0).map(<[_]>::len).collect();
-        Ranking { cases: cases.into_iter().map(|(at, (_, label))| (at, label)).collect(), ties }
+        let tie_sizes = cases.chunk_by(|(_, a), (_, b)| a.0 == b.0).map(<[_]>::len).collect();
+        Ranking {
+            cases: cases.into_iter().map(|(index, (_, label))| (index, label)).collect(),
+            tie_sizes,
+        }
     }
 
     /// Returns the curve of the cases, without resampling.
     pub(crate) fn curve(&self) -> Curve {
-        self.weighted(|_| 1)
+        self.weighted_curve(|_| 1)
     }
 
-    fn weighted(&self, weight: impl Fn(usize) -> u32) -> Curve {
+    fn weighted_curve(&self, weight: impl Fn(usize) -> u32) -> Curve {
         let mut cases = self.cases.iter();
         let mut points = vec![(0.0, 0.0)];
-        let mut all = 0.0;
-        let mut found = 0.0;
-        for tie in &self.ties {
-            for (at, label) in cases.by_ref().take(*tie) {
-                all += f64::from(weight(*at));
-                found += f64::from(weight(*at) * u32::from(*label));
+        let mut case_count = 0.0;
+        let mut finding_count = 0.0;
+        for tie_size in &self.tie_sizes {
+            for (index, label) in cases.by_ref().take(*tie_size) {
+                case_count += f64::from(weight(*index));
+                finding_count += f64::from(weight(*index) * u32::from(*label));
             }
-            points.push((all, found));
+            points.push((case_count, finding_count));
         }
         Curve(points)
     }
@@ -63,42 +66,50 @@ impl Curve {
 
     /// Returns the AUC; `None` unless both classes occur.
     pub(crate) fn auc(&self) -> Option<f64> {
-        let (all, found) = self.total();
+        let (case_count, finding_count) = self.total();
         let trapezoid_area = |pair: &[(f64, f64)]| {
-            let (all_a, found_a) = pair[0];
-            let (all_b, found_b) = pair[1];
-            ((all_b - found_b) - (all_a - found_a)) * (found_a + found_b) / 2.0
+            let (start_cases, start_findings) = pair[0];
+            let (end_cases, end_findings) = pair[1];
+            ((end_cases - end_findings) - (start_cases - start_findings))
+                * (start_findings + end_findings)
+                / 2.0
         };
-        let pairs = found * (all - found);
+        let pairs = finding_count * (case_count - finding_count);
         (pairs > 0.0).then(|| self.0.windows(2).map(trapezoid_area).sum::<f64>() / pairs)
     }
 
     /// Returns precision and recall when the top `percent` of the cases are selected.
     pub(crate) fn at(&self, percent: u8) -> (f64, f64) {
-        let (all, found) = self.total();
-        let selected = all * f64::from(percent) / 100.0;
-        let next = self.0.partition_point(|it| it.0 < selected).clamp(1, self.0.len() - 1);
-        let (all_a, found_a) = self.0[next - 1];
-        let (all_b, found_b) = self.0[next];
-        let hits = found_a + (found_b - found_a) * (selected - all_a) / (all_b - all_a);
-        (hits / selected, hits / found)
+        let (case_count, finding_count) = self.total();
+        let selected = case_count * f64::from(percent) / 100.0;
+        let next =
+            self.0.partition_point(|(cases, _)| *cases < selected).clamp(1, self.0.len() - 1);
+        let (start_cases, start_findings) = self.0[next - 1];
+        let (end_cases, end_findings) = self.0[next];
+        let hits = start_findings
+            + (end_findings - start_findings) * (selected - start_cases)
+                / (end_cases - start_cases);
+        (hits / selected, hits / finding_count)
     }
 
-    fn values(&self) -> Option<Values> {
+    fn values(&self) -> Option<MetricValues> {
         let auc = self.auc()?;
         let budgets = BUDGETS.map(|percent| <[f64; 2]>::from(self.at(percent)));
-        Some(array::from_fn(|at| if at == 0 { auc } else { budgets.as_flattened()[at - 1] }))
+        Some(array::from_fn(
+            |index| if index == 0 { auc } else { budgets.as_flattened()[index - 1] },
+        ))
     }
 }
 
-/// Returns the metrics of a ranking. If `minus` is another ranking of the same cases, returns the
-/// paired differences between their metrics instead. `None` unless both classes occur.
-pub(crate) fn estimate(ranking: &Ranking, minus: Option<&Ranking>) -> Option<Metrics> {
-    let values = |weights: &[u32]| -> Option<Values> {
-        let metrics_of = |ranking: &Ranking| ranking.weighted(|index| weights[index]).values();
+/// Returns the metrics of a ranking. If `baseline` is another ranking of the same cases, returns
+/// the paired differences between their metrics instead. `None` unless both classes occur.
+pub(crate) fn estimate(ranking: &Ranking, baseline: Option<&Ranking>) -> Option<Metrics> {
+    let values = |weights: &[u32]| -> Option<MetricValues> {
+        let metrics_of =
+            |ranking: &Ranking| ranking.weighted_curve(|index| weights[index]).values();
         let values = metrics_of(ranking)?;
-        let other = minus.map_or(Some(Values::default()), metrics_of)?;
-        Some(array::from_fn(|index| values[index] - other[index]))
+        let baseline_values = baseline.map_or(Some(MetricValues::default()), metrics_of)?;
+        Some(array::from_fn(|index| values[index] - baseline_values[index]))
     };
     let count = ranking.cases.len();
     let observed = values(&vec![1; count])?;
@@ -175,7 +186,7 @@ mod tests {
             auc.high.0 - auc.low.0
         };
         assert!((3.0..5.5).contains(&(width(500) / width(8_000))));
-        let none = estimate(&ranking(500), Some(&ranking(500))).unwrap().auc;
-        assert_eq!([none.low, none.high], [Figure(0.0); 2]);
+        let difference = estimate(&ranking(500), Some(&ranking(500))).unwrap().auc;
+        assert_eq!([difference.low, difference.high], [Figure(0.0); 2]);
     }
 }

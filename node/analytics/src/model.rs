@@ -104,8 +104,10 @@ impl Model {
             holdout,
         };
         let shares = model.heads().flat_map(|(_, head)| FEATURES.iter().zip(head.importance()));
-        let relevant_features: Vec<_> =
-            shares.filter(|it| it.1 >= MIN_RELEVANT_GAIN).map(|it| it.0).collect();
+        let relevant_features: Vec<_> = shares
+            .filter(|(_, share)| *share >= MIN_RELEVANT_GAIN)
+            .map(|(feature, _)| feature)
+            .collect();
         model.fields = Fields::matching(|field| {
             relevant_features.iter().any(|it| it.fields().contains(&field))
         });
@@ -217,7 +219,8 @@ impl Head {
 
     pub(crate) fn log_odds(&self, features: &Features) -> f64 {
         let row = features.map(f64::from);
-        let trees = self.0.trees.iter().map(|it| it.predict_row_from_row_slice(&row, &f64::NAN));
+        let trees =
+            self.0.trees.iter().map(|tree| tree.predict_row_from_row_slice(&row, &f64::NAN));
         self.0.base_score + trees.sum::<f64>()
     }
 

@@ -38,10 +38,10 @@ impl HitRates {
             Selection::Campaign | Selection::Other => return,
         };
         let (year, month, _) = case.consignment.day.civil();
-        let key = (case.member.clone(), year, month, model);
+        let key = (case.member.clone(), year, month, model.clone());
         let mut rate = self.0.remove(&key).unwrap_or_else(|| HitRate {
             month: format!("{year:04}-{month:02}"),
-            model: key.3.clone(),
+            model,
             ..HitRate::default()
         });
         let count = if case.label().is_some() { &mut rate.controls } else { &mut rate.unlabelled };
@@ -57,6 +57,6 @@ impl HitRates {
     /// Returns the rates by member, month and model. Within a month, the random controls come
     /// first.
     pub(crate) fn rates(&self) -> impl Iterator<Item = (&str, &HitRate)> {
-        self.0.iter().map(|(key, rate)| (&*key.0, rate))
+        self.0.iter().map(|((member, ..), rate)| (&**member, rate))
     }
 }

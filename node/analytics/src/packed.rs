@@ -24,7 +24,7 @@ impl PackedResult {
     /// # Panics
     /// Never: the bytes are always a valid encoding.
     pub fn unpack(&self) -> ControlResult {
-        decode(&self.0).expect("the bytes are those of a result")
+        decode(&self.0).expect("a packed result contains a valid encoding")
     }
 
     /// Returns the encoding, which [`PackedResult::read`] accepts.

@@ -34,34 +34,34 @@ pub(crate) const AMOUNTS: [usize; 3] = [VALUE, MASS_VS_MEDIAN, VALUE_VS_MEDIAN];
 struct Band {
     name: &'static str,
     /// The phrase that describes the band in a warning.
-    words: &'static str,
+    phrase: &'static str,
     /// Index in [`AMOUNTS`]; `None` for the score.
-    amount: Option<usize>,
+    amount_index: Option<usize>,
     quantile: f64,
     is_above: bool,
 }
 
 const fn median_band(
     name: &'static str,
-    words: &'static str,
-    amount: usize,
+    phrase: &'static str,
+    amount_index: usize,
     is_above: bool,
 ) -> Band {
-    Band { name, words, amount: Some(amount), quantile: 0.5, is_above }
+    Band { name, phrase, amount_index: Some(amount_index), quantile: 0.5, is_above }
 }
 
 const BANDS: [Band; 8] = [
     Band {
         name: "upper-half",
-        words: "score in its upper half",
-        amount: None,
+        phrase: "score in its upper half",
+        amount_index: None,
         quantile: 0.5,
         is_above: true,
     },
     Band {
         name: "top-tenth",
-        words: "score in its top tenth",
-        amount: None,
+        phrase: "score in its top tenth",
+        amount_index: None,
         quantile: 0.9,
         is_above: true,
     },
@@ -75,13 +75,13 @@ const BANDS: [Band; 8] = [
 
 impl Band {
     fn measure(&self, input: &DriftInput, score: f64) -> Option<f64> {
-        self.amount.map_or(Some(score), |at| input.amounts[at].map(f64::from))
+        self.amount_index.map_or(Some(score), |index| input.amounts[index].map(f64::from))
     }
 
     /// Whether `measure` is beyond the band's `threshold`. The comparison has a tolerance,
     /// because the model file has single precision and its scores differ slightly from the scores
     /// in the test.
-    fn has(&self, measure: f64, threshold: f64) -> bool {
+    fn contains(&self, measure: f64, threshold: f64) -> bool {
         (if self.is_above { measure - threshold } else { threshold - measure })
             > 1e-4 * threshold.abs()
     }
@@ -89,7 +89,7 @@ impl Band {
     /// Whether the band's share is about the same in selected controls as in all declarations. This
     /// is false for scores and values, which tend to be higher in selected controls.
     fn is_unaffected_by_selection(&self) -> bool {
-        self.amount.is_some_and(|at| AMOUNTS[at] != VALUE)
+        self.amount_index.is_some_and(|index| AMOUNTS[index] != VALUE)
     }
 }
 
@@ -97,12 +97,12 @@ impl Band {
 pub(crate) const MIN_CASES: usize = 30;
 
 /// A share is unusual if it is below this fraction of the expected share.
-const FAR_BELOW: f64 = 0.25;
+const UNUSUAL_RATIO: f64 = 0.25;
 
-/// A low count of known values is reported only if at least this many were expected. `MIN_IN_BAND`
-/// is the equivalent limit for the declarations in a band.
-const MIN_KNOWN: f64 = 8.0;
-const MIN_IN_BAND: f64 = 20.0;
+/// A low count of known values is reported only if at least this many were expected.
+const MIN_EXPECTED_KNOWN: f64 = 8.0;
+/// A low count of declarations in a band is reported only if at least this many were expected.
+const MIN_EXPECTED_IN_BAND: f64 = 20.0;
 
 /// [`DriftMonitor::fade`] halves all counts once there are more declarations than this.
 const MAX_DECLARATIONS: u64 = 300;
@@ -134,20 +134,24 @@ impl Profile {
     /// too few cases.
     pub(crate) fn new(cases: &[(DriftInput, f64)], is_unbiased: bool) -> Option<Profile> {
         let bands = BANDS.iter().filter_map(|band| {
-            let mut all: Vec<f64> =
-                cases.iter().filter_map(|it| band.measure(&it.0, it.1)).collect();
-            all.sort_by(f64::total_cmp);
-            let threshold = *all
-                .get((all.len() as f64 * band.quantile) as usize)
-                .filter(|_| all.len() >= MIN_CASES)?;
+            let mut measurements: Vec<f64> =
+                cases.iter().filter_map(|(input, score)| band.measure(input, *score)).collect();
+            measurements.sort_by(f64::total_cmp);
+            let threshold = *measurements
+                .get((measurements.len() as f64 * band.quantile) as usize)
+                .filter(|_| measurements.len() >= MIN_CASES)?;
             let share =
-                all.iter().filter(|it| band.has(**it, threshold)).count() as f64 / all.len() as f64;
+                measurements.iter().filter(|value| band.contains(**value, threshold)).count()
+                    as f64
+                    / measurements.len() as f64;
             Some((band.name.into(), (threshold, share)))
         });
-        let known = COMPARED_FIELDS.iter().enumerate().filter_map(|(at, (field, _))| {
-            let stated: Vec<bool> = cases.iter().filter_map(|it| it.0.values[at]).collect();
-            let share = stated.iter().filter(|it| **it).count() as f64 / stated.len() as f64;
-            (stated.len() >= MIN_CASES).then(|| (field.name().into(), share))
+        let known = COMPARED_FIELDS.iter().enumerate().filter_map(|(index, (field, _))| {
+            let known_flags: Vec<bool> =
+                cases.iter().filter_map(|(input, _)| input.values[index]).collect();
+            let share =
+                known_flags.iter().filter(|it| **it).count() as f64 / known_flags.len() as f64;
+            (known_flags.len() >= MIN_CASES).then(|| (field.name().into(), share))
         });
         (cases.len() >= MIN_CASES).then(|| Profile {
             known: known.collect(),
@@ -161,9 +165,14 @@ impl Profile {
 #[derive(Clone, Debug, Default)]
 pub struct DriftMonitor {
     declarations: u64,
-    stated: [u64; COMPARED_FIELDS.len()],
+    /// For each compared field, the number of declarations that have a value in the field.
+    with_value: [u64; COMPARED_FIELDS.len()],
+    /// For each compared field, the number of declarations whose value occurred in an earlier
+    /// control.
     known: [u64; COMPARED_FIELDS.len()],
-    measured: [u64; BANDS.len()],
+    /// For each band, the number of declarations that have the score or amount which the band
+    /// tests.
+    with_measurement: [u64; BANDS.len()],
     in_band: [u64; BANDS.len()],
 }
 
@@ -187,17 +196,17 @@ impl DriftMonitor {
     /// Counts a score of the model.
     pub fn add(&mut self, model: &Model, score: &Score) {
         self.declarations += 1;
-        for (at, known) in score.known.values.into_iter().enumerate() {
-            self.stated[at] += u64::from(known.is_some());
-            self.known[at] += u64::from(known == Some(true));
+        for (index, known) in score.known.values.into_iter().enumerate() {
+            self.with_value[index] += u64::from(known.is_some());
+            self.known[index] += u64::from(known == Some(true));
         }
-        for (at, band) in BANDS.iter().enumerate() {
+        for (index, band) in BANDS.iter().enumerate() {
             let threshold = model.profile.as_ref().and_then(|it| it.bands.get(band.name));
             if let Some((measure, (threshold, _))) =
                 band.measure(&score.known, score.score).zip(threshold)
             {
-                self.measured[at] += 1;
-                self.in_band[at] += u64::from(band.has(measure, *threshold));
+                self.with_measurement[index] += 1;
+                self.in_band[index] += u64::from(band.contains(measure, *threshold));
             }
         }
     }
@@ -206,10 +215,10 @@ impl DriftMonitor {
     pub fn fade(&mut self) {
         if self.declarations > MAX_DECLARATIONS {
             let counts = self
-                .stated
+                .with_value
                 .iter_mut()
                 .chain(&mut self.known)
-                .chain(&mut self.measured)
+                .chain(&mut self.with_measurement)
                 .chain(&mut self.in_band);
             counts.chain([&mut self.declarations]).for_each(|it| *it /= 2);
         }
@@ -221,9 +230,9 @@ impl DriftMonitor {
         let compare = |(index, (field, _)): (usize, &(Field, Group))| {
             let profile = model.profile.as_ref().filter(|_| model.fields.has(*field))?;
             let count = self.known[index];
-            let total = self.stated[index];
+            let total = self.with_value[index];
             let expected = *profile.known.get(field.name())?;
-            let is_unusual = is_far_below(count, expected * total as f64, MIN_KNOWN);
+            let is_unusual = is_far_below(count, expected * total as f64, MIN_EXPECTED_KNOWN);
             Some(Comparison { name: field.name(), count, of: total, expected, is_unusual })
         };
         COMPARED_FIELDS.iter().enumerate().filter_map(compare).collect()
@@ -234,13 +243,13 @@ impl DriftMonitor {
         let compare = |(index, band): (usize, &Band)| {
             let profile = model.profile.as_ref()?;
             let count = self.in_band[index];
-            let total = self.measured[index];
+            let total = self.with_measurement[index];
             let (_, expected) = *profile.bands.get(band.name)?;
             let is_low = (profile.is_unbiased || band.is_unaffected_by_selection())
-                && is_far_below(count, expected * total as f64, MIN_IN_BAND);
-            let is_high = band.amount.is_none()
-                && total as f64 >= 2.0 * MIN_IN_BAND
-                && count as f64 > f64::max(expected / FAR_BELOW, 0.5) * total as f64;
+                && is_far_below(count, expected * total as f64, MIN_EXPECTED_IN_BAND);
+            let is_high = band.amount_index.is_none()
+                && total as f64 >= 2.0 * MIN_EXPECTED_IN_BAND
+                && count as f64 > f64::max(expected / UNUSUAL_RATIO, 0.5) * total as f64;
             Some(Comparison {
                 name: band.name,
                 count,
@@ -254,7 +263,7 @@ impl DriftMonitor {
 
     /// Returns the warnings `unknown-values` and `unusual-scores`, where they apply.
     pub fn warnings(&self, model: &Model) -> Vec<Warning> {
-        let describe_unusual = |all: Vec<Comparison>, phrase_for: fn(&str) -> String| {
+        let describe_unusual = |comparisons: Vec<Comparison>, phrase_for: fn(&str) -> String| {
             let describe = |comparison: Comparison| {
                 let phrase = phrase_for(comparison.name);
                 let expected = 100.0 * comparison.expected;
@@ -263,31 +272,33 @@ impl DriftMonitor {
                     comparison.count, comparison.of
                 )
             };
-            let all: Vec<_> = all.into_iter().filter(|it| it.is_unusual).map(describe).collect();
-            (!all.is_empty()).then(|| all.join("; "))
+            let descriptions: Vec<_> =
+                comparisons.into_iter().filter(|it| it.is_unusual).map(describe).collect();
+            (!descriptions.is_empty()).then(|| descriptions.join("; "))
         };
-        let values = describe_unusual(self.values(model), |field| format!("have a known {field}"));
-        let values = values.map(|details| {
+        let values_warning =
+            describe_unusual(self.values(model), |field| format!("have a known {field}"));
+        let values_warning = values_warning.map(|details| {
             let message = format!(
                 "In one batch, only {details}. A value that occurs in no control result counts as average, so these \
                  scores can be far too low. Check leading zeros, schemes and the direction."
             );
             Warning::new("unknown-values", message)
         });
-        let scores = describe_unusual(self.scores(model), |name| {
-            BANDS.iter().filter(|it| it.name == name).map(|it| it.words).collect()
+        let scores_warning = describe_unusual(self.scores(model), |name| {
+            BANDS.iter().filter(|it| it.name == name).map(|it| it.phrase).collect()
         });
-        let scores = scores.map(|details| {
+        let scores_warning = scores_warning.map(|details| {
             let message = format!(
                 "The scores or amounts are unlike those of the model's test period. In one batch, {details}. Unless these declarations were \
                  preselected, check their units, currencies and codes."
             );
             Warning::new("unusual-scores", message)
         });
-        values.into_iter().chain(scores).collect()
+        values_warning.into_iter().chain(scores_warning).collect()
     }
 }
 
 fn is_far_below(count: u64, expected: f64, min_expected: f64) -> bool {
-    expected >= min_expected && (count as f64) < FAR_BELOW * expected
+    expected >= min_expected && (count as f64) < UNUSUAL_RATIO * expected
 }

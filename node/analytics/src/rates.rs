@@ -27,7 +27,7 @@ const SMOOTHING: f64 = 1.0;
 
 /// Rates are rounded to powers of this ratio. The rate of an average group is then exactly 1, so a
 /// model cannot infer the date from small drifts in the rate.
-const STEP: f64 = 1.2;
+const ROUNDING_RATIO: f64 = 1.2;
 
 /// Maximum number of corrected HS codes that a score lists for the declared code.
 const MAX_FOUND_CODES: usize = 3;
@@ -43,10 +43,10 @@ pub(crate) struct Rates<'a> {
     /// The hit rates of each [`baseline_direction`].
     hit_rates: BTreeMap<Option<Key>, HitRates>,
     /// By member: the fields that are ignored because their presence depends on the outcome.
-    ignored: Vec<Fields>,
+    ignored_fields: Vec<Fields>,
     /// Weight of the day of the newest control. Age is measured from that day, so scores do not
     /// change while no results arrive.
-    newest: f64,
+    newest_day_weight: f64,
 }
 
 /// A declared line whose features are to be computed for one member.
@@ -64,17 +64,20 @@ impl<'a> Rates<'a> {
         let hit_rates = counts
             .totals
             .iter()
-            .map(|(direction, it)| (*direction, hit_rates(it, strata)))
+            .map(|(direction, totals)| (*direction, hit_rates(totals, strata)))
             .collect();
-        let ignored = counts.members.iter().map(|it| it.presence.leaking_fields()).collect();
-        let newest = weight(counts.newest_day_ms().unwrap_or(0));
-        Rates { counts, references, hit_rates, ignored, newest }
+        let ignored_fields = counts.members.iter().map(|it| it.presence.leaking_fields()).collect();
+        let newest_day_weight = weight(counts.newest_day_ms().unwrap_or(0));
+        Rates { counts, references, hit_rates, ignored_fields, newest_day_weight }
     }
 
-    /// Overrides the ignored fields, which are otherwise derived from the counts. `ignored` returns
-    /// the fields to ignore for a member.
-    pub(crate) fn with_ignored_fields(self, ignored: impl Fn(&str) -> Fields) -> Rates<'a> {
-        Rates { ignored: self.counts.members.iter().map(|it| ignored(&it.id)).collect(), ..self }
+    /// Overrides the ignored fields, which are otherwise derived from the counts. `ignored_fields`
+    /// returns the fields to ignore for a member.
+    pub(crate) fn with_ignored_fields(self, ignored_fields: impl Fn(&str) -> Fields) -> Rates<'a> {
+        Rates {
+            ignored_fields: self.counts.members.iter().map(|it| ignored_fields(&it.id)).collect(),
+            ..self
+        }
     }
 
     pub(crate) fn subject<'s>(
@@ -98,8 +101,9 @@ impl<'a> Rates<'a> {
         let line = subject.line;
         let hs6 = subject.keys[Group::Hs6 as usize];
         let value = line.value.zip(currency);
-        let value =
-            value.and_then(|(it, to)| self.references.convert(it, to, subject.consignment.day));
+        let value = value.and_then(|(money, currency)| {
+            self.references.convert(money, currency, subject.consignment.day)
+        });
         let amount = |kind| match kind {
             Kind::Mass => line.log_mass,
             Kind::Value => value.map(Money::log),
@@ -114,7 +118,7 @@ impl<'a> Rates<'a> {
             Kind::Rate(group, scope) => self.rate(subject, group, scope),
             kind => [amount(kind).unwrap_or(f32::NAN); HEADS],
         });
-        array::from_fn(|head| array::from_fn(|at| columns[at][head]))
+        array::from_fn(|head| array::from_fn(|column| columns[column][head]))
     }
 
     /// Compares the value per kilogram with the median. Uses the currency in which the most earlier
@@ -129,8 +133,10 @@ impl<'a> Rates<'a> {
         let medians = &self.counts.medians;
         let values =
             [Some(value), converted, self.references.in_base(value, subject.consignment.day)];
-        let groups =
-            values.into_iter().flatten().map(|it| (median_key(hs6, Some(it.currency)), it));
+        let groups = values
+            .into_iter()
+            .flatten()
+            .map(|money| (median_key(hs6, Some(money.currency)), money));
         let (group, value) = groups.max_by_key(|(group, _)| medians.amounts(*group))?;
         Some(subject.line.log_per_kg(value)? - medians.of(group)?)
     }
@@ -144,7 +150,7 @@ impl<'a> Rates<'a> {
         }
         let is_recent = scope == Scope::Recent;
         let shares = |sum: &Sum| if is_recent { sum.recent_shares } else { sum.shares };
-        let mut found = [0.0; HEADS];
+        let mut actual = [0.0; HEADS];
         let mut expected = [0.0; HEADS];
         let Some(hit_rates) =
             self.hit_rates.get(&baseline_direction(subject.consignment, group as usize))
@@ -155,13 +161,15 @@ impl<'a> Rates<'a> {
             let hit_rates = &hit_rates[cell.stratum][group as usize][usize::from(is_recent)];
             for head in 0..HEADS {
                 expected[head] += shares(&cell.controls) * hit_rates[head];
-                found[head] += cell.findings.as_ref().map_or(0.0, |it| shares(&it.by_head[head]));
+                actual[head] += cell.findings.as_ref().map_or(0.0, |it| shares(&it.by_head[head]));
             }
         }
-        let smoothing = if is_recent { SMOOTHING * self.newest } else { SMOOTHING };
-        array::from_fn(|head| rounded((found[head] + smoothing) / (expected[head] + smoothing)))
+        let smoothing = if is_recent { SMOOTHING * self.newest_day_weight } else { SMOOTHING };
+        array::from_fn(|head| rounded((actual[head] + smoothing) / (expected[head] + smoothing)))
     }
 
+    /// Returns the counts of the line's group, one cell for each stratum in `scope`. Skips the
+    /// members for which a field of the group is ignored.
     fn cells(
         &self,
         subject: &Subject<'_>,
@@ -173,7 +181,7 @@ impl<'a> Rates<'a> {
         tally.into_iter().flat_map(|it| &it.0).filter(move |cell| {
             let member = cell.stratum / CHECKS;
             (scope != Scope::Own || own_member == Some(member))
-                && !self.ignored[member].has_any(group.fields())
+                && !self.ignored_fields[member].has_any(group.fields())
         })
     }
 
@@ -184,8 +192,8 @@ impl<'a> Rates<'a> {
         let mut groups = std::iter::successors(Some(group), |it| it.wider());
         let index =
             |group, scope| FEATURES.iter().position(|it| it.kind == Kind::Rate(group, scope));
-        let known = groups.find(|it| subject.keys[*it as usize].is_some());
-        known
+        let available_group = groups.find(|it| subject.keys[*it as usize].is_some());
+        available_group
             .and_then(|group| index(group, scope).or(index(group, Scope::All)))
             .unwrap_or(feature_index)
     }
@@ -200,7 +208,7 @@ impl<'a> Rates<'a> {
     ) -> Option<Evidence> {
         subject.keys[group as usize]?;
         let results = |sum: &Sum| match scope {
-            Scope::Recent => sum.recent_results / self.newest,
+            Scope::Recent => sum.recent_results / self.newest_day_weight,
             Scope::All | Scope::Own => sum.results as f64,
         };
         let mut controls = 0.0;
@@ -209,14 +217,16 @@ impl<'a> Rates<'a> {
         let mut evidence = Evidence::default();
         for cell in self.cells(subject, group, scope) {
             controls += results(&cell.controls);
-            let Some(found) = cell.findings.as_ref().filter(|it| it.by_head[head].results > 0)
+            let Some(cell_findings) =
+                cell.findings.as_ref().filter(|it| it.by_head[head].results > 0)
             else {
                 continue;
             };
-            findings += results(&found.by_head[head]);
+            findings += results(&cell_findings.by_head[head]);
             members.insert(cell.stratum / CHECKS);
-            for (kind, _, count) in found.by_type.iter().filter(|it| it.1.has(head)) {
-                *evidence.irregularities.entry(kind.clone()).or_default() += count;
+            for irregularity in cell_findings.by_type.iter().filter(|it| it.heads.has(head)) {
+                *evidence.irregularities.entry(irregularity.kind.clone()).or_default() +=
+                    irregularity.count;
             }
         }
         evidence.controls = controls.round() as u64;
@@ -266,7 +276,7 @@ fn hit_rates(totals: &[Tally; GROUPS], strata: usize) -> HitRates {
     for (group, total) in totals.iter().enumerate() {
         for Cell { stratum, controls, findings } in &total.0 {
             let Some(findings) = findings else { continue };
-            let ratio = |found: f64, all: f64| if all > 0.0 { found / all } else { 0.0 };
+            let ratio = |hits: f64, total: f64| if total > 0.0 { hits / total } else { 0.0 };
             hit_rates[*stratum][group] = [
                 findings.by_head.map(|it| ratio(it.shares, controls.shares)),
                 findings.by_head.map(|it| ratio(it.recent_shares, controls.recent_shares)),
@@ -277,5 +287,9 @@ fn hit_rates(totals: &[Tally; GROUPS], strata: usize) -> HitRates {
 }
 
 fn rounded(rate: f64) -> f32 {
-    if rate == 1.0 { 1.0 } else { STEP.powi((rate.ln() / STEP.ln()).round() as i32) as f32 }
+    if rate == 1.0 {
+        1.0
+    } else {
+        ROUNDING_RATIO.powi((rate.ln() / ROUNDING_RATIO.ln()).round() as i32) as f32
+    }
 }

@@ -75,13 +75,13 @@ impl Reason {
             }
             (None, ..) => format!("The declaration does not fully state the {subject}."),
             (Some(_), Kind::Rate(_, scope), _) => self.rate_sentence(subject, *scope, threat),
-            (Some(log), ..) if is_relative => {
-                let ratio = format_significant(log.exp(), 2);
+            (Some(log_value), ..) if is_relative => {
+                let ratio = format_significant(log_value.exp(), 2);
                 format!("The {subject} is {ratio} times the median of this HS subheading.")
             }
-            (Some(log), _, currency) => {
+            (Some(log_value), _, currency) => {
                 let unit = currency.map_or_else(|| "kg".into(), String::from);
-                format!("The {subject} is about {} {unit}.", format_significant(log.exp(), 3))
+                format!("The {subject} is about {} {unit}.", format_significant(log_value.exp(), 3))
             }
         }
     }
@@ -89,10 +89,12 @@ impl Reason {
     fn rate_sentence(&self, subject: &str, scope: Scope, threat: Option<Threat>) -> String {
         let Reason { controls, findings, members, .. } = *self;
         let by_own_member = if scope == Scope::Own { " by your administration" } else { "" };
-        let (earlier, about) =
+        let (period_adjective, prefix) =
             if scope == Scope::Recent { ("recent", "Recently, about ") } else { ("earlier", "") };
         if controls == 0 {
-            return format!("No {earlier} control of this {subject}{by_own_member} is known.");
+            return format!(
+                "No {period_adjective} control of this {subject}{by_own_member} is known."
+            );
         }
         let plural = |count| if count == 1 { "" } else { "s" };
         let finding = match threat {
@@ -104,7 +106,7 @@ impl Reason {
             Some(Threat::Serious) => "a serious finding",
         };
         let mut text = format!(
-            "{about}{findings} of {controls} control{} of this {subject}{by_own_member} had {finding}",
+            "{prefix}{findings} of {controls} control{} of this {subject}{by_own_member} had {finding}",
             plural(controls)
         );
         if findings > 0 && scope == Scope::All {

@@ -44,7 +44,7 @@ impl Currency {
             *own += i64::from(is_own) * count;
             *all += count;
         }
-        counts.into_iter().max_by_key(|it| it.1).map(|it| it.0)
+        counts.into_iter().max_by_key(|(_, counts)| *counts).map(|(currency, _)| currency)
     }
 }
 
@@ -177,16 +177,22 @@ impl References {
     /// Indexes the tables. If two correlations start from the same edition, the one that leads to
     /// the nearer edition is used.
     pub fn new(tables: &PublishedTables) -> References {
-        let versions =
-            tables.exchange_rates.iter().filter_map(|it| Some((Date::parse(&it.from)?, it)));
+        let versions = tables
+            .exchange_rates
+            .iter()
+            .filter_map(|version| Some((Date::parse(&version.from)?, version)));
         let versions: BTreeMap<Date, &ExchangeRates> = versions.collect();
         let values = |version: &ExchangeRates| {
-            let values = version.in_base.iter().filter(|(_, it)| it.is_normal() && **it > 0.0);
+            let values =
+                version.in_base.iter().filter(|(_, rate)| rate.is_normal() && **rate > 0.0);
             values.filter_map(|(code, value)| Some((Currency::parse(code)?, *value))).collect()
         };
         let mut references = References {
             base: versions.values().rev().find_map(|it| Currency::parse(it.base.as_ref()?)),
-            exchange_rates: versions.iter().map(|(from, it)| (*from, values(it))).collect(),
+            exchange_rates: versions
+                .iter()
+                .map(|(from, version)| (*from, values(version)))
+                .collect(),
             ..References::default()
         };
         tables.correlations.iter().for_each(|it| references.add_correlation(it));
@@ -216,7 +222,9 @@ impl References {
     }
 
     fn add_correlation(&mut self, Correlation { editions: [older, newer], changes }: &Correlation) {
-        if older >= newer || self.correlations.get(older).is_some_and(|it| it.0 <= *newer) {
+        if older >= newer
+            || self.correlations.get(older).is_some_and(|(next_edition, _)| *next_edition <= *newer)
+        {
             return;
         }
         let subheading = |code: &String| Hs::parse(code.get(..6)?);
@@ -253,8 +261,10 @@ impl References {
         &self,
         edition: Option<u16>,
     ) -> impl Iterator<Item = (&u16, &(u16, BTreeMap<Hs, Vec<Hs>>))> {
-        let from = |edition: u16| self.correlations.get_key_value(&edition);
-        std::iter::successors(edition.and_then(from), move |(_, (newer, _))| from(*newer))
+        let table_from = |edition: u16| self.correlations.get_key_value(&edition);
+        std::iter::successors(edition.and_then(table_from), move |(_, (newer, _))| {
+            table_from(*newer)
+        })
     }
 
     /// Returns the code under which the goods of a subheading are looked up.
@@ -262,8 +272,8 @@ impl References {
         (
             hs,
             self.correlation_chain(edition)
-                .find(|(_, (_, it))| it.contains_key(&hs))
-                .map(|it| *it.0),
+                .find(|(_, (_, changes))| changes.contains_key(&hs))
+                .map(|(older_edition, _)| *older_edition),
         )
     }
 
@@ -271,10 +281,11 @@ impl References {
     /// later editions.
     pub(crate) fn lineage(&self, hs: Hs, edition: Option<u16>) -> Vec<Code> {
         let mut codes = vec![self.code(hs, edition)];
-        let mut next = 0;
-        while let Some(&(hs, last)) = codes.get(next) {
-            next += 1;
-            let Some((newer, changes)) = last.and_then(|it| self.correlations.get(&it)) else {
+        let mut next_index = 0;
+        while let Some(&(hs, last_edition)) = codes.get(next_index) {
+            next_index += 1;
+            let Some((newer, changes)) = last_edition.and_then(|it| self.correlations.get(&it))
+            else {
                 continue;
             };
             for successor in changes[&hs].iter().map(|it| self.code(*it, Some(*newer))) {

@@ -27,11 +27,11 @@ use crate::{
 const MIN_MONTHLY_CASES: u64 = 5;
 
 /// Two holdout models are compared only if their training periods end at most this many days apart.
-const SAME_AGE_DAYS: u32 = 14;
+const MAX_HOLDOUT_GAP_DAYS: u32 = 14;
 
-/// Maximum number of bins in a calibration plot. Each bin has at least `MIN_BIN` cases.
+/// Maximum number of bins in a calibration plot.
 const MAX_BINS: usize = 10;
-const MIN_BIN: usize = 30;
+const MIN_CASES_PER_BIN: usize = 30;
 
 /// The period of the controls on which models are tested. The first and the last day are included.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -161,16 +161,16 @@ pub fn review(
     let from = own_cases.first().map_or(from, |it| it.consignment.day);
     let from_ms = own_cases.iter().map(|it| it.consignment.day_ms).min().unwrap_or(0);
     let cases: Vec<_> = own_cases.iter().map(|it| Case::controlled(it, &presence)).collect();
-    let earlier = all_cases.into_iter().map(|it| it.1.unpack());
+    let earlier = all_cases.into_iter().map(|(_, case)| case.unpack());
     let earlier = earlier.filter(|it| it.label().is_some() && it.known_ms < from_ms);
     let lookup = Lookup::new(earlier, &cases);
     let mut test = Test { member, references, from, cases, lookup };
     let mut predictions = test.rank(&models, (0..).map(Fingerprint).zip(results));
-    let judge = |(model, predictions): (&Candidate, &Vec<Prediction>)| {
+    let judge_candidate = |(model, predictions): (&Candidate, &Vec<Prediction>)| {
         let scored = test.cases.iter().zip(predictions).zip(&own_cases).filter_map(
-            |((case, predictions), result)| {
+            |((case, prediction), result)| {
                 let Some(external_model) = model.external() else {
-                    return Some((case, Some(predictions.scores[OVERALL])));
+                    return Some((case, Some(prediction.scores[OVERALL])));
                 };
                 (result.controlled_ms >= external_model.judged_from_ms)
                     .then(|| (case, result.score(&external_model.name)))
@@ -178,12 +178,13 @@ pub fn review(
         );
         Judgement::new(&Vec::from_iter(scored), model, today)
     };
-    let judgements: Vec<Judgement> = candidates.iter().zip(&predictions).map(judge).collect();
+    let judgements: Vec<Judgement> =
+        candidates.iter().zip(&predictions).map(judge_candidate).collect();
     let mut warnings = external_warnings(&own_cases, candidates);
-    let shortened = format!(
+    let shortened_message = format!(
         "A test takes at most {MAX_ROWS} lines, so it omits {omitted} controls up to {from}. Choose an earlier last day to test them."
     );
-    warnings.extend((omitted > 0).then(|| Warning::new("shortened-test", shortened)));
+    warnings.extend((omitted > 0).then(|| Warning::new("shortened-test", shortened_message)));
     apply_external_scores(&mut test, &mut predictions, candidates);
     let own_cases: Vec<_> = test.cases.iter().filter_map(|it| it.result).collect();
     let ranking = |predictions: &[Prediction]| {
@@ -191,11 +192,11 @@ pub fn review(
             predictions
                 .iter()
                 .zip(&test.cases)
-                .map(|(it, case)| (it.scores[OVERALL], case.labels[OVERALL])),
+                .map(|(prediction, case)| (prediction.scores[OVERALL], case.labels[OVERALL])),
         )
     };
     let findings = own_cases.iter().filter(|it| it.has_finding(OVERALL)).count() as u64;
-    let reviewed = |(index, judgement): (usize, Judgement)| {
+    let review_model = |(index, judgement): (usize, Judgement)| {
         let predictions = &predictions[index];
         let scored: Vec<_> =
             test.cases.iter().zip(predictions.iter().map(|it| it.scores[OVERALL])).collect();
@@ -206,8 +207,8 @@ pub fn review(
             judgement,
             evaluation,
             threats: threats.unwrap_or_default(),
-            random: Controls::new(scored.iter().filter(|it| it.0.is_random())),
-            selected: Controls::new(scored.iter().filter(|it| !it.0.is_random())),
+            random: Controls::new(scored.iter().filter(|(case, _)| case.is_random())),
+            selected: Controls::new(scored.iter().filter(|(case, _)| !case.is_random())),
         }
     };
     let assumed_count = results.iter().filter(|it| it.unpack().is_entry_assumed).count() as u64;
@@ -217,7 +218,7 @@ pub fn review(
         until: own_cases.last().map(|it| it.consignment.day.to_string()),
         cases: own_cases.len() as u64,
         findings,
-        models: judgements.into_iter().enumerate().map(reviewed).collect(),
+        models: judgements.into_iter().enumerate().map(review_model).collect(),
         difference: match &predictions[..] {
             [a, b] if findings >= FEW_TEST_FINDINGS => estimate(&ranking(a), Some(&ranking(b))),
             _ => None,
@@ -272,12 +273,12 @@ fn apply_external_scores(
             }
         }
     }
-    fn keep<T>(all: &mut Vec<T>, is_kept: &[bool]) {
-        let mut is_kept = is_kept.iter();
-        all.retain(|_| is_kept.next() == Some(&true));
+    fn retain_marked<T>(items: &mut Vec<T>, marks: &[bool]) {
+        let mut marks = marks.iter();
+        items.retain(|_| marks.next() == Some(&true));
     }
-    predictions.iter_mut().for_each(|it| keep(it, &is_scored));
-    keep(&mut test.cases, &is_scored);
+    predictions.iter_mut().for_each(|it| retain_marked(it, &is_scored));
+    retain_marked(&mut test.cases, &is_scored);
     test.from = test.cases.first().map_or(test.from, |it| it.consignment.day);
 }
 
@@ -295,29 +296,35 @@ fn choose_start_and_models<'a>(
     candidates: &'a [Candidate],
     period: Period,
 ) -> (Date, Vec<Option<&'a Model>>) {
-    let latest = |start: &dyn Fn(&Candidate) -> Date| {
+    let latest_start = |start: &dyn Fn(&Candidate) -> Date| {
         candidates.iter().map(start).chain(period.from).max().unwrap_or(Date(0))
     };
-    let mut from = latest(&Candidate::unseen_from);
+    let mut from = latest_start(&Candidate::unseen_from);
     let findings = own_cases.iter().filter(|it| it.day >= from && it.has_finding);
     if (findings.count() as u64) < FEW_TEST_FINDINGS && allows_holdouts(candidates.len(), period) {
-        let earliest = |model: &Candidate| {
-            model.holdout().map_or(model.unseen_from(), |it| it.1.min(model.unseen_from()))
+        let earliest_start = |candidate: &Candidate| {
+            candidate.holdout().map_or(candidate.unseen_from(), |(_, test_start)| {
+                (*test_start).min(candidate.unseen_from())
+            })
         };
-        let newest_start = candidates.iter().map(earliest).max().unwrap_or(from);
+        let newest_start = candidates.iter().map(earliest_start).max().unwrap_or(from);
         // If one candidate is much older, test the model itself. Its holdout model is older still,
         // and would lose only because of its age.
-        let start = latest(&|candidate| {
-            if earliest(candidate).0 + SAME_AGE_DAYS >= newest_start.0 {
-                earliest(candidate)
+        let start = latest_start(&|candidate| {
+            if earliest_start(candidate).0 + MAX_HOLDOUT_GAP_DAYS >= newest_start.0 {
+                earliest_start(candidate)
             } else {
                 candidate.unseen_from()
             }
         });
         from = if own_cases.last().is_some_and(|it| it.day >= start) { start } else { from };
     }
-    let model_to_test = |model: &'a Candidate| {
-        model.holdout().filter(|_| from < model.unseen_from()).map(|it| &*it.0).or(model.model())
+    let model_to_test = |candidate: &'a Candidate| {
+        candidate
+            .holdout()
+            .filter(|_| from < candidate.unseen_from())
+            .map(|(holdout, _)| &**holdout)
+            .or(candidate.model())
     };
     (from, candidates.iter().map(model_to_test).collect())
 }
@@ -332,13 +339,17 @@ impl Controls {
                 .or_default()
                 .push((*score, case.labels[OVERALL]));
         }
-        let mut all: Vec<_> = months.values().flatten().copied().collect();
+        let mut scored_cases: Vec<_> = months.values().flatten().copied().collect();
         // Sort by score only, with a stable sort, so that cases with equal scores are not grouped
         // by outcome.
-        all.sort_by(|a, b| a.0.total_cmp(&b.0));
-        let bins = (all.len() / MIN_BIN).min(MAX_BINS);
-        let bin =
-            |at: usize| SubsetStats::new(&all[at * all.len() / bins..(at + 1) * all.len() / bins]);
+        scored_cases.sort_by(|a, b| a.0.total_cmp(&b.0));
+        let bins = (scored_cases.len() / MIN_CASES_PER_BIN).min(MAX_BINS);
+        let bin = |index: usize| {
+            SubsetStats::new(
+                &scored_cases
+                    [index * scored_cases.len() / bins..(index + 1) * scored_cases.len() / bins],
+            )
+        };
         let month = |(month, cases): (String, Vec<(f64, bool)>)| {
             let stats = SubsetStats::new(&cases);
             let has_enough = stats.findings.min(stats.cases - stats.findings) >= MIN_MONTHLY_CASES;
@@ -356,8 +367,10 @@ impl SubsetStats {
     fn new(cases: &[(f64, bool)]) -> SubsetStats {
         SubsetStats {
             cases: cases.len() as u64,
-            findings: cases.iter().filter(|it| it.1).count() as u64,
-            mean_score: Figure(cases.iter().map(|it| it.0).sum::<f64>() / cases.len() as f64),
+            findings: cases.iter().filter(|(_, has_finding)| *has_finding).count() as u64,
+            mean_score: Figure(
+                cases.iter().map(|(score, _)| *score).sum::<f64>() / cases.len() as f64,
+            ),
             auc: None,
         }
     }

@@ -52,33 +52,40 @@ impl<'a> Strata<'a> {
     /// of each outcome. The function takes a stratum's cases at even intervals, so the order of the
     /// cases must be unrelated to their content. Sorting by record id gives such an order.
     pub(crate) fn sampler(self, max_rows: usize) -> impl FnMut(&ControlResult) -> Option<f64> {
-        let outcomes = [false, true].map(|found| {
-            let strata = self.rows.iter().filter(|it| it.0.findings[OVERALL] == found);
+        let outcomes = [false, true].map(|has_finding| {
+            let strata =
+                self.rows.iter().filter(|(stratum, _)| stratum.findings[OVERALL] == has_finding);
             strata.map(|(stratum, rows)| (*stratum, *rows)).unzip::<_, _, Vec<_>, Vec<_>>()
         });
         let totals = outcomes.each_ref().map(|(_, rows)| rows.iter().sum());
         let mut quotas = BTreeMap::new();
         for ((strata, rows), total) in outcomes.iter().zip(divide(max_rows, &totals)) {
-            for (at, kept) in divide(total, rows).into_iter().enumerate() {
-                quotas.insert(strata[at], Quota { kept, all: rows[at], credit: rows[at] / 2 });
+            for (index, sampled_rows) in divide(total, rows).into_iter().enumerate() {
+                quotas.insert(
+                    strata[index],
+                    Quota { sampled_rows, total_rows: rows[index], credit: rows[index] / 2 },
+                );
             }
         }
-        move |case| quotas.get_mut(&self.stratum_of(case))?.take()
+        move |case| quotas.get_mut(&self.stratum_of(case))?.sample_next()
     }
 }
 
-/// Selects the fraction `kept / all` of a stratum's cases, at even intervals.
+/// Selects the fraction `sampled_rows / total_rows` of a stratum's cases, at even intervals.
 struct Quota {
-    kept: usize,
-    all: usize,
+    sampled_rows: usize,
+    total_rows: usize,
+    /// Grows by `sampled_rows` for each case. When the credit reaches `total_rows`, the case is
+    /// selected and `total_rows` is subtracted.
     credit: usize,
 }
 
 impl Quota {
-    fn take(&mut self) -> Option<f64> {
-        self.credit += self.kept;
-        self.credit = self.credit.checked_sub(self.all)?;
-        Some(self.all as f64 / self.kept as f64)
+    /// Returns the weight of the next case, or `None` if the case is not selected.
+    fn sample_next(&mut self) -> Option<f64> {
+        self.credit += self.sampled_rows;
+        self.credit = self.credit.checked_sub(self.total_rows)?;
+        Some(self.total_rows as f64 / self.sampled_rows as f64)
     }
 }
 
@@ -87,8 +94,8 @@ fn divide(mut total: usize, needs: &[usize]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..needs.len()).collect();
     order.sort_by_key(|index| needs[*index]);
     let mut parts = vec![0; needs.len()];
-    for (served, index) in order.into_iter().enumerate() {
-        parts[index] = needs[index].min(total / (needs.len() - served));
+    for (parts_assigned, index) in order.into_iter().enumerate() {
+        parts[index] = needs[index].min(total / (needs.len() - parts_assigned));
         total -= parts[index];
     }
     parts
@@ -120,7 +127,7 @@ mod tests {
 
     #[test]
     fn the_oldest_cases_are_skipped_to_fit_the_row_limit() {
-        let first = |max_rows| oldest_to_skip([5, 1, 3, 2].into_iter(), max_rows);
-        assert_eq!([1, 4, 5, 10, 11].map(first), [4, 3, 2, 1, 0]);
+        let skipped_cases = |max_rows| oldest_to_skip([5, 1, 3, 2].into_iter(), max_rows);
+        assert_eq!([1, 4, 5, 10, 11].map(skipped_cases), [4, 3, 2, 1, 0]);
     }
 }

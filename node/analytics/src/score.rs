@@ -80,7 +80,7 @@ pub struct Scorer<'a> {
 
 enum Counts<'a> {
     Version1(&'a version1::Counts),
-    Later(Rates<'a>),
+    Version2OrLater(Rates<'a>),
 }
 
 /// A line with its features for each head.
@@ -88,7 +88,9 @@ pub(crate) struct MeasuredLine<'a> {
     line: &'a Line,
     pub(crate) features: [Features; HEADS],
     /// The share of the value that a revenue finding would recover.
-    recovered: f64,
+    recovered_share: f64,
+    /// For each compared field, whether an earlier control had the line's value; `None` if the line
+    /// has no value.
     known: [Option<bool>; COMPARED_FIELDS.len()],
 }
 
@@ -108,7 +110,10 @@ impl History {
     ) -> Scorer<'a> {
         let (counts, currency) = match version {
             2..=FEATURE_VERSION => (
-                Counts::Later(Rates::new(self.counts(Version(version)), &self.references)),
+                Counts::Version2OrLater(Rates::new(
+                    self.counts(Version(version)),
+                    &self.references,
+                )),
                 currency.or_else(|| self.usual_currency(member)),
             ),
             _ => (Counts::Version1(self.version1()), None),
@@ -122,28 +127,32 @@ impl Scorer<'_> {
     pub fn results(&self) -> u64 {
         match self.counts {
             Counts::Version1(counts) => counts.results(),
-            Counts::Later(_) => self.history.labelled_count(),
+            Counts::Version2OrLater(_) => self.history.labelled_count(),
         }
     }
 
     /// Returns each line's number and its features for the overall score.
     pub fn by_line(&self, declaration: &Consignment) -> Vec<(u16, Features)> {
         let lines = self.measure(declaration).into_iter();
-        lines.map(|it| (it.line.number.unwrap_or(1), it.features[OVERALL])).collect()
+        lines
+            .map(|measured_line| {
+                (measured_line.line.number.unwrap_or(1), measured_line.features[OVERALL])
+            })
+            .collect()
     }
 
     pub(crate) fn measure<'c>(&self, consignment: &'c Consignment) -> Vec<MeasuredLine<'c>> {
         let measure = |line| match &self.counts {
             Counts::Version1(counts) => {
                 let features = [counts.features(consignment, line, self.member); HEADS];
-                MeasuredLine { line, features, recovered: 1.0, known: Default::default() }
+                MeasuredLine { line, features, recovered_share: 1.0, known: Default::default() }
             }
-            Counts::Later(rates) => {
+            Counts::Version2OrLater(rates) => {
                 let subject = rates.subject(consignment, line, self.member);
                 MeasuredLine {
                     line,
                     features: rates.features(&subject, self.currency),
-                    recovered: rates.recovered_share(&subject),
+                    recovered_share: rates.recovered_share(&subject),
                     known: COMPARED_FIELDS.map(|(_, group)| rates.knows(&subject, group)),
                 }
             }
@@ -151,22 +160,23 @@ impl Scorer<'_> {
         consignment.lines.iter().map(measure).collect()
     }
 
-    /// Scores a declaration by its riskiest line. Each score lists at most `reasons` reasons.
+    /// Scores a declaration by its riskiest line. Each score lists at most `max_reasons` reasons.
     /// `model` must be the model for which this scorer was created.
-    pub fn score(&self, model: &Model, declaration: &Consignment, reasons: usize) -> Score {
+    pub fn score(&self, model: &Model, declaration: &Consignment, max_reasons: usize) -> Score {
         let lines = self.measure(declaration);
-        let rank = |index: usize, head: &Head| {
+        let score_with_head = |index: usize, head: &Head| {
             let scores = predict(&lines, index, head);
-            let worst = (0..scores.len()).reduce(|a, b| if scores[b] > scores[a] { b } else { a });
-            let worst = worst.expect("a consignment has at least one line");
-            let reasons = self.explain((declaration, &lines[worst]), (index, head), reasons);
-            (scores[worst], lines[worst].line, reasons, scores)
+            let riskiest =
+                (0..scores.len()).reduce(|a, b| if scores[b] > scores[a] { b } else { a });
+            let riskiest = riskiest.expect("a consignment has at least one line");
+            let reasons = self.explain((declaration, &lines[riskiest]), (index, head), max_reasons);
+            (scores[riskiest], lines[riskiest].line, reasons, scores)
         };
         let mut at_stake = None;
-        let threat = |(threat, head): &(Threat, Head)| {
-            let (score, line, reasons, scores) = rank(threat.head(), head);
+        let score_threat = |(threat, head): &(Threat, Head)| {
+            let (score, line, reasons, scores) = score_with_head(threat.head(), head);
             let mut found_codes = Vec::new();
-            if let (Threat::Revenue, Counts::Later(rates)) = (threat, &self.counts) {
+            if let (Threat::Revenue, Counts::Version2OrLater(rates)) = (threat, &self.counts) {
                 at_stake = self.at_stake(declaration, &lines, &scores);
                 found_codes = rates.found_codes(&rates.subject(declaration, line, self.member));
             }
@@ -178,8 +188,9 @@ impl Scorer<'_> {
                 found_codes,
             }
         };
-        let threats = model.threats.iter().map(threat).collect();
-        let (score, line, reasons, _) = rank(OVERALL, &model.overall);
+        let threats = model.threats.iter().map(score_threat).collect();
+        let (score, line, reasons, _) = score_with_head(OVERALL, &model.overall);
+        // A complete field has the completeness 3.
         let is_absent =
             |field| declaration.lines.iter().any(|it| declaration.completeness(it, field) < 3);
         let is_unchecked = |MeasuredLine { line, features, .. }: &MeasuredLine<'_>| {
@@ -208,8 +219,8 @@ impl Scorer<'_> {
     /// Whether the history has a control from at least one full day after the declaration. A
     /// smaller gap may be only a difference between time zones.
     fn has_later_results(&self, declaration: &Consignment) -> bool {
-        let next_ms = declaration.day_ms + precinto_protocol::aeo::DAY_MS;
-        self.history.counts.newest_day_ms().is_some_and(|it| it >= next_ms)
+        let next_day_ms = declaration.day_ms + precinto_protocol::aeo::DAY_MS;
+        self.history.counts.newest_day_ms().is_some_and(|it| it >= next_day_ms)
     }
 
     /// Returns the money at stake, given each line's revenue score. Scoring and evaluation both use
@@ -222,7 +233,9 @@ impl Scorer<'_> {
     ) -> Option<Money> {
         self.value(
             consignment,
-            &Vec::from_iter(lines.iter().zip(scores).map(|(it, score)| it.recovered * score)),
+            &Vec::from_iter(
+                lines.iter().zip(scores).map(|(line, score)| line.recovered_share * score),
+            ),
         )
     }
 
@@ -232,7 +245,7 @@ impl Scorer<'_> {
             .lines
             .iter()
             .zip(factors)
-            .filter_map(|(it, multiplier)| Some((it.value?, multiplier)));
+            .filter_map(|(line, factor)| Some((line.value?, factor)));
         let sum = |currency| {
             let converted = |(money, factor): (Money, &f64)| {
                 Some(
@@ -242,8 +255,8 @@ impl Scorer<'_> {
             };
             Some(Money { amount: amounts.clone().map(converted).sum::<Option<f64>>()?, currency })
         };
-        let declared = amounts.clone().next()?.0.currency;
-        self.currency.and_then(sum).or_else(|| sum(declared))
+        let declared_currency = amounts.clone().next()?.0.currency;
+        self.currency.and_then(sum).or_else(|| sum(declared_currency))
     }
 
     fn explain(
@@ -258,16 +271,22 @@ impl Scorer<'_> {
         let features = &features[head_index];
         let subject = match &self.counts {
             Counts::Version1(_) => None,
-            Counts::Later(rates) => Some((rates, rates.subject(consignment, line, self.member))),
+            Counts::Version2OrLater(rates) => {
+                Some((rates, rates.subject(consignment, line, self.member)))
+            }
         };
         let mut contributions = [0.0; FEATURES.len()];
-        for (feature_index, part) in (0..FEATURES.len()).zip(head.contributions(features)) {
-            contributions[subject
+        for (feature_index, contribution) in (0..FEATURES.len()).zip(head.contributions(features)) {
+            let cited_index = subject
                 .as_ref()
-                .map_or(feature_index, |it| Rates::source(&it.1, feature_index))] += part;
+                .map_or(feature_index, |(_, subject)| Rates::source(subject, feature_index));
+            contributions[cited_index] += contribution;
         }
-        let mut ranked: Vec<_> =
-            contributions.into_iter().enumerate().filter(|it| it.1 != 0.0).collect();
+        let mut ranked: Vec<_> = contributions
+            .into_iter()
+            .enumerate()
+            .filter(|(_, contribution)| *contribution != 0.0)
+            .collect();
         ranked.sort_by(|a, b| b.1.abs().total_cmp(&a.1.abs()));
         let reason = |(feature_index, contribution): (usize, f64)| {
             let feature = &FEATURES[feature_index];
@@ -306,8 +325,9 @@ pub(crate) fn predict(lines: &[MeasuredLine<'_>], head_index: usize, head: &Head
 /// line occurred in an earlier control.
 pub(crate) fn drift_input(lines: &[MeasuredLine<'_>]) -> DriftInput {
     DriftInput {
-        values: std::array::from_fn(|at| lines.iter().filter_map(|it| it.known[at]).max()),
-        amounts: AMOUNTS
-            .map(|at| lines.iter().map(|it| it.features[OVERALL][at]).find(|it| !it.is_nan())),
+        values: std::array::from_fn(|index| lines.iter().filter_map(|it| it.known[index]).max()),
+        amounts: AMOUNTS.map(|index| {
+            lines.iter().map(|it| it.features[OVERALL][index]).find(|it| !it.is_nan())
+        }),
     }
 }

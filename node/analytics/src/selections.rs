@@ -15,13 +15,14 @@ use crate::{
 
 /// Bounds for the expected lift, which is read from the model's card. The lift is the model's hit
 /// rate divided by the hit rate of random controls.
-const LIFTS: (f64, f64) = (2.0, 4.0);
+const MIN_EXPECTED_LIFT: f64 = 2.0;
+const MAX_EXPECTED_LIFT: f64 = 4.0;
 
 /// Minimum number of selections, and of random controls, for a reliable interval of the lift.
 const MIN_CASES: u64 = 20;
 
 /// The inspection budget, in percent, at which the lift is read from the card.
-const BUDGET: u8 = 10;
+const BUDGET_PERCENT: u8 = 10;
 
 /// The outcomes of a model's newest selections, and of random controls.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -45,36 +46,41 @@ impl Selections {
         cases: &[ScoredCase<'_>],
         model: &Candidate,
     ) -> Option<(Verdict, Selections)> {
-        let count = |days: u32, selection: &Selection| {
+        let count_cases_and_findings = |days: u32, selection: &Selection| {
             let is_counted = |case: &&Case<'_>| {
                 age(case, cases) < days && case.result.is_some_and(|it| it.selection == *selection)
             };
-            let counted_cases = cases.iter().map(|it| it.0).filter(is_counted);
-            counted_cases
-                .fold((0, 0), |(all, found), it| (all + 1, found + u64::from(it.labels[OVERALL])))
+            let counted_cases = cases.iter().map(|(case, _)| *case).filter(is_counted);
+            counted_cases.fold((0, 0), |(total, findings), case| {
+                (total + 1, findings + u64::from(case.labels[OVERALL]))
+            })
         };
         let card = model.card().and_then(|it| it.evaluation.as_ref());
-        let recall = card.and_then(|it| it.metrics(true).or(it.metrics(false))?.at(BUDGET));
-        let expected_lift = recall.map_or(0.0, |it| it.recall.low.0 * 100.0 / f64::from(BUDGET));
+        // Prefer the card's metrics on random controls to its metrics on all controls.
+        let at_budget = card.and_then(|evaluation| {
+            evaluation.metrics(true).or(evaluation.metrics(false))?.at(BUDGET_PERCENT)
+        });
+        let expected_lift =
+            at_budget.map_or(0.0, |budget| budget.recall.low.0 * 100.0 / f64::from(BUDGET_PERCENT));
         let model_selection = Selection::Model(model.name().into());
         let compare = |days: u32, (controls, findings): (u64, u64)| {
-            let (selected, hits) = count(days, &model_selection);
+            let (selected, hits) = count_cases_and_findings(days, &model_selection);
             let selections = Selections { days, selected, hits, controls, findings };
-            match selections.interval()? {
+            match selections.lift_interval()? {
                 (low, _) if low > 1.0 => Some((Verdict::Works, selections)),
-                (_, high) if high < expected_lift.clamp(LIFTS.0, LIFTS.1) => {
+                (_, high) if high < expected_lift.clamp(MIN_EXPECTED_LIFT, MAX_EXPECTED_LIFT) => {
                     Some((Verdict::NotBetterThanRandom, selections))
                 }
                 _ => None,
             }
         };
-        let random = count(MAX_AGE_DAYS, &Selection::Random);
+        let random = count_cases_and_findings(MAX_AGE_DAYS, &Selection::Random);
         // Fall back to the random controls on the card, but only for a negative verdict. They are
         // too old to show that the model works.
         let compare_with_card = || {
-            let tested = card?.random.as_ref()?;
-            compare(RECENT_DAYS, (tested.cases, tested.findings))
-                .filter(|it| it.0 != Verdict::Works)
+            let card_controls = card?.random.as_ref()?;
+            compare(RECENT_DAYS, (card_controls.cases, card_controls.findings))
+                .filter(|(verdict, _)| *verdict != Verdict::Works)
         };
         compare(RECENT_DAYS, random)
             .or_else(|| compare(MAX_AGE_DAYS, random))
@@ -83,12 +89,12 @@ impl Selections {
 
     /// Returns the 95 % confidence interval of the lift. It is computed on the log scale, with 0.5
     /// added to each count.
-    fn interval(&self) -> Option<(f64, f64)> {
+    fn lift_interval(&self) -> Option<(f64, f64)> {
         let [selected, hits, controls, findings] =
             [self.selected, self.hits, self.controls, self.findings].map(|it| it as f64 + 0.5);
         let ratio = (hits / selected) / (findings / controls);
-        let error = (1.0 / hits - 1.0 / selected + 1.0 / findings - 1.0 / controls).sqrt();
-        let factor = (1.96 * error).exp();
+        let standard_error = (1.0 / hits - 1.0 / selected + 1.0 / findings - 1.0 / controls).sqrt();
+        let factor = (1.96 * standard_error).exp();
         (self.selected.min(self.controls) >= MIN_CASES).then_some((ratio / factor, ratio * factor))
     }
 }

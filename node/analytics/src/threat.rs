@@ -68,11 +68,11 @@ impl Heads {
     pub(crate) fn of(irregularity: &str, is_serious: bool) -> Heads {
         static CATEGORIES: LazyLock<BTreeMap<String, Category>> = LazyLock::new(|| {
             let codes = CodeList::named("irregularity-types").codes.into_iter();
-            codes.filter_map(|it| Some((it.code, it.category?.parse().ok()?))).collect()
+            codes.filter_map(|entry| Some((entry.code, entry.category?.parse().ok()?))).collect()
         });
         let threats = CATEGORIES.get(irregularity).map_or(&[][..], |it| threats(*it));
         let threats = threats.iter().copied().chain(is_serious.then_some(Threat::Serious));
-        Heads(threats.fold(1 << OVERALL, |heads, it| heads | 1 << it.head()))
+        Heads(threats.fold(1 << OVERALL, |heads, threat| heads | 1 << threat.head()))
     }
 
     pub(crate) fn has(self, head: usize) -> bool {

@@ -64,7 +64,7 @@ impl TrainingSet {
     }
 
     /// Trains a model on all results. For the evaluation, also trains a holdout model on the
-    /// results before the test period. Calls `step` after each head.
+    /// results before the test period. Calls `on_step` after each head.
     ///
     /// # Errors
     /// If the model would learn nothing, or the parameters are invalid.
@@ -72,9 +72,9 @@ impl TrainingSet {
         &self,
         parameters: Parameters,
         truth: Option<&Truth>,
-        step: &mut dyn FnMut(),
+        on_step: &mut dyn FnMut(),
     ) -> Result<TrainingOutput, TrainingError> {
-        let (mut model, calibration) = self.fit(Part::All, (parameters, &self.threats), step)?;
+        let (mut model, calibration) = self.fit(Part::All, (parameters, &self.threats), on_step)?;
         let varying = self.varying_features();
         // Reject the model if no feature varies. Its splits then reflect only the fields that
         // training hides at random.
@@ -94,14 +94,15 @@ impl TrainingSet {
                            an earlier day. Check the fields controlled and entered of your results.";
             warnings.push(Warning::new("no-rates", message));
         }
-        let threats: Vec<Threat> = model.threats.iter().map(|it| it.0).collect();
+        let threats: Vec<Threat> = model.threats.iter().map(|(threat, _)| *threat).collect();
         let mut holdout = None;
         if self.test.is_some() && self.can_fit(OVERALL, Part::BeforeTest) {
-            holdout = Some(self.fit(Part::BeforeTest, (parameters, &threats), step)?.0);
+            let (holdout_model, _) = self.fit(Part::BeforeTest, (parameters, &threats), on_step)?;
+            holdout = Some(holdout_model);
         }
-        let evaluated = self.test(&mut model, holdout, parameters, truth)?;
-        step();
-        let (evaluation, mut by_threat) = evaluated.unzip();
+        let evaluations = self.evaluate_holdout(&mut model, holdout, parameters, truth)?;
+        on_step();
+        let (evaluation, mut by_threat) = evaluations.unzip();
         warnings.extend(evaluation.is_none().then(|| Warning::new("no-evaluation", UNEVALUATED)));
         let card = |(threat, head): &(Threat, Head)| ThreatCard {
             threat: *threat,
@@ -143,7 +144,9 @@ impl TrainingSet {
             depth: reference_head.depth().max(1),
             ..Parameters::default()
         };
-        let evaluation = self.test(&mut model, holdout, parameters, None)?.map(|it| it.0);
+        let evaluation = self
+            .evaluate_holdout(&mut model, holdout, parameters, None)?
+            .map(|(evaluation, _)| evaluation);
         let file = if is_current { xgboost::amend(file, &model)? } else { file.to_vec() };
         Ok(TrainingOutput {
             file,
@@ -157,11 +160,11 @@ impl TrainingSet {
     /// Returns the features that have more than one value.
     fn varying_features(&self) -> Vec<&'static Feature> {
         let rows = self.rows();
-        let varies = |at: &usize| {
-            let mut values = rows.iter().map(|it| it.features[*at]).filter(|it| !it.is_nan());
+        let varies = |index: &usize| {
+            let mut values = rows.iter().map(|it| it.features[*index]).filter(|it| !it.is_nan());
             values.next().is_some_and(|first| values.any(|it| it != first))
         };
-        (0..FEATURES.len()).filter(varies).map(|at| &FEATURES[at]).collect()
+        (0..FEATURES.len()).filter(varies).map(|index| &FEATURES[index]).collect()
     }
 
     /// Summarizes the data for the card.
@@ -189,14 +192,17 @@ impl TrainingSet {
             unbiased_controls += u64::from(case.is_unbiased());
             unbiased_findings += u64::from(case.is_unbiased() && case.has_finding(OVERALL));
         }
-        let text = |day: Option<&Date>| day.expect("a training set is not empty").to_string();
+        let format_day = |day: Option<&Date>| day.expect("a training set is not empty").to_string();
         let ignored = self.presence.iter().flat_map(|(member, presence)| {
             let fields = presence.leaking_fields().iter();
-            fields.map(|it| IgnoredField { member: member.to_string(), field: it.name().into() })
+            fields.map(|field| IgnoredField {
+                member: member.to_string(),
+                field: field.name().into(),
+            })
         });
         Data {
-            from: text(days.first()),
-            until: text(days.last()),
+            from: format_day(days.first()),
+            until: format_day(days.last()),
             sources: sources.into_values().collect(),
             unlabelled: self.unlabelled,
             findings_only: self.findings_only,
@@ -230,8 +236,8 @@ impl TrainingSet {
 
     fn mixed_editions_warning(&self) -> Option<Warning> {
         let consignments = self.inputs.iter().map(|it| it.result.unpack().consignment);
-        let coded = consignments.filter(|it| it.lines.iter().any(|line| line.hs.is_some()));
-        let mut editions: BTreeSet<u16> = coded.filter_map(|it| it.edition).collect();
+        let with_hs_codes = consignments.filter(|it| it.lines.iter().any(|line| line.hs.is_some()));
+        let mut editions: BTreeSet<u16> = with_hs_codes.filter_map(|it| it.edition).collect();
         let newest = editions.pop_last()?;
         let older = editions.into_iter().rfind(|it| !self.references.correlates(*it, newest))?;
         let message = format!(
@@ -261,8 +267,8 @@ impl TrainingSet {
              for the whole period, and train again.",
             join_names(missing.keys().map(Currency::to_string))
         );
-        let is_many = f64::from(count) >= WARNING_SHARE * f64::from(values);
-        is_many.then(|| Warning::new("no-exchange-rates", message))
+        let should_warn = f64::from(count) >= WARNING_SHARE * f64::from(values);
+        should_warn.then(|| Warning::new("no-exchange-rates", message))
     }
 }
 
@@ -330,13 +336,13 @@ impl Importance {
     /// Returns the features that a head uses, the most important first.
     pub fn of(head: &Head) -> Vec<Importance> {
         let shares = FEATURES.iter().zip(head.importance()).filter(|(_, share)| *share > 0.0);
-        let mut all: Vec<_> = shares
+        let mut importances: Vec<_> = shares
             .map(|(feature, share)| Importance {
                 feature: feature.name.into(),
                 share: Figure(share),
             })
             .collect();
-        all.sort_by(|a, b| b.share.0.total_cmp(&a.share.0));
-        all
+        importances.sort_by(|a, b| b.share.0.total_cmp(&a.share.0));
+        importances
     }
 }

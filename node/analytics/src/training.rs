@@ -1,4 +1,7 @@
 //! A member's training set: its rows, their weights, and the models that are fitted to them.
+//!
+//! A *case* combines all results of one member about one consignment. Each line of a case is a
+//! *row*. A *head* is the part of a model that computes one score: overall, or for one threat.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -95,7 +98,7 @@ pub struct Row<'a> {
 /// A case that is in the training sample.
 pub(crate) struct SampledCase {
     /// Index of the first control among the inputs.
-    input: usize,
+    input_index: usize,
     pub(crate) case: ControlResult,
     /// The number of cases that this case represents.
     weight: f64,
@@ -146,29 +149,38 @@ impl TrainingSet {
         let unlabelled = input_count - findings_only - inputs.len() as u64;
         inputs.sort_by(|a, b| a.record.cmp(&b.record));
         let cases = cases(inputs.iter().map(|it| &it.result));
-        let statistics = CaseStatistics::new(member, cases.iter().map(|it| it.1.unpack()));
+        let statistics = CaseStatistics::new(member, cases.iter().map(|(_, case)| case.unpack()));
         match statistics.findings[OVERALL] {
             _ if cases.is_empty() => return Err(DataError::NoResults(input_count)),
             0 => return Err(DataError::OneClass(false)),
-            all if all == cases.len() as u64 => return Err(DataError::OneClass(true)),
+            finding_count if finding_count == cases.len() as u64 => {
+                return Err(DataError::OneClass(true));
+            }
             _ => {}
         }
-        let mut weight = statistics.strata.sampler(max_rows);
-        let sample = cases.iter().filter_map(|(input, case)| {
+        let mut sample_weight = statistics.strata.sampler(max_rows);
+        let sample = cases.iter().filter_map(|(input_index, case)| {
             let case = case.unpack();
-            Some(SampledCase { input: *input, weight: weight(&case)?, case, features: Vec::new() })
+            Some(SampledCase {
+                input_index: *input_index,
+                weight: sample_weight(&case)?,
+                case,
+                features: Vec::new(),
+            })
         });
-        let own_cases = statistics.own;
-        let start = oldest_to_skip(own_cases.iter().map(|case| case.lines), max_rows)
+        let own_cases = statistics.own_cases;
+        let test_start_index = oldest_to_skip(own_cases.iter().map(|case| case.lines), max_rows)
             .max(own_cases.len() * 3 / 4);
-        let has_enough = |it: &Threat| statistics.findings[it.head()] >= FEW_FINDINGS;
-        let currencies =
-            statistics.values.into_iter().map(|((is_own, it), count)| (is_own, it, count));
+        let has_enough_findings = |it: &Threat| statistics.findings[it.head()] >= FEW_FINDINGS;
+        let currencies = statistics
+            .lines_by_currency
+            .into_iter()
+            .map(|((is_own, currency), count)| (is_own, currency, count));
         let mut set = TrainingSet {
             member: member.into(),
-            test: own_cases.get(start).map(|case| (case.day_ms, case.day)),
+            test: own_cases.get(test_start_index).map(|case| (case.day_ms, case.day)),
             currency: Currency::most_used(currencies),
-            threats: Threat::ALL.into_iter().filter(has_enough).collect(),
+            threats: Threat::ALL.into_iter().filter(has_enough_findings).collect(),
             sample: sample.collect(),
             max_rows,
             findings: statistics.findings,
@@ -180,13 +192,16 @@ impl TrainingSet {
             findings_only,
         };
         let features = set.features_in_time_order();
-        set.sample.iter_mut().zip(features).for_each(|(it, features)| it.features = features);
+        set.sample
+            .iter_mut()
+            .zip(features)
+            .for_each(|(sampled, features)| sampled.features = features);
         Ok(set)
     }
 
     /// Returns all cases, each with its first control.
     pub(crate) fn cases(&self) -> impl ExactSizeIterator<Item = (&Input, ControlResult)> {
-        self.cases.iter().map(|(input, case)| (&self.inputs[*input], case.unpack()))
+        self.cases.iter().map(|(input_index, case)| (&self.inputs[*input_index], case.unpack()))
     }
 
     /// Computes the features of each sampled case from the results that were known before its day.
@@ -194,11 +209,11 @@ impl TrainingSet {
         let cases: Vec<_> = self.sample.iter().map(|it| &it.case.consignment).collect();
         let heads = [OVERALL].into_iter().chain(self.threats.iter().map(|it| it.head()));
         let results = self.inputs.iter().map(Input::entry);
-        History::new(self.references.clone()).replay(results, &cases, |history, day| {
+        History::new(self.references.clone()).replay(results, &cases, |history, case_indices| {
             let rates = Rates::new(&history.counts, &history.references);
             let rates = rates.with_ignored_fields(|member| self.presence[member].leaking_fields());
-            let features = |at: &usize| {
-                let result = &self.sample[*at].case;
+            let features = |index: &usize| {
+                let result = &self.sample[*index].case;
                 let masked = self.presence[&result.member].masked_consignment(result, MASKED_SHARE);
                 let lines =
                     masked.lines.iter().map(|line| rates.subject(&masked, line, &result.member));
@@ -207,7 +222,7 @@ impl TrainingSet {
                 heads.clone().for_each(|head| features.extend(lines.iter().map(|it| it[head])));
                 features
             };
-            day.iter().map(features).collect()
+            case_indices.iter().map(features).collect()
         })
     }
 
@@ -223,13 +238,14 @@ impl TrainingSet {
 
     fn rows_of(&self, threat: Option<Threat>, part: Part) -> Vec<Row<'_>> {
         let head = threat.map_or(OVERALL, Threat::head);
-        let slot = self.threats.iter().position(|it| Some(*it) == threat).map_or(0, |at| at + 1);
+        let head_position =
+            self.threats.iter().position(|it| Some(*it) == threat).map_or(0, |index| index + 1);
         let mut rows = Vec::new();
-        for SampledCase { input, case: result, weight, features } in self.part(part) {
-            let record = &self.inputs[*input].record;
+        for SampledCase { input_index, case: result, weight, features } in self.part(part) {
+            let record = &self.inputs[*input_index].record;
             let lines = &result.consignment.lines;
             let day = result.consignment.day;
-            let features = &features[slot * lines.len()..];
+            let features = &features[head_position * lines.len()..];
             for ((line, share), features) in lines.iter().zip(result.shares(head)).zip(features) {
                 let label = share > 0.0;
                 let holdout = self.is_holdout(result);
@@ -239,7 +255,7 @@ impl TrainingSet {
             }
         }
         equalize_hit_rates(&mut rows, &self.member);
-        rows.into_iter().map(|it| it.1).collect()
+        rows.into_iter().map(|(_, row)| row).collect()
     }
 
     pub(crate) fn is_holdout(&self, result: &ControlResult) -> bool {
@@ -258,23 +274,24 @@ impl TrainingSet {
 
     /// Whether a part has both outcomes, so that a head can be fitted to it.
     pub(crate) fn can_fit(&self, head: usize, part: Part) -> bool {
-        let has_outcome = |found| self.part(part).any(|it| it.case.has_finding(head) == found);
+        let has_outcome =
+            |has_finding| self.part(part).any(|it| it.case.has_finding(head) == has_finding);
         has_outcome(false) && has_outcome(true)
     }
 
     /// Trains a model on `part`, which must have both outcomes. The model has the overall head, and
-    /// a head for each of `threats` whose trees find a split. Calls `step` after each head.
+    /// a head for each of `threats` whose trees find a split. Calls `on_step` after each head.
     pub(crate) fn fit(
         &self,
         part: Part,
         (parameters, threats): (Parameters, &[Threat]),
-        step: &mut dyn FnMut(),
+        on_step: &mut dyn FnMut(),
     ) -> Result<(Model, Option<Calibration>), ModelError> {
         let mut fit = |threat: Option<Threat>| {
             let rows = self.rows_of(threat, part).into_iter();
             let example = |Row { features, label, weight, .. }| Example { features, label, weight };
             let head = Head::fit(&rows.map(example).collect::<Vec<_>>(), parameters);
-            step();
+            on_step();
             head
         };
         let overall = fit(None)?;
@@ -293,30 +310,37 @@ impl TrainingSet {
     /// too rare.
     pub(crate) fn calibrate(&self, model: &mut Model, part: Part) -> Option<Calibration> {
         let head = &model.overall;
-        let random = self.part(part).filter(|SampledCase { case, .. }| {
+        let random_cases = self.part(part).filter(|SampledCase { case, .. }| {
             *case.member == *self.member
                 && (&case.selection, case.check) == (&Selection::Random, Check::Goods)
         });
-        let scored = |sampled: &'_ SampledCase| {
+        let score_case = |sampled: &'_ SampledCase| {
             let lines = sampled.features[..sampled.case.consignment.lines.len()].iter();
             let log_odds = lines.map(|line| head.log_odds(line)).fold(f64::MIN, f64::max);
-            (log_odds, sampled.case.has_finding(OVERALL), sampled.weight)
+            CalibrationCase {
+                log_odds,
+                has_finding: sampled.case.has_finding(OVERALL),
+                weight: sampled.weight,
+            }
         };
-        let cases: Vec<(f64, bool, f64)> = random.map(scored).collect();
-        let found: f64 = cases.iter().filter(|it| it.1).map(|it| it.2).sum();
+        let cases: Vec<CalibrationCase> = random_cases.map(score_case).collect();
+        let weighted_findings: f64 =
+            cases.iter().filter(|it| it.has_finding).map(|it| it.weight).sum();
         let controls = cases.len() as u64;
-        let findings = cases.iter().filter(|it| it.1).count() as u64;
+        let findings = cases.iter().filter(|it| it.has_finding).count() as u64;
         if findings.min(controls - findings) < FEW_RANDOM_FINDINGS {
             return None;
         }
+        // Find the shift by bisection.
         let mut low = -8.0;
         let mut high = 8.0;
         for _ in 0..30 {
             let shift = f64::midpoint(low, high);
-            let expected: f64 = cases.iter().map(|it| it.2 * logistic(it.0 + shift)).sum();
-            *(if expected < found { &mut low } else { &mut high }) = shift;
+            let expected: f64 =
+                cases.iter().map(|case| case.weight * logistic(case.log_odds + shift)).sum();
+            *(if expected < weighted_findings { &mut low } else { &mut high }) = shift;
         }
-        let threats = model.threats.iter_mut().map(|it| &mut it.1);
+        let threats = model.threats.iter_mut().map(|(_, head)| head);
         threats.chain([&mut model.overall]).for_each(|head| head.0.base_score += low);
         Some(Calibration { controls, findings })
     }
@@ -327,14 +351,22 @@ impl TrainingSet {
     }
 }
 
+/// A random control on which a model is calibrated.
+struct CalibrationCase {
+    /// The log-odds of the riskiest line.
+    log_odds: f64,
+    has_finding: bool,
+    weight: f64,
+}
+
 /// Statistics of all cases of a training set, before sampling.
 struct CaseStatistics<'a> {
     findings: [u64; HEADS],
     presence: BTreeMap<Arc<str>, Presence>,
     /// The number of lines with a customs value. The key is `(belongs to this member, currency)`.
-    values: BTreeMap<(bool, Currency), i64>,
+    lines_by_currency: BTreeMap<(bool, Currency), i64>,
     /// The member's own cases, oldest first.
-    own: Vec<OwnCase>,
+    own_cases: Vec<OwnCase>,
     strata: Strata<'a>,
 }
 
@@ -352,8 +384,8 @@ impl CaseStatistics<'_> {
         let mut statistics = CaseStatistics {
             findings: [0; HEADS],
             presence: BTreeMap::new(),
-            values: BTreeMap::new(),
-            own: Vec::new(),
+            lines_by_currency: BTreeMap::new(),
+            own_cases: Vec::new(),
             strata: Strata::new(member),
         };
         for case in cases {
@@ -365,16 +397,16 @@ impl CaseStatistics<'_> {
             let is_own = *case.member == *member;
             let consignment = &case.consignment;
             for value in consignment.lines.iter().filter_map(|line| line.value) {
-                *statistics.values.entry((is_own, value.currency)).or_default() += 1;
+                *statistics.lines_by_currency.entry((is_own, value.currency)).or_default() += 1;
             }
-            statistics.own.extend(is_own.then_some(OwnCase {
+            statistics.own_cases.extend(is_own.then_some(OwnCase {
                 day_ms: consignment.day_ms,
                 day: consignment.day,
                 lines: consignment.lines.len(),
             }));
             statistics.strata.count(&case);
         }
-        statistics.own.sort_unstable();
+        statistics.own_cases.sort_unstable();
         statistics
     }
 }
@@ -390,16 +422,23 @@ fn equalize_hit_rates(rows: &mut [((&str, Check), Row<'_>)], member: &str) {
     for (stratum, row) in rows.iter() {
         strata.entry(*stratum).or_default()[usize::from(row.label)] += row.weight;
     }
-    let rate = |includes: &dyn Fn((&str, Check)) -> bool, prior: f64, controls: f64| {
-        let parts = strata.iter().filter(|it| includes(*it.0)).map(|it| it.1);
-        let (clean, found) = parts.fold((0.0, 0.0), |sum, it| (sum.0 + it[0], sum.1 + it[1]));
-        (found + prior * controls) / (clean + found + controls)
+    let smoothed_rate = |includes: &dyn Fn((&str, Check)) -> bool,
+                         prior_rate: f64,
+                         prior_controls: f64| {
+        let parts =
+            strata.iter().filter(|(stratum, _)| includes(**stratum)).map(|(_, weights)| weights);
+        let (clean_weight, finding_weight) =
+            parts.fold((0.0, 0.0), |sum, weights| (sum.0 + weights[0], sum.1 + weights[1]));
+        (finding_weight + prior_rate * prior_controls)
+            / (clean_weight + finding_weight + prior_controls)
     };
-    let member_rate = rate(&|it| it.0 == member, rate(&|_| true, 0.5, 1.0), PRIOR_CONTROLS);
-    let target = rate(&|it| it == (member, Check::Goods), member_rate, PRIOR_CONTROLS);
+    let overall_rate = smoothed_rate(&|_| true, 0.5, 1.0);
+    let member_rate = smoothed_rate(&|(owner, _)| owner == member, overall_rate, PRIOR_CONTROLS);
+    let target =
+        smoothed_rate(&|stratum| stratum == (member, Check::Goods), member_rate, PRIOR_CONTROLS);
     for (stratum, row) in rows {
-        let [clean, found] = strata[stratum];
-        let rate = (found + target) / (clean + found + 1.0);
+        let [clean_weight, finding_weight] = strata[stratum];
+        let rate = (finding_weight + target) / (clean_weight + finding_weight + 1.0);
         row.weight *= if row.label { (1.0 - rate) / (1.0 - target) } else { rate / target };
     }
 }

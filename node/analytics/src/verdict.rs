@@ -29,7 +29,7 @@ const IN_USE_DAYS: u32 = 30;
 
 /// At most this share of the findings, and of the clean cases, may lack a score. More missing
 /// scores could hide the cases that the model got wrong.
-const MAX_UNSCORED: f64 = 0.05;
+const MAX_UNSCORED_SHARE: f64 = 0.05;
 
 /// The AUC and the recall that are expected of a model whose card has no evaluation.
 const DEFAULT_EXPECTED_METRICS: [f64; 2] = [0.65, 0.15];
@@ -40,11 +40,11 @@ const BUDGET: u8 = 5;
 
 /// Minimum number of cases for testing the recall. [`BUDGET`] then selects ten cases, enough to
 /// distinguish the model from chance.
-const MIN_RANKED: u64 = 200;
+const MIN_CASES_FOR_RECALL: u64 = 200;
 
 /// A model is clearly worse than its card if its AUC has fallen by at least this much. The fall
 /// must also be at least [`STANDARD_ERRORS`] times its standard error.
-const MIN_LOSS: f64 = 0.05;
+const MIN_AUC_DROP: f64 = 0.05;
 const STANDARD_ERRORS: f64 = 2.58;
 
 /// A case with the model's score. The score of an external model may be missing.
@@ -113,12 +113,12 @@ pub struct Judgement {
 
 impl RecentCases {
     /// Takes the newest of `cases`, which are sorted by day. Outdated cases are used only if
-    /// `any_age` is set.
-    fn new(cases: &[ScoredCase<'_>], random: bool, any_age: bool) -> RecentCases {
+    /// `include_outdated` is set.
+    fn new(cases: &[ScoredCase<'_>], random: bool, include_outdated: bool) -> RecentCases {
         // While a model is in use, only random controls are unbiased. The model's selections all
         // have high scores, and officers choose among the remaining cases. Even a good model ranks
         // poorly within either group.
-        let selected = cases.iter().filter_map(|it| it.0.result);
+        let selected = cases.iter().filter_map(|(case, _)| case.result);
         let selected = selected.filter(|it| matches!(it.selection, Selection::Model(_)));
         let selection_days: Vec<u32> = selected.map(|it| it.consignment.day.0).collect();
         let is_model_in_use = |day: u32| {
@@ -129,38 +129,39 @@ impl RecentCases {
             if random { case.is_random() } else { !is_model_in_use(case.consignment.day.0) }
         };
         let age = |case: &Case<'_>| age(case, cases);
-        let unbiased_cases = cases
-            .iter()
-            .rev()
-            .filter(|it| is_unbiased(it.0) && (any_age || age(it.0) < MAX_AGE_DAYS));
-        let is_current =
-            any_age || unbiased_cases.clone().next().is_some_and(|it| age(it.0) < RECENT_DAYS);
+        let unbiased_cases = cases.iter().rev().filter(|(case, _)| {
+            is_unbiased(case) && (include_outdated || age(case) < MAX_AGE_DAYS)
+        });
+        let is_current = include_outdated
+            || unbiased_cases.clone().next().is_some_and(|(case, _)| age(case) < RECENT_DAYS);
         let mut recent_cases = Vec::new();
         let mut findings = 0;
         for scored_case in unbiased_cases.filter(|_| is_current) {
-            if findings >= RECENT_FINDINGS && age(scored_case.0) >= RECENT_DAYS {
+            let (case, _) = *scored_case;
+            if findings >= RECENT_FINDINGS && age(case) >= RECENT_DAYS {
                 break;
             }
-            findings += u64::from(scored_case.0.labels[OVERALL]);
+            findings += u64::from(case.labels[OVERALL]);
             recent_cases.push(scored_case);
         }
         recent_cases.reverse();
         let ranking = Ranking::new(
             recent_cases.iter().filter_map(|(case, score)| score.zip(Some(case.labels[OVERALL]))),
         );
-        let is_scored = |outcome: bool| {
-            let cases = recent_cases.iter().filter(|it| it.0.labels[OVERALL] == outcome);
-            cases.clone().filter(|it| it.1.is_none()).count() as f64
-                <= MAX_UNSCORED * cases.count() as f64
+        let has_enough_scores = |outcome: bool| {
+            let cases = recent_cases.iter().filter(|(case, _)| case.labels[OVERALL] == outcome);
+            cases.clone().filter(|(_, score)| score.is_none()).count() as f64
+                <= MAX_UNSCORED_SHARE * cases.count() as f64
         };
-        let can_rank = findings >= FEW_TEST_FINDINGS && is_scored(true) && is_scored(false);
+        let can_rank =
+            findings >= FEW_TEST_FINDINGS && has_enough_scores(true) && has_enough_scores(false);
         RecentCases {
             from: recent_cases
                 .first()
-                .map_or_else(String::new, |it| it.0.consignment.day.to_string()),
+                .map_or_else(String::new, |(case, _)| case.consignment.day.to_string()),
             until: recent_cases
                 .last()
-                .map_or_else(String::new, |it| it.0.consignment.day.to_string()),
+                .map_or_else(String::new, |(case, _)| case.consignment.day.to_string()),
             random,
             cases: recent_cases.len() as u64,
             findings,
@@ -184,7 +185,7 @@ impl fmt::Display for RecentCases {
 impl Judgement {
     /// Judges a model's scores of `cases`, which are sorted by day.
     pub(crate) fn new(cases: &[ScoredCase<'_>], model: &Candidate, today: Date) -> Judgement {
-        let judge = |any_age| Judgement::of_ranking(cases, model, any_age);
+        let judge = |include_outdated| Judgement::from_ranking(cases, model, include_outdated);
         let mut judgement = judge(false);
         // Without enough recent cases, use outdated cases, but only for a negative verdict. They
         // cannot show that a model works now, but a failed model does not recover merely because
@@ -195,7 +196,7 @@ impl Judgement {
         if let Some((verdict, selections)) = Selections::verdict_from_hit_rates(cases, model) {
             judgement.apply_hit_rates(verdict, selections);
         }
-        let newest = cases.last().map_or(today, |it| it.0.consignment.day);
+        let newest = cases.last().map_or(today, |(case, _)| case.consignment.day);
         if judgement.verdict == Verdict::Works && newest.0 + MAX_AGE_DAYS < today.0 {
             judgement.verdict = Verdict::TooFewCases;
             judgement.summary = format!(
@@ -208,19 +209,21 @@ impl Judgement {
 
     /// Overrides the verdict of the ranking with the verdict of the hit rates, if they disagree.
     fn apply_hit_rates(&mut self, verdict: Verdict, selections: Selections) {
-        let weak = Verdict::NotBetterThanRandom;
-        let is_refuted = self.verdict == weak && selections.days == RECENT_DAYS;
-        if verdict == weak && self.verdict != weak {
+        let not_better = Verdict::NotBetterThanRandom;
+        // Only the hit rate of recent selections can overrule a negative verdict from the ranking.
+        let can_overrule_ranking = self.verdict == not_better && selections.days == RECENT_DAYS;
+        if verdict == not_better && self.verdict != not_better {
             self.summary = format!(
                 "The model is not clearly better than random choice: {selections}. Train a new model."
             );
-            self.warnings.insert(0, Warning::new(weak.name(), &self.summary));
-            self.verdict = weak;
-        } else if verdict == Verdict::Works && (self.verdict == Verdict::TooFewCases || is_refuted)
+            self.warnings.insert(0, Warning::new(not_better.name(), &self.summary));
+            self.verdict = not_better;
+        } else if verdict == Verdict::Works
+            && (self.verdict == Verdict::TooFewCases || can_overrule_ranking)
         {
-            self.warnings.retain(|it| it.code != weak.name());
+            self.warnings.retain(|it| it.code != not_better.name());
             (self.verdict, self.summary) = match self.warnings.first() {
-                Some(worse) => (Verdict::WorseThanCard, worse.message.clone()),
+                Some(worse_warning) => (Verdict::WorseThanCard, worse_warning.message.clone()),
                 None => (Verdict::Works, format!("The model works: {selections}.")),
             };
         } else {
@@ -229,15 +232,20 @@ impl Judgement {
         self.selections = Some(selections);
     }
 
-    fn of_ranking(cases: &[ScoredCase<'_>], model: &Candidate, any_age: bool) -> Judgement {
+    fn from_ranking(
+        cases: &[ScoredCase<'_>],
+        model: &Candidate,
+        include_outdated: bool,
+    ) -> Judgement {
         let card = model.card().and_then(|it| it.evaluation.as_ref());
-        let [random, all] = [true, false].map(|random| RecentCases::new(cases, random, any_age));
+        let [random, all] =
+            [true, false].map(|random| RecentCases::new(cases, random, include_outdated));
         // Selected and random controls differ, so each kind is compared with the same kind on the
         // card.
         let auc_comparison = [&random, &all].into_iter().find_map(|recent| {
             Some((recent, recent.metrics.as_ref()?.auc, card?.metrics(recent.random)?.auc))
         });
-        let worse = auc_comparison.filter(|(_, now, on_card)| is_clearly_below(*now, *on_card)).map(|(recent, now, on_card)| {
+        let worse_warning = auc_comparison.filter(|(_, now, on_card)| is_clearly_below(*now, *on_card)).map(|(recent, now, on_card)| {
             let message = format!(
                 "The model is clearly worse than its card: its AUC has fallen from {on_card} to {now} on {recent}. \
                  Train a new model."
@@ -253,7 +261,7 @@ impl Judgement {
                  among recent controls that no model selected, and some clean results. Findings so far: {}.",
                 recent.findings
             );
-            let mut results = cases.iter().filter_map(|it| it.0.result);
+            let mut results = cases.iter().filter_map(|(case, _)| case.result);
             if results.any(|it| matches!(it.selection, Selection::Model(_))) {
                 summary += " While a model selects controls, the verdict rests on the random controls and on the hit rate of those selections.";
             }
@@ -270,12 +278,14 @@ impl Judgement {
         };
         // Compare with the card, which is usually based on more cases. If the new interval includes
         // both the value for random choice and the card's value, the result is inconclusive.
-        let expected =
+        let reliable_card =
             card.filter(|it| it.findings >= FEW_TEST_FINDINGS && it.weakness().is_none());
-        let expected =
-            expected.and_then(|it| it.metrics(recent.random).or(it.metrics(!recent.random)));
-        let expected = expected.map(|card_metrics| {
-            Vec::from_iter(tested_metrics(card_metrics, recent.cases).map(|it| it.0.value.0))
+        let card_metrics = reliable_card
+            .and_then(|card| card.metrics(recent.random).or(card.metrics(!recent.random)));
+        let expected = card_metrics.map(|card_metrics| {
+            Vec::from_iter(
+                tested_metrics(card_metrics, recent.cases).map(|(metric, _)| metric.value.0),
+            )
         });
         let is_undecided = expected
             .or(card.is_none().then(|| DEFAULT_EXPECTED_METRICS.into()))
@@ -284,12 +294,12 @@ impl Judgement {
                 tested_metrics
                     .all(|((now, chance), on_card)| now.low.0 > chance || now.high.0 >= on_card)
             });
-        let weak =
+        let weak_warning =
             weakness(metrics, recent.cases, &format!("On {recent}")).filter(|_| !is_undecided);
         let figures = format!("its AUC is {} on {recent}", metrics.auc);
-        let (verdict, summary) = match (&weak, &worse) {
-            (Some(it), _) => (Verdict::NotBetterThanRandom, it.message.clone()),
-            (_, Some(it)) => (Verdict::WorseThanCard, it.message.clone()),
+        let (verdict, summary) = match (&weak_warning, &worse_warning) {
+            (Some(warning), _) => (Verdict::NotBetterThanRandom, warning.message.clone()),
+            (_, Some(warning)) => (Verdict::WorseThanCard, warning.message.clone()),
             _ if metrics.auc.low.0 > 0.5 => {
                 (Verdict::Works, format!("The model works: {figures}."))
             }
@@ -300,14 +310,14 @@ impl Judgement {
                 ),
             ),
         };
-        let warnings = weak.into_iter().chain(worse).collect();
+        let warnings = weak_warning.into_iter().chain(worse_warning).collect();
         Judgement { verdict, summary, recent, selections: None, warnings }
     }
 }
 
 /// Returns how many days older `case` is than the newest of `cases`.
 pub(crate) fn age(case: &Case<'_>, cases: &[ScoredCase<'_>]) -> u32 {
-    cases.last().map_or(0, |newest| newest.0.consignment.day.0 - case.consignment.day.0)
+    cases.last().map_or(0, |(newest, _)| newest.consignment.day.0 - case.consignment.day.0)
 }
 
 impl Evaluation {
@@ -316,6 +326,7 @@ impl Evaluation {
     pub(crate) fn metrics(&self, random: bool) -> Option<&Metrics> {
         match &self.random {
             Some(controls) if random => controls.metrics.as_ref(),
+            // The evaluation used a synthetic sample, which has only unbiased cases.
             None if !random => None,
             _ => Some(&self.of(Method::Pooled)?.metrics),
         }
@@ -335,31 +346,32 @@ impl Evaluation {
 fn tested_metrics(metrics: &Metrics, cases: u64) -> impl Iterator<Item = (Estimate, f64)> {
     let recall = metrics
         .at(BUDGET)
-        .filter(|_| cases >= MIN_RANKED)
+        .filter(|_| cases >= MIN_CASES_FOR_RECALL)
         .map(|it| (it.recall, f64::from(BUDGET) / 100.0));
     [(metrics.auc, 0.5)].into_iter().chain(recall)
 }
 
-fn weakness(metrics: &Metrics, count: u64, cases: &str) -> Option<Warning> {
+fn weakness(metrics: &Metrics, case_count: u64, cases_phrase: &str) -> Option<Warning> {
     let recall = metrics.at(BUDGET)?.recall;
     let auc = metrics.auc;
     let chance = f64::from(BUDGET) / 100.0;
     let message = match auc.low.0 > 0.5 {
         true => format!(
-            "The model's highest scores are not clearly better than random choice. {cases}, its recall at {BUDGET} % is \
+            "The model's highest scores are not clearly better than random choice. {cases_phrase}, its recall at {BUDGET} % is \
              {recall} against {chance:.2}, although its AUC is {auc}."
         ),
         false => format!(
-            "The model is not clearly better than random choice. {cases}, its AUC is {auc} against 0.50."
+            "The model is not clearly better than random choice. {cases_phrase}, its AUC is {auc} against 0.50."
         ),
     };
-    let is_weak = tested_metrics(metrics, count).any(|(it, chance)| it.low.0 <= chance);
+    let is_weak =
+        tested_metrics(metrics, case_count).any(|(metric, chance)| metric.low.0 <= chance);
     is_weak.then(|| Warning::new(Verdict::NotBetterThanRandom.name(), message))
 }
 
 fn is_clearly_below(now: Estimate, on_card: Estimate) -> bool {
-    let error = |it: Estimate| (it.high.0 - it.low.0) / (2.0 * 1.96);
+    let standard_error = |auc: Estimate| (auc.high.0 - auc.low.0) / (2.0 * 1.96);
     // Avoid `hypot`, which would need glibc 2.35.
-    let error = (error(now).powi(2) + error(on_card).powi(2)).sqrt();
-    on_card.value.0 - now.value.0 >= MIN_LOSS.max(STANDARD_ERRORS * error)
+    let combined_error = (standard_error(now).powi(2) + standard_error(on_card).powi(2)).sqrt();
+    on_card.value.0 - now.value.0 >= MIN_AUC_DROP.max(STANDARD_ERRORS * combined_error)
 }

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Number of features that are rates of findings; these come first.
-const RATES: usize = 15;
+const RATE_FEATURES: usize = 15;
 
 /// A group's rate is smoothed by adding this many imaginary controls that have the overall rate.
 const SMOOTHING: f64 = 10.0;
@@ -34,17 +34,16 @@ pub(crate) struct Counts {
 struct Tally {
     controls: i64,
     findings: i64,
-    /// Findings by member.
-    finders: BTreeMap<Arc<str>, i64>,
+    findings_by_member: BTreeMap<Arc<str>, i64>,
     /// Findings by type of irregularity.
     irregularities: BTreeMap<Arc<str>, i64>,
 }
 
 /// Returns a line's group for each rate.
-fn groups(consignment: &Consignment, line: &Line, member: &str) -> [Option<Key>; RATES] {
+fn groups(consignment: &Consignment, line: &Line, member: &str) -> [Option<Key>; RATE_FEATURES] {
     let subject = (consignment, consignment.written_operators());
     let keys = keys(subject, line, line.hs.map(|it| (it, None)), None);
-    std::array::from_fn(|at| match FEATURES[at].kind {
+    std::array::from_fn(|index| match FEATURES[index].kind {
         Kind::Rate(group, Scope::Own) => Some(key((keys[group as usize]?, member))),
         Kind::Rate(group, _) => keys[group as usize],
         _ => None,
@@ -79,23 +78,23 @@ impl Counts {
     /// Adds a result (`sign` 1) or removes it (`sign` -1).
     pub(crate) fn count(&mut self, result: &ControlResult, sign: i64) {
         let labels = labels(result);
-        let Some(found) = labels.iter().copied().max().flatten() else { return };
+        let Some(has_finding) = labels.iter().copied().max().flatten() else { return };
         self.overall.controls += sign;
-        self.overall.findings += sign * i64::from(found);
+        self.overall.findings += sign * i64::from(has_finding);
         // For each group, the lines with a finding.
         let mut findings_by_group: BTreeMap<Key, Vec<usize>> = BTreeMap::new();
         for (index, (line, label)) in result.consignment.lines.iter().zip(labels).enumerate() {
-            let Some(found) = label else { continue };
+            let Some(has_finding) = label else { continue };
             for key in groups(&result.consignment, line, &result.member).into_iter().flatten() {
-                findings_by_group.entry(key).or_default().extend(found.then_some(index));
+                findings_by_group.entry(key).or_default().extend(has_finding.then_some(index));
             }
             for (key, amount) in amounts(line).into_iter().flatten() {
                 self.medians.count(key, amount, sign);
             }
         }
-        for (key, found) in findings_by_group {
+        for (key, finding_lines) in findings_by_group {
             let tally = self.groups.entry(key).or_default();
-            tally.count(result, &found, sign);
+            tally.count(result, &finding_lines, sign);
             if tally.controls == 0 {
                 self.groups.remove(&key);
             }
@@ -112,9 +111,13 @@ impl Counts {
     ) -> Features {
         let mut features = [f32::NAN; FEATURES.len()];
         let rates = groups(consignment, line, member).map(|key| Some(self.relative_rate(key?)));
-        let vs_median = amounts(line).map(|it| Some(it?.1 - self.medians.of(it?.0)?));
-        let value = line.value.map(|it| (it.log(), line.log_per_kg(it)));
-        let amounts = [line.log_mass, value.map(|it| it.0), value.and_then(|it| it.1)];
+        let vs_median = amounts(line).map(|amount| {
+            let (median_key, log_amount) = amount?;
+            Some(log_amount - self.medians.of(median_key)?)
+        });
+        let log_value = line.value.map(|value| value.log());
+        let log_value_per_kg = line.value.and_then(|value| line.log_per_kg(value));
+        let amounts = [line.log_mass, log_value, log_value_per_kg];
         let values = rates.into_iter().chain(amounts).chain(vs_median);
         for (feature, value) in features.iter_mut().zip(values) {
             *feature = value.unwrap_or(f32::NAN);
@@ -135,7 +138,7 @@ impl Counts {
         tally.map_or_else(Evidence::default, |tally| Evidence {
             controls: tally.controls.unsigned_abs(),
             findings: tally.findings.unsigned_abs(),
-            members: tally.finders.len() as u64,
+            members: tally.findings_by_member.len() as u64,
             irregularities: tally.irregularities.clone(),
         })
     }
@@ -149,17 +152,17 @@ impl Counts {
 }
 
 impl Tally {
-    /// Counts a result. `found` lists the indices of the result's lines that are in this group and
-    /// have a finding, in ascending order.
-    fn count(&mut self, result: &ControlResult, found: &[usize], sign: i64) {
+    /// Counts a result. `finding_lines` lists the indices of the result's lines that are in this
+    /// group and have a finding, in ascending order.
+    fn count(&mut self, result: &ControlResult, finding_lines: &[usize], sign: i64) {
         self.controls += sign;
-        if found.is_empty() {
+        if finding_lines.is_empty() {
             return;
         }
         self.findings += sign;
-        change(&mut self.finders, result.member.clone(), sign);
+        change(&mut self.findings_by_member, result.member.clone(), sign);
         for irregularity in &result.irregularities {
-            if irregularity.line.is_none_or(|line| found.binary_search(&line).is_ok()) {
+            if irregularity.line.is_none_or(|line| finding_lines.binary_search(&line).is_ok()) {
                 change(&mut self.irregularities, irregularity.kind.clone(), sign);
             }
         }

@@ -125,9 +125,10 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
     })?;
     let not_xgboost = |error| ModelError(format!("the file is not an XGBoost JSON model: {error}"));
     let File { learner, threats, holdout } = serde_json::from_slice(file).map_err(not_xgboost)?;
-    if let Some(stated) = learner.attributes.get(CHECKSUM) {
-        let blank = String::from_utf8_lossy(file).replacen(stated, &Hash::ZERO.to_hex(), 1);
-        ensure(sha256(&[blank.as_bytes()]).to_hex() == *stated, || {
+    if let Some(checksum) = learner.attributes.get(CHECKSUM) {
+        let with_zero_checksum =
+            String::from_utf8_lossy(file).replacen(checksum, &Hash::ZERO.to_hex(), 1);
+        ensure(sha256(&[with_zero_checksum.as_bytes()]).to_hex() == *checksum, || {
             "the file does not match its checksum: it was damaged or altered".into()
         })?;
     }
@@ -135,18 +136,19 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
         let features = Feature::of_version(*version).unwrap_or_default();
         learner.feature_names.iter().eq(features.iter().map(|it| it.name))
     };
-    let parse_version = |stated: &String| {
-        let version = stated.parse().ok().filter(|it| Feature::of_version(*it).is_some());
+    let parse_version = |stated_version: &String| {
+        let version = stated_version.parse().ok().filter(|it| Feature::of_version(*it).is_some());
         version.ok_or_else(|| {
             ModelError(format!(
-                "the model needs feature version {stated:?}, but this release has versions 1 to {FEATURE_VERSION}"
+                "the model needs feature version {stated_version:?}, but this release has versions 1 to {FEATURE_VERSION}"
             ))
         })
     };
-    let stated = learner.attributes.get(VERSION).map(parse_version).transpose()?;
-    let version =
-        stated.or_else(|| (1..FEATURE_VERSION).find(matches_version)).unwrap_or(FEATURE_VERSION);
-    let is_version_assumed = stated.is_none() && !learner.attributes.contains_key(CHECKSUM);
+    let stated_version = learner.attributes.get(VERSION).map(parse_version).transpose()?;
+    let version = stated_version
+        .or_else(|| (1..FEATURE_VERSION).find(matches_version))
+        .unwrap_or(FEATURE_VERSION);
+    let is_version_assumed = stated_version.is_none() && !learner.attributes.contains_key(CHECKSUM);
     let currency = learner.attributes.get(CURRENCY).and_then(|it| Currency::parse(it));
     let head = |(threat, file): (Threat, HeadFile)| match read_head(file.learner, version) {
         Ok(head) => Ok((threat, head)),
@@ -198,7 +200,9 @@ fn read_head(learner: Learner, version: u64) -> Result<Head, ModelError> {
     ensure(weights.len() == trees.len(), || "weight_drop must have a weight for each tree".into())?;
     for (nodes, weight) in trees.iter_mut().zip(weights) {
         let values = nodes.split_conditions.iter_mut().zip(&nodes.left_children);
-        values.filter(|it| *it.1 == NO_CHILD).for_each(|it| *it.0 *= weight);
+        values
+            .filter(|(_, left_child)| **left_child == NO_CHILD)
+            .for_each(|(leaf_value, _)| *leaf_value *= weight);
     }
     // Drop the trees after the best iteration, which early stopping leaves in the file. Models of
     // feature version 1 keep them, so that their scores do not change.
@@ -228,7 +232,7 @@ fn read_head(learner: Learner, version: u64) -> Result<Head, ModelError> {
 impl Nodes {
     /// Builds a tree from the nodes that are reachable from the root. XGBoost leaves pruned nodes
     /// in the arrays.
-    fn tree(&self, features: usize) -> Result<Tree, ModelError> {
+    fn tree(&self, feature_count: usize) -> Result<Tree, ModelError> {
         let count = self.left_children.len();
         let lengths = [
             self.right_children.len(),
@@ -263,7 +267,7 @@ impl Nodes {
                 format!("node {node_index} has a value that is out of range")
             })?;
             let feature = if is_leaf { 0 } else { self.split_indices[node_index] };
-            ensure(feature < features, || {
+            ensure(feature < feature_count, || {
                 format!("node {node_index} refers to the unknown feature {feature}")
             })?;
             ensure(self.split_type[node_index] == 0, || {
@@ -303,9 +307,10 @@ pub(crate) fn amend(imported: &[u8], model: &Model) -> Result<Vec<u8>, ModelErro
     let mut file: Value =
         serde_json::from_slice(imported).map_err(|it| ModelError(it.to_string()))?;
     let set_base = |file: &mut Value, head| {
-        let stated = &mut file["learner"]["learner_model_param"]["base_score"];
-        let is_list = stated.as_str().is_some_and(|it| it.starts_with('['));
-        *stated = json!(if is_list { format!("[{}]", base_score(head)) } else { base_score(head) });
+        let base_score_field = &mut file["learner"]["learner_model_param"]["base_score"];
+        let is_list = base_score_field.as_str().is_some_and(|it| it.starts_with('['));
+        *base_score_field =
+            json!(if is_list { format!("[{}]", base_score(head)) } else { base_score(head) });
     };
     set_base(&mut file, &model.overall);
     for (threat, head) in &model.threats {
@@ -318,8 +323,8 @@ pub(crate) fn amend(imported: &[u8], model: &Model) -> Result<Vec<u8>, ModelErro
 /// Adds the attributes, and the holdout model if the file stays within its size limits.
 fn finish(mut file: Value, model: &Model) -> Vec<u8> {
     let attributes = &mut file["learner"]["attributes"];
-    let blank = Hash::ZERO.to_hex();
-    attributes[CHECKSUM] = json!(blank);
+    let zero_checksum = Hash::ZERO.to_hex();
+    attributes[CHECKSUM] = json!(zero_checksum);
     attributes[VERSION] = json!(model.version.to_string());
     if let Some(currency) = model.currency {
         attributes[CURRENCY] = json!(currency);
@@ -333,7 +338,7 @@ fn finish(mut file: Value, model: &Model) -> Vec<u8> {
         file["holdout"]["learner"]["attributes"][TESTED_FROM] = json!(from.to_string());
         text = Some(file.to_string()).filter(|it| fits(it.as_bytes())).unwrap_or(text);
     }
-    text.replacen(&blank, &sha256(&[text.as_bytes()]).to_hex(), 1).into_bytes()
+    text.replacen(&zero_checksum, &sha256(&[text.as_bytes()]).to_hex(), 1).into_bytes()
 }
 
 fn base_score(Head(booster): &Head) -> String {
@@ -381,7 +386,7 @@ fn write_tree((id, tree): (usize, &Tree)) -> Value {
     let count = tree.nodes.len();
     let mut nodes = Nodes::default();
     let mut parents = vec![i32::MAX as usize; count];
-    for (at, node) in tree.nodes.iter().enumerate() {
+    for (index, node) in tree.nodes.iter().enumerate() {
         let child = |index: usize| if node.is_leaf { NO_CHILD } else { index as i64 };
         nodes.left_children.push(child(node.left_child));
         nodes.right_children.push(child(node.right_child));
@@ -390,8 +395,8 @@ fn write_tree((id, tree): (usize, &Tree)) -> Value {
         let (feature, value, gain, default_left) = if node.is_leaf {
             (0, node.weight_value, 0.0, false)
         } else {
-            parents[node.left_child] = at;
-            parents[node.right_child] = at;
+            parents[node.left_child] = index;
+            parents[node.right_child] = index;
             // A threshold is either an `f32` feature value or `f64::MAX`. Clamp it, so that
             // `f64::MAX` does not become infinity.
             let threshold = (node.split_value as f32).clamp(f32::MIN, f32::MAX);
@@ -402,16 +407,16 @@ fn write_tree((id, tree): (usize, &Tree)) -> Value {
         nodes.loss_changes.push(gain);
         nodes.default_left.push(default_left.into());
     }
-    let mut written = json!(nodes);
-    written["id"] = json!(id);
-    written["parents"] = json!(parents);
-    written["base_weights"] = tree.nodes.iter().map(|it| json!(it.weight_value)).collect();
+    let mut tree_json = json!(nodes);
+    tree_json["id"] = json!(id);
+    tree_json["parents"] = json!(parents);
+    tree_json["base_weights"] = tree.nodes.iter().map(|it| json!(it.weight_value)).collect();
     for unused in ["categories", "categories_nodes", "categories_segments", "categories_sizes"] {
-        written[unused] = json!([]);
+        tree_json[unused] = json!([]);
     }
-    written["tree_param"] = json!({
+    tree_json["tree_param"] = json!({
         "num_deleted": "0", "num_feature": FEATURES.len().to_string(),
         "num_nodes": count.to_string(), "size_leaf_vector": "1",
     });
-    written
+    tree_json
 }

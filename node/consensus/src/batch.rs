@@ -74,7 +74,7 @@ mod tests {
     fn batches_keep_order_and_limits() {
         let mut queue = Queue::default();
         for n in 0..10_u8 {
-            queue.push(vec![n; BATCH_BYTES / 4]).expect("room");
+            queue.push(vec![n; BATCH_BYTES / 4]).expect("the queue is not full");
         }
         assert!(queue.fills_a_batch());
         let mut batched = Vec::new();
@@ -91,7 +91,7 @@ mod tests {
     fn a_batch_of_small_transactions_is_limited_by_count() {
         let mut queue = Queue::default();
         for _ in 0..MAX_BLOCK_ITEMS + 1 {
-            queue.push(vec![0]).expect("room");
+            queue.push(vec![0]).expect("the queue is not full");
         }
         assert_eq!(queue.take_batch().len(), MAX_BLOCK_ITEMS);
         assert_eq!(queue.take_batch().len(), 1);
@@ -100,7 +100,7 @@ mod tests {
     #[test]
     fn a_full_queue_gives_the_transaction_back() {
         let mut queue = Queue::default();
-        queue.push(vec![0; MAX_QUEUED_BYTES]).expect("room");
+        queue.push(vec![0; MAX_QUEUED_BYTES]).expect("the queue is not full");
         assert_eq!(queue.push(vec![7]), Err(vec![7]));
         assert_eq!(queue.take_batch().len(), 1);
         assert_eq!(queue.push(vec![7]), Ok(()));

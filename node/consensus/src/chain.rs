@@ -118,7 +118,10 @@ impl Chain {
 
     /// Sets the entry at `index`, and drops all later entries. `None` is an entry without a block.
     pub(crate) fn set(&mut self, index: u64, block: Option<Link>) {
-        assert!(self.base_index < index && index <= self.last_index() + 1, "the chain has no hole");
+        assert!(
+            self.base_index < index && index <= self.last_index() + 1,
+            "a new entry must be above the applied index and leave no gap"
+        );
         self.entries.truncate((index - self.base_index - 1) as usize);
         let link = block.unwrap_or(self.last());
         self.entries.push_back(ChainEntry { link, is_block: block.is_some() });
@@ -170,8 +173,8 @@ impl Verifier<'_> {
             return Err(BlockRefusal::TimeNotIncreasing);
         }
         let ahead_ms = link.time_ms.saturating_sub(self.now_ms);
-        let too_far = ahead_ms > MAX_CLOCK_AHEAD_MS && !mutated("accept-far-time");
-        if entry.index > self.accepted && too_far {
+        let is_too_far_ahead = ahead_ms > MAX_CLOCK_AHEAD_MS && !mutated("accept-far-time");
+        if entry.index > self.accepted && is_too_far_ahead {
             return Err(BlockRefusal::ClockAhead { ahead_ms });
         }
         let key = self.keys.get(&header.leader);
@@ -222,12 +225,12 @@ mod tests {
     #[test]
     fn a_block_is_valid_only_at_its_signed_position() {
         assert!(check(place(), 1_001, &key()).is_ok());
-        let elsewhere = [
+        let wrong_positions = [
             BlockPlace { term: 1, ..place() },
             BlockPlace { raft_index: 8, ..place() },
             BlockPlace { origin: Origin { epoch: 1, ..ORIGIN }, ..place() },
         ];
-        for place in elsewhere {
+        for place in wrong_positions {
             assert_eq!(check(place, 1_001, &key()), Err(BlockRefusal::WrongPlace));
         }
         let other_chain = BlockPlace { previous: Hash::ZERO, ..place() };
@@ -272,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn truncation_and_execution_keep_the_rest() {
+    fn dropping_applied_and_replaced_entries_retains_the_entries_between() {
         let mut chain = Chain::new(&applied(0, link(0)));
         for n in 1..=4 {
             chain.set(n, Some(link(n as u8)));

@@ -133,10 +133,10 @@ impl Config {
         }
     }
 
-    pub(crate) fn raft(&self, applied: u64) -> raft::Config {
+    pub(crate) fn raft(&self, applied_index: u64) -> raft::Config {
         raft::Config {
             id: self.node,
-            applied,
+            applied: applied_index,
             heartbeat_tick: self.timing.heartbeat_ticks(),
             election_tick: self.timing.election_ticks(),
             min_election_tick: self.timing.election_ticks(),

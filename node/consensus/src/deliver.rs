@@ -17,7 +17,7 @@ use crate::{
 /// Tracks the entries that were delivered to the apply thread and are not yet applied.
 pub(crate) struct Delivery {
     /// The last index delivered.
-    delivered: u64,
+    delivered_index: u64,
     /// The last index that may be delivered: it is committed, and persisted on this node.
     committed: u64,
     /// The index and size of each entry in flight.
@@ -30,7 +30,7 @@ pub(crate) struct Delivery {
 impl Delivery {
     pub(crate) fn new(applied: u64) -> Delivery {
         Delivery {
-            delivered: applied,
+            delivered_index: applied,
             committed: applied,
             window: VecDeque::new(),
             bytes: 0,
@@ -50,7 +50,7 @@ impl Delivery {
         if self.bytes > 0 && self.bytes + size > APPLY_WINDOW_BYTES {
             return false;
         }
-        self.delivered = entry.index;
+        self.delivered_index = entry.index;
         self.bytes += size;
         self.window.push_back((entry.index, size));
         true
@@ -72,7 +72,7 @@ impl<L: LogStore> Replica<L> {
     /// rest are read from the log later.
     pub(crate) fn deliver(&mut self, entries: Vec<Entry>) {
         for entry in entries {
-            let next = self.delivery.delivered + 1;
+            let next = self.delivery.delivered_index + 1;
             self.delivery.committed = entry.index;
             if entry.index == next {
                 self.try_deliver(entry);
@@ -82,12 +82,12 @@ impl<L: LogStore> Replica<L> {
 
     /// Delivers committed entries that did not fit the window earlier.
     pub(crate) fn deliver_rest(&mut self) {
-        while self.delivery.delivered < self.delivery.committed {
+        while self.delivery.delivered_index < self.delivery.committed {
             let free_bytes = APPLY_WINDOW_BYTES.saturating_sub(self.delivery.bytes) as u64;
             if free_bytes == 0 {
                 return;
             }
-            let low = self.delivery.delivered + 1;
+            let low = self.delivery.delivered_index + 1;
             let high = self.delivery.committed + 1;
             let entries = self.raw.store().read(low, high, free_bytes);
             for entry in entries.expect("the raft log cannot be read") {
@@ -121,10 +121,10 @@ impl<L: LogStore> Replica<L> {
             return;
         }
         assert!(
-            applied.index <= self.delivery.delivered,
-            "index {} was reported as applied, but only {} was handed out",
+            applied.index <= self.delivery.delivered_index,
+            "index {} was reported as applied, but the last delivered index is {}",
             applied.index,
-            self.delivery.delivered,
+            self.delivery.delivered_index,
         );
         self.chain.drop_applied(&applied);
         self.delivery.on_applied(applied.index);
@@ -138,13 +138,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_window_is_bounded_and_moves() {
+    fn a_full_window_accepts_entries_again_after_they_are_applied() {
         let mut delivery = Delivery::new(3);
         let entry = |index, bytes| Entry { index, data: vec![0; bytes], ..Entry::default() };
-        assert!(delivery.try_add(&entry(4, 2 * APPLY_WINDOW_BYTES)), "alone, whatever its size");
+        assert!(
+            delivery.try_add(&entry(4, 2 * APPLY_WINDOW_BYTES)),
+            "an empty window accepts an entry of any size"
+        );
         assert!(!delivery.try_add(&entry(5, 0)));
         delivery.on_applied(4);
         assert!(delivery.try_add(&entry(5, 0)));
-        assert_eq!((delivery.delivered, delivery.bytes), (5, ENTRY_OVERHEAD_BYTES));
+        assert_eq!((delivery.delivered_index, delivery.bytes), (5, ENTRY_OVERHEAD_BYTES));
     }
 }

@@ -31,14 +31,14 @@ impl<L: LogStore> Replica<L> {
         if self.log_lost {
             return;
         }
-        let admitted = wire::decode(bytes, from, self.node).and_then(|(kind, message)| {
-            self.admit(kind, &message)?;
+        let validated = wire::decode(bytes, from, self.node).and_then(|(kind, message)| {
+            self.check_against_state(kind, &message)?;
             Ok((kind, message))
         });
-        if let Ok((kind, message)) = &admitted {
+        if let Ok((kind, message)) = &validated {
             self.record_message(*kind, message);
         }
-        match admitted {
+        match validated {
             Ok((kind, message)) if self.is_unfit_for(kind, &message) => {}
             Ok((MessageType::MsgAppend, message)) => self.receive_append(message),
             Ok((MessageType::MsgSnapshot, message)) => self.receive_snapshot(message),
@@ -86,13 +86,17 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn step(&mut self, message: Message) {
         // raft-rs can still fail on a response from an untracked peer, or on a dropped proposal.
         // Neither kind of message reaches this point.
-        let stepped = self.raw.step(message);
-        debug_assert!(stepped.is_ok(), "an admitted message was refused: {stepped:?}");
+        let result = self.raw.step(message);
+        debug_assert!(result.is_ok(), "raft-rs refused a validated message: {result:?}");
     }
 
     /// Refuses a message that an honest peer would not send to a replica in this state, or that
     /// would break the invariants of raft-rs.
-    fn admit(&self, kind: MessageType, message: &Message) -> Result<(), MessageRefusal> {
+    fn check_against_state(
+        &self,
+        kind: MessageType,
+        message: &Message,
+    ) -> Result<(), MessageRefusal> {
         let raft = &self.raw.raft;
         let last_index = raft.raft_log.last_index();
         if !self.may_send(kind, message.from) {
@@ -101,9 +105,9 @@ impl<L: LogStore> Replica<L> {
         if message.term > raft.term + MAX_TERM_JUMP {
             return Err(MessageRefusal::ImpossibleTerm(message.term));
         }
-        let is_current = message.term >= raft.term;
+        let is_term_current = message.term >= raft.term;
         let is_leader = raft.state == StateRole::Leader && message.term == raft.term;
-        let from_leader = message.from == raft.leader_id && message.term == raft.term;
+        let is_from_leader = message.from == raft.leader_id && message.term == raft.term;
         match kind {
             MessageType::MsgRequestVote
             | MessageType::MsgRequestPreVote
@@ -117,11 +121,11 @@ impl<L: LogStore> Replica<L> {
             {
                 Err(MessageRefusal::CannotLead)
             }
-            MessageType::MsgHeartbeat if is_current && message.commit > last_index => {
+            MessageType::MsgHeartbeat if is_term_current && message.commit > last_index => {
                 Err(MessageRefusal::LogLost { claimed: message.commit, last_index })
             }
             MessageType::MsgAppend | MessageType::MsgSnapshot
-                if is_current && self.contradicts_committed(message) =>
+                if is_term_current && self.contradicts_committed(message) =>
             {
                 Err(MessageRefusal::CommittedConflict(raft.raft_log.committed))
             }
@@ -129,7 +133,7 @@ impl<L: LogStore> Replica<L> {
                 Err(MessageRefusal::BeyondTheLog { claimed: message.index, last_index })
             }
             MessageType::MsgTimeoutNow | MessageType::MsgReadIndexResp
-                if is_current && !from_leader =>
+                if is_term_current && !is_from_leader =>
             {
                 Err(MessageRefusal::NotFromLeader)
             }
@@ -158,9 +162,9 @@ impl<L: LogStore> Replica<L> {
                 | MessageType::MsgRequestVoteResponse
                 | MessageType::MsgRequestPreVoteResponse
         );
-        let registered =
+        let is_registered =
             || self.nodes.get(&peer).map_or(self.contacts.contains(&peer), Node::is_active);
-        self.raw.raft.prs().get(peer).is_some() || (!is_reply && registered())
+        self.raw.raft.prs().get(peer).is_some() || (!is_reply && is_registered())
     }
 
     /// Returns whether a peer may be or become the leader. A registered learner may not, unless
@@ -244,7 +248,7 @@ impl<L: LogStore> Replica<L> {
         let known_entries =
             message.entries.iter().take_while(|entry| is_in_log(entry.index, entry.term));
         let known_count = known_entries.count();
-        self.check_known(&verifier, message.from, &message.entries[..known_count])?;
+        self.check_known_entries(&verifier, message.from, &message.entries[..known_count])?;
         let mut previous = self.chain.at(message.index + known_count as u64);
         let mut links = Vec::with_capacity(message.entries.len() - known_count);
         for entry in &message.entries[known_count..] {
@@ -270,7 +274,7 @@ impl<L: LogStore> Replica<L> {
 
     /// Checks that the `known` entries, whose index and term match the log, also contain the same
     /// blocks as the log. raft-rs assumes that entries with the same index and term are identical.
-    fn check_known(
+    fn check_known_entries(
         &self,
         verifier: &Verifier<'_>,
         from: NodeId,

@@ -1,4 +1,7 @@
 //! The inputs and outputs of a replica.
+//!
+//! The replica's *owner* is the code that drives it and does all I/O: the node's `raft` thread, or
+//! the simulator.
 
 use std::collections::BTreeSet;
 
@@ -61,7 +64,7 @@ pub enum Input {
     /// The active protocol version, which this node writes into its blocks from now on. The initial
     /// version is 1.
     Protocol(u32),
-    /// This node's new fitness.
+    /// A change in the work that this node can do, for example because its disk is full.
     Fitness(Fitness),
     /// Transfers leadership to the voter with the longest log, if this node is the leader. Used
     /// before a shutdown.

@@ -67,25 +67,25 @@ impl<L: LogStore> Replica<L> {
         {
             return false;
         }
-        let in_flight = self.chain.blocks_above(raft.raft_log.committed);
-        let is_executing = self.chain.blocks_above(self.applied.index) > in_flight;
+        let blocks_in_flight = self.chain.blocks_above(raft.raft_log.committed);
+        let is_executing = self.chain.blocks_above(self.applied.index) > blocks_in_flight;
         if self.queue.fills_a_batch() {
             raft.uncommitted_size() < MAX_BYTES_IN_FLIGHT
         } else if self.queue.is_empty() {
-            in_flight == 0 && self.last_block_is_older_than(EMPTY_BLOCK_AFTER_MS)
-        } else if in_flight == 0 {
+            blocks_in_flight == 0 && self.last_block_is_older_than(EMPTY_BLOCK_AFTER_MS)
+        } else if blocks_in_flight == 0 {
             !is_executing || self.last_block_is_older_than(MAX_FILL_MS)
         } else {
             // The blocks in flight wait only for the round trip, so the next can be pipelined.
-            let gap_ms = PIPELINE_GAP_MS + PIPELINE_GAP_PER_BLOCK_MS * in_flight as u64;
+            let gap_ms = PIPELINE_GAP_MS + PIPELINE_GAP_PER_BLOCK_MS * blocks_in_flight as u64;
             !is_executing
                 && raft.uncommitted_size() < BATCH_BYTES
                 && self.last_block_is_older_than(gap_ms)
         }
     }
 
-    fn last_block_is_older_than(&self, ms: u64) -> bool {
-        self.now_ms >= self.chain.last().time_ms.saturating_add(ms)
+    fn last_block_is_older_than(&self, age_ms: u64) -> bool {
+        self.now_ms >= self.chain.last().time_ms.saturating_add(age_ms)
     }
 
     fn propose_block(&mut self, transactions: Vec<Vec<u8>>) {
@@ -104,7 +104,7 @@ impl<L: LogStore> Replica<L> {
         let link = Link { content: block.header.content, time_ms };
         self.raw
             .propose(Vec::new(), block.encode())
-            .expect("a leader with room and no transfer under way may propose");
+            .expect("`may_propose` checked that raft-rs accepts a proposal");
         self.chain.set(place.raft_index, Some(link));
     }
 
@@ -121,9 +121,9 @@ impl<L: LogStore> Replica<L> {
         let mut successors = self.status().peers;
         successors.retain(|peer| peer.active && self.membership.voters.contains(&peer.node));
         successors.sort_by_key(|peer| Reverse(peer.matched));
-        if let Some(attempt) = self.transfers.checked_rem(successors.len()) {
+        if let Some(successor_index) = self.transfers.checked_rem(successors.len()) {
             self.transfers += 1;
-            self.raw.transfer_leader(successors[attempt].node);
+            self.raw.transfer_leader(successors[successor_index].node);
         }
     }
 
@@ -144,6 +144,7 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn record_reply(&mut self, reply: &Message) {
         self.stall.last_reply.insert(reply.from, self.ticks);
         if reply.msg_type() == MessageType::MsgHeartbeatResponse {
+            // A follower sets `reject` in a heartbeat response to report a full disk.
             match reply.reject {
                 true => self.stall.full_disks.insert(reply.from),
                 false => self.stall.full_disks.remove(&reply.from),
@@ -178,7 +179,7 @@ impl<L: LogStore> Replica<L> {
     /// nothing either, and so could serve no reads. Time during which entries are in transit over a
     /// slow link to a voter is not counted, up to [`SLOW_LINK_TICKS`].
     pub(crate) fn check_stall(&mut self) {
-        let in_transit = self.raw.raft.prs().iter().any(|(node, progress)| {
+        let is_delayed_by_slow_link = self.raw.raft.prs().iter().any(|(node, progress)| {
             progress.matched <= self.raw.raft.raft_log.committed
                 && self.membership.voters.contains(node)
                 && self.is_slow(*node)
@@ -194,7 +195,7 @@ impl<L: LogStore> Replica<L> {
             self.stall.slow_link_ticks = 0;
             return;
         }
-        if in_transit && self.stall.slow_link_ticks < SLOW_LINK_TICKS {
+        if is_delayed_by_slow_link && self.stall.slow_link_ticks < SLOW_LINK_TICKS {
             self.stall.slow_link_ticks += 1;
             return;
         }

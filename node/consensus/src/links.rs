@@ -2,14 +2,16 @@
 //!
 //! All traffic between two nodes shares one TCP connection, so a heartbeat can wait for seconds
 //! in a socket buffer or a router. A link is *slow* when bulk data arrives from a peer whose Raft
-//! messages are overdue. Only the receiver sees that, so it informs the sender: a follower with
-//! unsolicited heartbeat responses (keep-alives), a leader with a mark on its heartbeats.
+//! messages are overdue. Only the receiver can see that a link is slow, so it informs the sender. A
+//! follower sends unsolicited heartbeat responses (keep-alives), and a leader marks its heartbeats.
 //!
 //! While a link is slow, the follower's election clock stops, and the leader counts the follower
 //! as active, for at most [`SLOW_LINK_TICKS`] after the peer's last message. Bulk data exchanged
-//! with other peers can fill the same physical link, and has that effect for a short time.
+//! with other peers can fill the same physical link. Such traffic therefore has the same two
+//! effects, but only for a short time.
 //!
-//! Only liveness depends on this module. A keep-alive has no context, so it confirms no read.
+//! Only liveness depends on this module. A keep-alive has no read context, so it cannot confirm a
+//! linearizable read.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +25,7 @@ use crate::{io::Traffic, log::LogStore, replica::Replica, settings::SLOW_LINK_TI
 
 /// Value of `reject_hint` that marks a heartbeat as sent over a slow link, or a heartbeat response
 /// as a keep-alive. Raft and earlier releases ignore that field in both.
-const SLOW: u64 = 1;
+const SLOW_LINK_MARK: u64 = 1;
 
 /// A probe of at least this many bytes counts as large, and is not resent while it may be in
 /// transit. A probe is an append message that the leader sends to find the end of a follower's log.
@@ -36,13 +38,13 @@ pub(crate) type Links = BTreeMap<NodeId, PeerLink>;
 #[derive(Default)]
 pub(crate) struct PeerLink {
     /// The tick at which the peer's last replication message arrived.
-    last_message: u64,
+    last_message_tick: u64,
     /// The tick until which the link counts as slow, based on this node's observation.
-    observed_until: u64,
+    observed_slow_until: u64,
     /// The tick until which the link counts as slow, based on the peer's report.
-    reported_until: u64,
+    reported_slow_until: u64,
     /// The tick until which traffic with other peers explains this peer's silence.
-    shared_until: u64,
+    other_traffic_until: u64,
     /// The last large probe that was sent to the peer.
     probe: Option<Probe>,
 }
@@ -58,12 +60,12 @@ struct Probe {
 
 impl PeerLink {
     fn is_slow(&self, now: u64) -> bool {
-        now < self.observed_until.max(self.reported_until)
-            && now - self.last_message <= SLOW_LINK_TICKS
+        now < self.observed_slow_until.max(self.reported_slow_until)
+            && now - self.last_message_tick <= SLOW_LINK_TICKS
     }
 
     fn explains_silence(&self, now: u64) -> bool {
-        self.is_slow(now) || now < self.shared_until
+        self.is_slow(now) || now < self.other_traffic_until
     }
 }
 
@@ -84,15 +86,15 @@ impl<L: LogStore> Replica<L> {
         let overdue_ticks = self.timing.overdue_ticks();
         let raft = &self.raw.raft;
         for (peer, link) in &mut self.links {
-            let is_expected = raft.state == StateRole::Leader || raft.leader_id == *peer;
-            if !is_expected || now - link.last_message < overdue_ticks {
+            let expects_messages = raft.state == StateRole::Leader || raft.leader_id == *peer;
+            if !expects_messages || now - link.last_message_tick < overdue_ticks {
                 continue;
             }
             if traffic.received.contains(peer) {
-                link.observed_until = now + grace_ticks;
+                link.observed_slow_until = now + grace_ticks;
             }
             if traffic.received.iter().chain(&traffic.sent).any(|other| other != peer) {
-                link.shared_until = link.last_message + grace_ticks;
+                link.other_traffic_until = link.last_message_tick + grace_ticks;
             }
         }
     }
@@ -106,11 +108,11 @@ impl<L: LogStore> Replica<L> {
             | MessageType::MsgAppendResponse
             | MessageType::MsgSnapshot => {
                 let link = self.links.entry(message.from).or_default();
-                link.last_message = self.ticks;
+                link.last_message_tick = self.ticks;
                 let is_heartbeat =
                     matches!(kind, MessageType::MsgHeartbeat | MessageType::MsgHeartbeatResponse);
-                if is_heartbeat && message.reject_hint == SLOW {
-                    link.reported_until = self.ticks + self.timing.grace_ticks();
+                if is_heartbeat && message.reject_hint == SLOW_LINK_MARK {
+                    link.reported_slow_until = self.ticks + self.timing.grace_ticks();
                 }
             }
             // Forget the link: a candidate is neither a leader nor a follower, even if it still
@@ -126,12 +128,13 @@ impl<L: LogStore> Replica<L> {
     /// more entries after every heartbeat response, even beyond the limit of appends in flight.
     pub(crate) fn is_only_keep_alive(&self, response: &Message) -> bool {
         let raft = &self.raw.raft;
-        let is_full = raft.prs().get(response.from).is_some_and(|progress| progress.ins.full());
+        let is_append_window_full =
+            raft.prs().get(response.from).is_some_and(|progress| progress.ins.full());
         response.msg_type() == MessageType::MsgHeartbeatResponse
             && response.term == raft.term
             && response.context.is_empty()
             && self.is_slow(response.from)
-            && (response.reject_hint == SLOW || is_full)
+            && (response.reject_hint == SLOW_LINK_MARK || is_append_window_full)
     }
 
     /// Returns whether this node follows a leader whose silence is explained by a slow link.
@@ -158,33 +161,34 @@ impl<L: LogStore> Replica<L> {
         let Some(link) = self.links.get(&leader) else { return };
         // `record_traffic` ran before this tick was counted, so the first keep-alive is due one
         // tick later.
-        let silent_ticks = now - link.last_message;
+        let silent_ticks = now - link.last_message_tick;
         let is_due =
             silent_ticks > 1 && (silent_ticks - 1).is_multiple_of(self.timing.overdue_ticks());
         // Ignore the leader's report here. Otherwise the two nodes would keep renewing each other's
         // reports.
-        let is_observed = now < link.observed_until.max(link.shared_until);
+        let is_observed = now < link.observed_slow_until.max(link.other_traffic_until);
         if is_due && is_observed && self.awaits_leader() && self.term_is_on_disk() {
             self.send(vec![Message {
                 msg_type: MessageType::MsgHeartbeatResponse as i32,
                 from: self.node,
                 to: leader,
                 term,
-                reject_hint: SLOW,
+                reject_hint: SLOW_LINK_MARK,
                 ..Message::default()
             }]);
         }
     }
 
-    /// Marks a heartbeat with [`SLOW`] if the follower's messages arrive late.
+    /// Marks a heartbeat with [`SLOW_LINK_MARK`] if the follower's messages arrive late.
     pub(crate) fn mark_heartbeat(&self, heartbeat: &mut Message) {
-        if self.links.get(&heartbeat.to).is_some_and(|link| self.ticks < link.observed_until) {
-            heartbeat.reject_hint = SLOW;
+        if self.links.get(&heartbeat.to).is_some_and(|link| self.ticks < link.observed_slow_until) {
+            heartbeat.reject_hint = SLOW_LINK_MARK;
         }
     }
 
     /// Whether a message repeats a large probe that is probably still in transit. Raft repeats a
-    /// probe, such as the first append after an election, at every heartbeat response.
+    /// probe, such as the first append after an election, at every heartbeat response. A large
+    /// probe that is not a repeat is recorded as sent.
     pub(crate) fn repeats_probe(&mut self, message: &Message) -> bool {
         let progress = self.raw.raft.prs().get(message.to);
         let is_probe = message.msg_type() == MessageType::MsgAppend
@@ -196,10 +200,12 @@ impl<L: LogStore> Replica<L> {
         let Some(link) = self.links.get_mut(&message.to) else { return false };
         let now = self.ticks;
         let probe = Probe { term: message.term, index: message.index, sent_tick: now };
-        let pause =
+        let resend_after_ticks =
             if link.is_slow(now) { SLOW_LINK_TICKS } else { self.timing.election_ticks() as u64 };
         let is_repeat = link.probe.is_some_and(|last| {
-            last.term == probe.term && last.index == probe.index && now - last.sent_tick < pause
+            last.term == probe.term
+                && last.index == probe.index
+                && now - last.sent_tick < resend_after_ticks
         });
         if !is_repeat {
             link.probe = Some(probe);

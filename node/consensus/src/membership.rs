@@ -23,19 +23,19 @@ use crate::{
 /// The first byte of every block, which starts a CBOR array of three items. No [`ConfChange`]
 /// begins with it: in protobuf it means a field number of at least 16, and the message has four
 /// fields.
-const BLOCK_BYTE: u8 = 0x83;
+const BLOCK_FIRST_BYTE: u8 = 0x83;
 
 /// Returns the raft-rs entry type for this payload.
 pub(crate) fn entry_type(payload: &[u8]) -> EntryType {
     match payload.first() {
-        None | Some(&BLOCK_BYTE) => EntryType::EntryNormal,
+        None | Some(&BLOCK_FIRST_BYTE) => EntryType::EntryNormal,
         Some(_) => EntryType::EntryConfChange,
     }
 }
 
 /// Whether the entry holds a block.
 pub(crate) fn is_block(payload: &[u8]) -> bool {
-    payload.first() == Some(&BLOCK_BYTE)
+    payload.first() == Some(&BLOCK_FIRST_BYTE)
 }
 
 /// Returns the membership change in an entry, if it is of a form that this replica would propose.
@@ -48,8 +48,8 @@ pub(crate) fn change_in(entry: &Entry) -> Option<MembershipChange> {
         ConfChangeType::RemoveNode => MembershipChange::Remove(node),
     };
     // Accept only the canonical encoding, so that an entry cannot carry hidden data.
-    let canonical = node != raft::INVALID_ID && to_raft(change).encode_to_vec() == entry.data;
-    canonical.then_some(change)
+    let is_canonical = node != raft::INVALID_ID && to_raft(change).encode_to_vec() == entry.data;
+    is_canonical.then_some(change)
 }
 
 fn to_raft(change: MembershipChange) -> ConfChange {
@@ -90,11 +90,11 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn propose_change(&mut self) {
         let raft = &self.raw.raft;
         // A leader knows which changes are committed only after it has committed in its own term.
-        let ready = raft.state == StateRole::Leader
+        let may_propose = raft.state == StateRole::Leader
             && raft.lead_transferee.is_none()
             && raft.commit_to_current_term()
             && !raft.has_pending_conf();
-        if !ready {
+        if !may_propose {
             return;
         }
         match self.next_change() {
@@ -104,7 +104,7 @@ impl<L: LogStore> Replica<L> {
                 let index = self.raw.raft.raft_log.last_index() + 1;
                 self.raw
                     .propose_conf_change(Vec::new(), to_raft(change))
-                    .expect("a leader with no transfer under way may propose");
+                    .expect("a leader that is not transferring leadership may propose");
                 self.chain.set(index, None);
                 let node = self.nodes.get(&change.node());
                 if mutated("change-when-proposed")
@@ -141,7 +141,7 @@ impl<L: LogStore> Replica<L> {
             return;
         }
         let change = self.delivery.change(applied.index);
-        let change = change.expect("an entry that was handed out with a change was executed");
+        let change = change.expect("the executed entry was delivered as a membership change");
         if membership != *self.membership {
             let raft = &mut self.raw.raft;
             if !membership.voters.contains(&self.node) && raft.state == StateRole::Leader {
@@ -151,7 +151,7 @@ impl<L: LogStore> Replica<L> {
             }
             self.raw
                 .apply_conf_change(&to_raft(change))
-                .expect("execution takes no change that leaves nobody to vote");
+                .expect("execution never accepts a change that removes the last voter");
             self.membership = membership.into();
         }
         self.on_applied(applied);
@@ -178,14 +178,14 @@ mod tests {
             assert_eq!(change_in(&entry(data.clone())), Some(change));
             let mut longer = data;
             longer.extend([0x22, 0x01, 0x00]);
-            assert_eq!(change_in(&entry(longer)), None, "with a context");
+            assert_eq!(change_in(&entry(longer)), None, "a change with a context field is refused");
         }
         let without_node = ConfChange { change_type: 1, ..ConfChange::default() };
         assert_eq!(change_in(&entry(without_node.encode_to_vec())), None);
         assert_eq!(change_in(&entry(vec![])), None);
         assert_eq!(change_in(&entry(vec![0xff; 9])), None);
         assert_eq!(entry_type(&[]), EntryType::EntryNormal);
-        assert_eq!(entry_type(&[BLOCK_BYTE]), EntryType::EntryNormal);
+        assert_eq!(entry_type(&[BLOCK_FIRST_BYTE]), EntryType::EntryNormal);
     }
 
     #[test]

@@ -77,10 +77,11 @@ pub(crate) struct Reads {
     node: NodeId,
     seed: u64,
     rounds_begun: u64,
-    count: usize,
+    pending_count: usize,
     queued: Vec<u64>,
     rounds: VecDeque<Round>,
-    waiting: Vec<(u64, Vec<u64>)>,
+    /// The read index and the read ids of each round that waits for its index to be applied.
+    confirmed_rounds: Vec<(u64, Vec<u64>)>,
 }
 
 impl Reads {
@@ -89,18 +90,18 @@ impl Reads {
             node,
             seed,
             rounds_begun: 0,
-            count: 0,
+            pending_count: 0,
             queued: Vec::new(),
             rounds: VecDeque::new(),
-            waiting: Vec::new(),
+            confirmed_rounds: Vec::new(),
         }
     }
 
     /// Queues a read. Returns false if too many reads are pending.
     pub(crate) fn push(&mut self, read: u64) -> bool {
-        let has_capacity = self.count < MAX_READS;
+        let has_capacity = self.pending_count < MAX_READS;
         if has_capacity {
-            self.count += 1;
+            self.pending_count += 1;
             self.queued.push(read);
         }
         has_capacity
@@ -121,20 +122,21 @@ impl Reads {
     /// round that has already failed is ignored.
     pub(crate) fn confirm(&mut self, context: &[u8], index: u64) {
         if let Some(position) = self.rounds.iter().position(|round| round.context == context) {
-            let round = self.rounds.remove(position).expect("position is within");
-            self.waiting.push((index, round.reads));
+            let round =
+                self.rounds.remove(position).expect("the position was just found in `rounds`");
+            self.confirmed_rounds.push((index, round.reads));
         }
     }
 
     fn take_ready(&mut self, applied: u64) -> Vec<u64> {
-        let ready = self.waiting.extract_if(.., |(index, _)| *index <= applied);
+        let ready = self.confirmed_rounds.extract_if(.., |(index, _)| *index <= applied);
         let reads: Vec<u64> = ready.flat_map(|(_, reads)| reads).collect();
-        self.count -= reads.len();
+        self.pending_count -= reads.len();
         reads
     }
 
     fn take_queued(&mut self) -> Vec<u64> {
-        self.count -= self.queued.len();
+        self.pending_count -= self.queued.len();
         std::mem::take(&mut self.queued)
     }
 
@@ -143,7 +145,7 @@ impl Reads {
         let round_count = self.rounds.iter().take_while(|round| round.start_tick <= tick).count();
         let reads: Vec<u64> =
             self.rounds.drain(..round_count).flat_map(|round| round.reads).collect();
-        self.count -= reads.len();
+        self.pending_count -= reads.len();
         reads
     }
 }
@@ -178,8 +180,9 @@ impl<L: LogStore> Replica<L> {
 
     /// Completes the reads whose read index has been applied.
     pub(crate) fn finish_reads(&mut self) {
-        let early = mutated("read-before-applied");
-        let reads = self.reads.take_ready(if early { u64::MAX } else { self.applied.index });
+        let skips_apply_wait = mutated("read-before-applied");
+        let reads =
+            self.reads.take_ready(if skips_apply_wait { u64::MAX } else { self.applied.index });
         self.complete_reads(reads, true);
     }
 
@@ -223,7 +226,7 @@ mod tests {
         assert_eq!(reads.take_ready(4), [10, 11]);
         assert!(reads.take_rounds_up_to(4).is_empty());
         assert_eq!(reads.take_rounds_up_to(5), [12]);
-        assert_eq!(reads.count, 0);
+        assert_eq!(reads.pending_count, 0);
     }
 
     #[test]
@@ -233,7 +236,7 @@ mod tests {
             assert!(reads.push(read));
             assert!(reads.begin_round(0).is_some());
         }
-        for read in reads.count..MAX_READS {
+        for read in reads.pending_count..MAX_READS {
             assert!(reads.push(read as u64));
         }
         assert!(reads.begin_round(0).is_none());

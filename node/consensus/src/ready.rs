@@ -4,7 +4,8 @@
 //! The order follows the contract of raft-rs (its crate documentation, steps 1 to 7), in TiKV's
 //! asynchronous form. A leader's messages are sent immediately if its term is on disk. Entries
 //! become readable through the log before `advance_append_async`. A follower's messages wait until
-//! the write that carries them, or the last write before them, is persisted.
+//! the write of their `Ready` is persisted. If that `Ready` has nothing to write, they wait for the
+//! previous write.
 
 use raft::{
     Ready,
@@ -66,7 +67,7 @@ impl<L: LogStore> Replica<L> {
         }
         assert!(
             ready.entries().is_empty() && ready.snapshot().is_empty(),
-            "raft has something to write that need not be synced"
+            "a Ready that needs no sync must not contain entries or a snapshot"
         );
         match self.unpersisted.back_mut() {
             Some(last) => {
@@ -105,7 +106,10 @@ impl<L: LogStore> Replica<L> {
         let snapshot = (!ready.snapshot().is_empty())
             .then_some(SnapshotMark { index: metadata.index, term: metadata.term });
         if let Some(mark) = snapshot {
-            assert!(self.unpersisted.is_empty(), "a snapshot waits for the writes before it");
+            assert!(
+                self.unpersisted.is_empty(),
+                "all earlier writes must be persisted before a snapshot is installed"
+            );
             self.raw.mut_store().reset(mark);
         }
         let entries = ready.take_entries();
@@ -134,7 +138,7 @@ impl<L: LogStore> Replica<L> {
             last_ready = Some(write.last_ready);
             messages.extend(write.messages);
         }
-        let last_ready = last_ready.expect("only a write under way can be reported as persisted");
+        let last_ready = last_ready.expect("only a pending write can be reported as persisted");
         self.raw.mut_store().on_persisted(number);
         self.raw.on_persist_ready(last_ready);
         self.finish_install();

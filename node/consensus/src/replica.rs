@@ -40,6 +40,7 @@ pub struct Replica<L: LogStore> {
     // This node's identity, the registered nodes and the Raft group's membership.
     pub(crate) node: NodeId,
     pub(crate) nodes: BTreeMap<NodeId, Node>,
+    /// Nodes that peers report as registered. This node's registry may not list them yet.
     pub(crate) contacts: BTreeSet<NodeId>,
     /// Public keys of all nodes. Retired nodes are included, because their blocks may still arrive.
     pub(crate) keys: BTreeMap<KeyId, PublicKey>,
@@ -54,6 +55,7 @@ pub struct Replica<L: LogStore> {
     pub(crate) raw: RawNode<TailedLog<L>>,
     pub(crate) chain: Chain,
     pub(crate) unpersisted: VecDeque<PendingWrite>,
+    /// The hard state as of the last write task, which may not be persisted yet.
     pub(crate) written: HardState,
     pub(crate) applied: Applied,
     pub(crate) delivery: Delivery,
@@ -73,6 +75,7 @@ pub struct Replica<L: LogStore> {
     pub(crate) stall: StallDetector,
     pub(crate) links: Links,
     pub(crate) fitness: Fitness,
+    /// The number of attempts to transfer leadership. Each attempt picks the next voter.
     pub(crate) transfers: usize,
 
     leadership: Leadership,
@@ -243,10 +246,17 @@ impl<L: LogStore> Replica<L> {
         // raft-rs appends an empty entry automatically when this node becomes the leader.
         let last_index = raft.raft_log.last_index();
         if self.chain.last_index() + 1 == last_index {
-            assert!(raft.state == StateRole::Leader, "only a new leader appends by itself");
+            assert!(
+                raft.state == StateRole::Leader,
+                "raft-rs appends an entry automatically only on a new leader"
+            );
             self.chain.set(last_index, None);
         }
-        assert_eq!(self.chain.last_index(), last_index, "the chain mirrors the log");
+        assert_eq!(
+            self.chain.last_index(),
+            last_index,
+            "the chain and the Raft log must end at the same index"
+        );
     }
 
     /// Reports a change of role, term or leader, and fails the pending read rounds. A node that is
@@ -268,20 +278,18 @@ impl<L: LogStore> Replica<L> {
     }
 
     /// Drops log entries that the synced ledger no longer needs, but keeps some for slow followers.
-    fn compact(&mut self, synced: u64) {
+    fn compact(&mut self, synced_index: u64) {
         let log = self.raw.store();
-        let safe_index = synced.min(self.applied.index);
-        let by_count = safe_index.saturating_sub(self.margin.entries);
-        let by_bytes = log.cutoff_for_size(safe_index, self.margin.bytes);
+        let safe_index = synced_index.min(self.applied.index);
+        let cutoff_by_count = safe_index.saturating_sub(self.margin.entries);
+        let cutoff_by_bytes = log.cutoff_for_size(safe_index, self.margin.bytes);
         // A change of the commit index alone causes no write, so the stored commit index may be
         // below the applied index. The log must not drop entries above the stored commit index.
-        let mut index = by_count.max(by_bytes).min(self.written.commit);
+        let mut index = cutoff_by_count.max(cutoff_by_bytes).min(self.written.commit);
         if let Some(catch_up_limit) = self.snapshots.compaction_limit(self.ticks) {
-            index =
-                index
-                    .min(catch_up_limit.max(
-                        log.cutoff_for_size(safe_index, CATCH_UP_MARGINS * self.margin.bytes),
-                    ));
+            // Retain the entries that followers need after their snapshots, up to a size limit.
+            let size_cutoff = log.cutoff_for_size(safe_index, CATCH_UP_MARGINS * self.margin.bytes);
+            index = index.min(catch_up_limit.max(size_cutoff));
         }
         if self.snapshots.is_installing() || index < log.first() {
             return;

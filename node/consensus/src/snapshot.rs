@@ -36,7 +36,7 @@ pub(crate) struct Snapshots {
     installing: Option<Applied>,
     /// Maps each follower that was sent an offer to the tick at which this node began to wait for
     /// the outcome.
-    sending: BTreeMap<NodeId, u64>,
+    waiting_since: BTreeMap<NodeId, u64>,
     /// Followers that were offered a snapshot and are still far behind.
     catch_ups: BTreeMap<NodeId, CatchUp>,
 }
@@ -44,7 +44,7 @@ pub(crate) struct Snapshots {
 /// A follower that is catching up from a snapshot.
 struct CatchUp {
     /// The follower needs the entries after this index.
-    from: u64,
+    after_index: u64,
     /// The tick until which the log retains those entries.
     until_tick: u64,
 }
@@ -61,12 +61,12 @@ impl Snapshots {
 
     /// Records that a follower was offered a snapshot, so that the log retains the entries after
     /// it. Without them the follower would need another snapshot, and under load yet another.
-    pub(crate) fn record_offer(&mut self, node: NodeId, from: u64, tick: u64) {
-        let new_catch_up = || CatchUp { from, until_tick: tick + CATCH_UP_TICKS };
+    pub(crate) fn record_offer(&mut self, node: NodeId, after_index: u64, tick: u64) {
+        let new_catch_up = || CatchUp { after_index, until_tick: tick + CATCH_UP_TICKS };
         let catch_up = self.catch_ups.entry(node).or_insert_with(new_catch_up);
         // Restart the retention if it has expired for an older snapshot. That snapshot was unusable
         // or arrived too late.
-        if catch_up.until_tick <= tick && catch_up.from < from {
+        if catch_up.until_tick <= tick && catch_up.after_index < after_index {
             *catch_up = new_catch_up();
         }
     }
@@ -75,7 +75,7 @@ impl Snapshots {
     /// `None` if no follower is doing so.
     pub(crate) fn compaction_limit(&self, tick: u64) -> Option<u64> {
         let active = self.catch_ups.values().filter(|follower| tick < follower.until_tick);
-        active.map(|follower| follower.from).min()
+        active.map(|follower| follower.after_index).min()
     }
 
     fn is_idle(&self) -> bool {
@@ -93,7 +93,7 @@ impl<L: LogStore> Replica<L> {
             self.step(message);
         } else if message.term >= self.raw.raft.term && self.snapshots.is_idle() {
             let membership = membership_of(message.get_snapshot().get_metadata().get_conf_state());
-            let membership = membership.expect("a snapshot for no group was refused");
+            let membership = membership.expect("the membership was validated on arrival");
             self.snapshots.offered = Some((mark, membership.clone()));
             let from = message.from;
             let manifest = message.take_snapshot().data;
@@ -142,7 +142,10 @@ impl<L: LogStore> Replica<L> {
             ..Message::default()
         };
         self.step(message);
-        assert!(self.raw.snap().is_some(), "a follower installs a snapshot ahead of its log");
+        assert!(
+            self.raw.snap().is_some(),
+            "raft-rs must accept a snapshot that is ahead of the follower's log"
+        );
         self.snapshots.staged = None;
         self.snapshots.installing = Some(applied);
         self.membership = membership.into();
@@ -160,14 +163,14 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    pub(crate) fn on_snapshot_delivered(&mut self, node: NodeId, complete: bool) {
-        self.snapshots.sending.remove(&node);
-        if let Some(catch_up) = self.snapshots.catch_ups.get_mut(&node).filter(|_| complete) {
+    pub(crate) fn on_snapshot_delivered(&mut self, node: NodeId, is_complete: bool) {
+        self.snapshots.waiting_since.remove(&node);
+        if let Some(catch_up) = self.snapshots.catch_ups.get_mut(&node).filter(|_| is_complete) {
             // Shorten the retention: the follower may be unable to use this snapshot, and need a
             // newer one.
             catch_up.until_tick = catch_up.until_tick.min(self.ticks + INSTALL_TICKS);
         }
-        let status = if complete { SnapshotStatus::Finish } else { SnapshotStatus::Failure };
+        let status = if is_complete { SnapshotStatus::Finish } else { SnapshotStatus::Failure };
         self.raw.report_snapshot(node, status);
     }
 
@@ -178,7 +181,7 @@ impl<L: LogStore> Replica<L> {
         let caught_up_index = raft.raft_log.last_index().saturating_sub(self.margin.entries / 2);
         catch_ups.retain(|node, follower| {
             let matched = raft.prs().get(*node).map_or(u64::MAX, |progress| progress.matched);
-            follower.from = follower.from.max(matched);
+            follower.after_index = follower.after_index.max(matched);
             raft.state == StateRole::Leader && matched < caught_up_index
         });
     }
@@ -187,18 +190,23 @@ impl<L: LogStore> Replica<L> {
     /// Otherwise the follower would stay in the snapshot state permanently: raft-rs neither repeats
     /// the offer nor sends entries until it learns the outcome.
     pub(crate) fn retry_snapshots(&mut self) {
-        let mut sending = BTreeMap::new();
+        let mut waiting_since = BTreeMap::new();
         for (&node, progress) in self.raw.raft.prs().iter() {
             if self.raw.raft.state == StateRole::Leader && progress.state == ProgressState::Snapshot
             {
-                let since = self.snapshots.sending.get(&node).copied().unwrap_or(self.ticks);
-                sending.insert(node, since);
+                let since_tick =
+                    self.snapshots.waiting_since.get(&node).copied().unwrap_or(self.ticks);
+                waiting_since.insert(node, since_tick);
             }
         }
-        let is_overdue = |since: &u64| self.ticks - since >= self.timing.snapshot_retry_ticks();
-        let overdue_nodes: Vec<_> =
-            sending.iter().filter(|(_, since)| is_overdue(since)).map(|(node, _)| *node).collect();
-        self.snapshots.sending = sending;
+        let is_overdue =
+            |since_tick: &u64| self.ticks - since_tick >= self.timing.snapshot_retry_ticks();
+        let overdue_nodes: Vec<_> = waiting_since
+            .iter()
+            .filter(|(_, since_tick)| is_overdue(since_tick))
+            .map(|(node, _)| *node)
+            .collect();
+        self.snapshots.waiting_since = waiting_since;
         for node in overdue_nodes {
             self.on_snapshot_delivered(node, false);
         }

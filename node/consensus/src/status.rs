@@ -100,10 +100,10 @@ impl<L: LogStore> Replica<L> {
     /// returns `None` for a learner after two election timeouts of silence. For a voter that must
     /// not campaign, it returns `None` once the election clock has stopped.
     pub(crate) fn leader(&self) -> Option<NodeId> {
-        let silent = self.raw.raft.election_elapsed >= 2 * self.timing.election_ticks();
-        let forgotten =
-            (silent && self.role() == RaftRole::Learner) || self.is_election_clock_stopped();
-        node_id(self.raw.raft.leader_id).filter(|_| !forgotten)
+        let is_leader_silent = self.raw.raft.election_elapsed >= 2 * self.timing.election_ticks();
+        let is_leader_presumed_gone = (is_leader_silent && self.role() == RaftRole::Learner)
+            || self.is_election_clock_stopped();
+        node_id(self.raw.raft.leader_id).filter(|_| !is_leader_presumed_gone)
     }
 
     pub(crate) fn role(&self) -> RaftRole {
@@ -122,8 +122,8 @@ impl<L: LogStore> Replica<L> {
         if self.role() != RaftRole::Leader {
             return Vec::new();
         }
-        let others = self.raw.raft.prs().iter().filter(|(node, _)| **node != self.node);
-        let mut peers: Vec<_> = others
+        let peer_progress = self.raw.raft.prs().iter().filter(|(node, _)| **node != self.node);
+        let mut peers: Vec<_> = peer_progress
             .map(|(&node, progress)| PeerStatus {
                 node,
                 matched: progress.matched,

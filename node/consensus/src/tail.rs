@@ -34,7 +34,7 @@ struct TailEntry {
 pub(crate) struct TailedLog<L> {
     store: L,
     state: RaftState,
-    truncated: SnapshotMark,
+    last_compacted: SnapshotMark,
     last_index: u64,
     tail: VecDeque<TailEntry>,
     tail_bytes: usize,
@@ -45,7 +45,7 @@ pub(crate) struct TailedLog<L> {
     source: Option<SnapshotSource>,
     /// Followers that need a snapshot. It is a `RefCell` because raft-rs requests snapshots through
     /// `&self`.
-    wanted: RefCell<BTreeSet<NodeId>>,
+    snapshot_requests: RefCell<BTreeSet<NodeId>>,
 }
 
 impl<L: LogStore> TailedLog<L> {
@@ -54,28 +54,29 @@ impl<L: LogStore> TailedLog<L> {
     pub(crate) fn open(store: L, conf_state: ConfState, applied: u64) -> Result<Self, LogError> {
         let hard_state = store.hard_state()?;
         let first_index = store.first_index()?;
-        let truncated = SnapshotMark { index: first_index - 1, term: store.term(first_index - 1)? };
+        let last_compacted =
+            SnapshotMark { index: first_index - 1, term: store.term(first_index - 1)? };
         let last_index = store.last_index()?;
         let mut state = RaftState { conf_state, ..RaftState::default() };
         state.hard_state.term = hard_state.term;
         state.hard_state.vote = hard_state.vote;
-        state.hard_state.commit = hard_state.commit.max(applied).max(truncated.index);
+        state.hard_state.commit = hard_state.commit.max(applied).max(last_compacted.index);
         Ok(TailedLog {
             store,
             state,
-            truncated,
+            last_compacted,
             last_index,
             tail: VecDeque::new(),
             tail_bytes: 0,
             sizes: VecDeque::new(),
             persisted_task: 0,
             source: None,
-            wanted: RefCell::default(),
+            snapshot_requests: RefCell::default(),
         })
     }
 
     pub(crate) fn first(&self) -> u64 {
-        self.truncated.index + 1
+        self.last_compacted.index + 1
     }
 
     pub(crate) fn last(&self) -> u64 {
@@ -87,25 +88,25 @@ impl<L: LogStore> TailedLog<L> {
     pub(crate) fn append(&mut self, task: u64, entries: Vec<Entry>) -> Option<u64> {
         let first = entries.first()?.index;
         assert!(
-            self.truncated.index < first && first <= self.last_index + 1,
+            self.last_compacted.index < first && first <= self.last_index + 1,
             "entries from {first} leave a hole or replace compacted ones: log is {}..={}",
             self.first(),
             self.last_index,
         );
-        let replaced = (first <= self.last_index).then_some(first);
+        let first_replaced_index = (first <= self.last_index).then_some(first);
         while self.tail.back().is_some_and(|last| last.entry.index >= first) {
-            let dropped = self.tail.pop_back().expect("the loop found it");
-            self.tail_bytes -= size(&dropped.entry);
+            let dropped = self.tail.pop_back().expect("the tail is not empty");
+            self.tail_bytes -= size_with_overhead(&dropped.entry);
         }
         let replaced_count = self.last_index + 1 - first;
         self.sizes.truncate(self.sizes.len().saturating_sub(replaced_count as usize));
         for entry in entries {
             self.last_index = entry.index;
             self.sizes.push_back(entry.data.len() as u64);
-            self.tail_bytes += size(&entry);
+            self.tail_bytes += size_with_overhead(&entry);
             self.tail.push_back(TailEntry { task, entry });
         }
-        replaced
+        first_replaced_index
     }
 
     /// Records that `task` and all earlier tasks are on disk. If the tail is too large, evicts
@@ -115,14 +116,14 @@ impl<L: LogStore> TailedLog<L> {
         while self.tail_bytes > TAIL_BYTES
             && self.tail.front().is_some_and(|first| first.task <= self.persisted_task)
         {
-            let dropped = self.tail.pop_front().expect("the loop found it");
-            self.tail_bytes -= size(&dropped.entry);
+            let dropped = self.tail.pop_front().expect("the tail is not empty");
+            self.tail_bytes -= size_with_overhead(&dropped.entry);
         }
     }
 
     /// Empties the log and restarts it after a snapshot.
     pub(crate) fn reset(&mut self, mark: SnapshotMark) {
-        self.truncated = mark;
+        self.last_compacted = mark;
         self.last_index = mark.index;
         self.tail.clear();
         self.tail_bytes = 0;
@@ -131,19 +132,19 @@ impl<L: LogStore> TailedLog<L> {
 
     /// Forgets all entries up to `mark`. The store may drop them from now on.
     pub(crate) fn compact(&mut self, mark: SnapshotMark) {
-        assert!(self.truncated.index < mark.index && mark.index <= self.last_index);
-        self.truncated = mark;
+        assert!(self.last_compacted.index < mark.index && mark.index <= self.last_index);
+        self.last_compacted = mark;
         let retained = (self.last_index - mark.index) as usize;
         self.sizes.drain(..self.sizes.len().saturating_sub(retained));
         while self.tail.front().is_some_and(|first| first.entry.index <= mark.index) {
-            let dropped = self.tail.pop_front().expect("the loop found it");
-            self.tail_bytes -= size(&dropped.entry);
+            let dropped = self.tail.pop_front().expect("the tail is not empty");
+            self.tail_bytes -= size_with_overhead(&dropped.entry);
         }
     }
 
     /// Returns the total payload bytes of these entries. An entry of unknown size counts as 0.
     pub(crate) fn bytes(&self, indices: RangeInclusive<u64>) -> u64 {
-        indices.map(|index| self.size_of(index)).sum()
+        indices.map(|index| self.payload_size_at(index)).sum()
     }
 
     /// Returns the last index to drop so that the remaining entries fit in `max_bytes`. Entries
@@ -154,13 +155,13 @@ impl<L: LogStore> TailedLog<L> {
         (first_sized_index..=last)
             .rev()
             .find(|index| {
-                retained_bytes += self.size_of(*index);
+                retained_bytes += self.payload_size_at(*index);
                 retained_bytes > max_bytes
             })
             .unwrap_or(0)
     }
 
-    fn size_of(&self, index: u64) -> u64 {
+    fn payload_size_at(&self, index: u64) -> u64 {
         let first_sized_index = self.last_index + 1 - self.sizes.len() as u64;
         let size =
             index.checked_sub(first_sized_index).and_then(|offset| self.sizes.get(offset as usize));
@@ -172,7 +173,7 @@ impl<L: LogStore> TailedLog<L> {
     }
 
     pub(crate) fn take_wanted(&mut self) -> BTreeSet<NodeId> {
-        self.wanted.take()
+        self.snapshot_requests.take()
     }
 
     /// Reads entries in the range `low..high`: at least one, and then as many as fit `max_bytes`.
@@ -201,7 +202,7 @@ impl<L: LogStore> TailedLog<L> {
     }
 }
 
-fn size(entry: &Entry) -> usize {
+fn size_with_overhead(entry: &Entry) -> usize {
     entry.data.len() + ENTRY_OVERHEAD_BYTES
 }
 
@@ -223,7 +224,7 @@ impl<L: LogStore> Storage for TailedLog<L> {
         max_size: impl Into<Option<u64>>,
         _: GetEntriesContext,
     ) -> raft::Result<Vec<Entry>> {
-        if low <= self.truncated.index {
+        if low <= self.last_compacted.index {
             return Err(StorageError::Compacted.into());
         }
         if high > self.last_index + 1 {
@@ -234,10 +235,10 @@ impl<L: LogStore> Storage for TailedLog<L> {
     }
 
     fn term(&self, index: u64) -> raft::Result<u64> {
-        if index == self.truncated.index {
-            return Ok(self.truncated.term);
+        if index == self.last_compacted.index {
+            return Ok(self.last_compacted.term);
         }
-        if index < self.truncated.index {
+        if index < self.last_compacted.index {
             return Err(StorageError::Compacted.into());
         }
         let from_end = match self.last_index.checked_sub(index) {
@@ -262,11 +263,11 @@ impl<L: LogStore> Storage for TailedLog<L> {
         // A snapshot older than the start of the log would leave a gap. A snapshot from before the
         // follower joined the group is useless to that follower.
         let is_usable = |source: &&SnapshotSource| {
-            source.mark.index >= request_index.max(self.truncated.index)
+            source.mark.index >= request_index.max(self.last_compacted.index)
                 && source.membership.contains(to)
         };
         let Some(source) = self.source.as_ref().filter(is_usable) else {
-            self.wanted.borrow_mut().insert(to);
+            self.snapshot_requests.borrow_mut().insert(to);
             return Err(StorageError::SnapshotTemporarilyUnavailable.into());
         };
         let mut snapshot = Snapshot { data: source.manifest.clone(), ..Snapshot::default() };
@@ -356,9 +357,9 @@ mod tests {
         log.append(1, vec![entry(5, 1, TAIL_BYTES)]);
         log.append(2, vec![entry(6, 1, TAIL_BYTES)]);
         log.on_persisted(1);
-        assert_eq!(log.tail.len(), 1, "the first is on disk, the second is not");
+        assert_eq!(log.tail.len(), 1, "only the unpersisted entry 6 stays in memory");
         assert_eq!(log.term(6), Ok(1));
-        assert!(log.term(5).is_err(), "this test's store does not hold it");
+        assert!(log.term(5).is_err(), "entry 5 was evicted, and the test store lacks it");
     }
 
     #[test]
@@ -372,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_follow_the_log() {
+    fn entry_sizes_are_tracked_through_appends_compaction_and_reset() {
         let mut log = log();
         assert_eq!(
             (log.bytes(1..=4), log.cutoff_for_size(4, 0)),
@@ -382,11 +383,15 @@ mod tests {
         log.append(1, vec![entry(5, 1, 10), entry(6, 1, 20), entry(7, 1, 30)]);
         assert_eq!((log.bytes(5..=6), log.bytes(3..=9)), (30, 60));
         assert_eq!([60, 59, 30, 29, 0].map(|bytes| log.cutoff_for_size(7, bytes)), [0, 5, 6, 7, 7]);
-        assert_eq!(log.cutoff_for_size(6, 20), 5, "what comes after does not count");
+        assert_eq!(log.cutoff_for_size(6, 20), 5, "entries after index 6 are not counted");
         log.append(2, vec![entry(6, 2, 5)]);
         assert_eq!((log.last(), log.bytes(1..=7)), (6, 15));
         log.append(3, vec![entry(3, 3, 7)]);
-        assert_eq!((log.last(), log.bytes(1..=6)), (3, 7), "older than all whose size is known");
+        assert_eq!(
+            (log.last(), log.bytes(1..=6)),
+            (3, 7),
+            "entry 3 replaced all entries of known size"
+        );
         log.append(4, vec![entry(4, 3, 8)]);
         log.compact(SnapshotMark { index: 3, term: 3 });
         assert_eq!(log.bytes(1..=4), 8);

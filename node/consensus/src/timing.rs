@@ -12,8 +12,8 @@ const MIN_HEARTBEATS: u64 = 5;
 /// interoperate, as long as each node's election timeout spans several heartbeats of every voter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
-    heartbeat: u64,
-    election: u64,
+    heartbeat_ticks: u64,
+    election_ticks: u64,
 }
 
 /// A heartbeat interval and an election timeout that cannot be used.
@@ -33,7 +33,7 @@ pub struct TimingError {
 
 impl Default for Timing {
     fn default() -> Timing {
-        Timing { heartbeat: 100 / TICK_MS, election: 1_000 / TICK_MS }
+        Timing { heartbeat_ticks: 100 / TICK_MS, election_ticks: 1_000 / TICK_MS }
     }
 }
 
@@ -51,60 +51,63 @@ impl Timing {
         if !is_valid {
             return Err(TimingError { heartbeat_ms, election_timeout_ms });
         }
-        Ok(Timing { heartbeat: heartbeat_ms / TICK_MS, election: election_timeout_ms / TICK_MS })
+        Ok(Timing {
+            heartbeat_ticks: heartbeat_ms / TICK_MS,
+            election_ticks: election_timeout_ms / TICK_MS,
+        })
     }
 
     /// Returns the minimum time without a leader after which a voter starts an election.
     pub fn election_timeout(self) -> std::time::Duration {
-        std::time::Duration::from_millis(self.election * TICK_MS)
+        std::time::Duration::from_millis(self.election_ticks * TICK_MS)
     }
 
     pub(crate) fn heartbeat_ticks(self) -> usize {
-        self.heartbeat as usize
+        self.heartbeat_ticks as usize
     }
 
     pub(crate) fn election_ticks(self) -> usize {
-        self.election as usize
+        self.election_ticks as usize
     }
 
     /// A peer's heartbeat or response is overdue after this many ticks of silence.
     pub(crate) fn overdue_ticks(self) -> u64 {
-        self.heartbeat + 2
+        self.heartbeat_ticks + 2
     }
 
     /// A voter counts as responsive for this many ticks after its last reply.
     pub(crate) fn responsive_ticks(self) -> u64 {
-        2 * self.election
+        2 * self.election_ticks
     }
 
     /// A read round fails after this many ticks without a reply. The timeout is needed because
     /// raft-rs drops some requests silently.
     pub(crate) fn read_ticks(self) -> u64 {
-        4 * self.election
+        4 * self.election_ticks
     }
 
     /// Ticks for which a link still counts as slow after it was last observed to be slow. The delay
     /// is needed because, after a lost packet, TCP delivers nothing for one or more round trips on
     /// the congested link.
     pub(crate) fn grace_ticks(self) -> u64 {
-        4 * self.election
+        4 * self.election_ticks
     }
 
     /// A leader steps down after this many ticks without a commit, which happens if the voters
     /// refuse its blocks or its disk hangs. Ticks count only while entries are pending, and a
     /// quorum responds and has free disk space.
     pub(crate) fn stall_ticks(self) -> u64 {
-        6 * self.election
+        6 * self.election_ticks
     }
 
     /// Ticks for which a leader that stalled does not campaign, so that another voter wins.
     pub(crate) fn abstain_ticks(self) -> u64 {
-        10 * self.election
+        10 * self.election_ticks
     }
 
     /// Ticks after which a leader offers a snapshot again to a follower that reported nothing. A
     /// follower ignores the offer while it downloads.
     pub(crate) fn snapshot_retry_ticks(self) -> u64 {
-        10 * self.election
+        10 * self.election_ticks
     }
 }

@@ -127,9 +127,10 @@ pub struct JobResult {
     pub height: u64,
     /// A change of the Raft group that was executed, and whether it took effect.
     pub change: Option<(MembershipChange, bool)>,
+    /// The input that reports the entry as applied to the replica; `None` after a snapshot.
     applied: Option<Input>,
     /// A view of the new ledger, if a snapshot was installed.
-    installed: Option<LedgerView>,
+    snapshot_view: Option<LedgerView>,
 }
 
 impl JobResult {
@@ -139,9 +140,9 @@ impl JobResult {
     /// # Errors
     /// Any storage error.
     pub fn settle(&self, pending: &Pending) -> Result<Vec<TransactionId>, StorageError> {
-        let Some(view) = &self.installed else {
-            let mut finished_ids: Vec<_> = self.finished().collect();
-            finished_ids.extend(pending.finish(self.finished(), self.time_ms));
+        let Some(view) = &self.snapshot_view else {
+            let mut finished_ids: Vec<_> = self.finished_transactions().collect();
+            finished_ids.extend(pending.finish(self.finished_transactions(), self.time_ms));
             return Ok(finished_ids);
         };
         pending.remove_covered_by_snapshot(self.time_ms, |expires_ms, id| {
@@ -156,7 +157,7 @@ impl JobResult {
     }
 
     /// Returns the transactions that the job finished.
-    fn finished(&self) -> impl Iterator<Item = TransactionId> + '_ {
+    fn finished_transactions(&self) -> impl Iterator<Item = TransactionId> + '_ {
         let item_results = self.effects.iter().flat_map(|effects| &effects.item_results);
         item_results.filter_map(|item_result| match item_result {
             ItemResult::Executed(id) | ItemResult::Duplicate(id) => Some(*id),
@@ -170,6 +171,7 @@ impl JobResult {
 pub struct Applier {
     executor: Executor,
     ledger: LedgerCell,
+    /// The recent versions of the state, from which proofs are built.
     provable: Provable,
     last: Applied,
     height: u64,
@@ -236,13 +238,13 @@ impl Applier {
         self.ledger.replace(ledger);
         *self = Applier::new(executor, self.ledger.clone(), self.provable.clone());
         let nodes = self.nodes()?;
-        let installed = Some(self.ledger.view());
+        let snapshot_view = Some(self.ledger.view());
         let result = self.base_result(Input::Applied(self.last));
         Ok(JobResult {
             nodes: Some(nodes),
             protocol: Some(self.protocol()?),
             applied: None,
-            installed,
+            snapshot_view,
             ..result
         })
     }
@@ -256,7 +258,7 @@ impl Applier {
             height: self.height,
             change: None,
             applied: Some(applied),
-            installed: None,
+            snapshot_view: None,
         }
     }
 
@@ -266,8 +268,8 @@ impl Applier {
         change: MembershipChange,
     ) -> Result<JobResult, ApplyError> {
         let view = StatePort(self.ledger.view());
-        let changed = self.executor.change_members(change, &view);
-        let changed = changed.map_err(|error| ApplyError::Execution { index, error })?;
+        let took_effect = self.executor.change_members(change, &view);
+        let took_effect = took_effect.map_err(|error| ApplyError::Execution { index, error })?;
         self.advance(index, term)?;
         // Unlike a block, a membership change is synced immediately. A new commit index alone
         // causes no write to the Raft log, so a crash could make the node forget the change. The
@@ -275,7 +277,7 @@ impl Applier {
         self.ledger.get().sync()?;
         let membership = self.executor.membership().clone();
         let result = self.base_result(Input::Changed { applied: self.last, membership });
-        Ok(JobResult { change: Some((change, changed)), ..result })
+        Ok(JobResult { change: Some((change, took_effect)), ..result })
     }
 
     /// Records an entry without a block as applied.
@@ -303,8 +305,8 @@ impl Applier {
             Err(error) => return Err(ApplyError::Execution { index, error }),
         };
         let protocol_changed = effects.writes.plain.contains_key(&RegistryKey::protocol());
-        let prefix = RegistryKey::nodes();
-        let nodes_changed = effects.writes.plain.keys().any(|key| prefix.is_prefix_of(key));
+        let nodes_prefix = RegistryKey::nodes();
+        let nodes_changed = effects.writes.plain.keys().any(|key| nodes_prefix.is_prefix_of(key));
         let membership = cbor::encode(self.executor.membership());
         let batch = batch(EntryId { index, term }, bytes, &mut effects, membership);
         let ledger = self.ledger.get();
