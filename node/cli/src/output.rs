@@ -11,13 +11,35 @@ pub(crate) mod table_writer;
 use std::{
     fmt,
     io::{self, Write},
+    sync::atomic::{AtomicBool, Ordering},
 };
 
-/// Prints a line. A closed pipe (`| head`) ends the program quietly.
+use crate::exit::Exit;
+
+/// Set once the reading process, such as `head`, has closed standard output.
+static IS_CLOSED: AtomicBool = AtomicBool::new(false);
+
+/// Prints a line.
 pub fn line(text: fmt::Arguments<'_>) {
-    if writeln!(io::stdout().lock(), "{text}").is_err() {
-        std::process::exit(0);
+    check_write(writeln!(io::stdout().lock(), "{text}"));
+}
+
+/// Ends the program if output was lost, for example on a full disk.
+///
+/// A closed pipe is no failure. The command then continues without output, so that it finishes its
+/// work and its exit code still reports the result.
+fn check_write(result: io::Result<()>) {
+    let Err(error) = result else { return };
+    if error.kind() == io::ErrorKind::BrokenPipe {
+        return IS_CLOSED.store(true, Ordering::Relaxed);
     }
+    notice(format_args!("error: failed to write to standard output: {error}"));
+    std::process::exit(Exit::Failed as i32);
+}
+
+/// Whether nobody reads the output any more. A command that prints endlessly must then stop.
+pub(crate) fn is_closed() -> bool {
+    IS_CLOSED.load(Ordering::Relaxed)
 }
 
 /// Prints a diagnostic message to standard error.
@@ -74,9 +96,8 @@ pub fn json<T: serde::Serialize>(value: &T) {
         write_result.as_ref().err().is_none_or(|it| it.is_io()),
         "command results are always serializable"
     );
-    if write_result.is_err() || writeln!(out).and_then(|()| out.flush()).is_err() {
-        std::process::exit(0);
-    }
+    let write_result = write_result.map_err(io::Error::from).and_then(|()| writeln!(out));
+    check_write(write_result.and_then(|()| out.flush()));
 }
 
 /// Prints the result of a command: `value` with `--json`, otherwise `text`.

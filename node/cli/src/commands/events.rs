@@ -41,7 +41,7 @@ pub async fn run(command: EventsCommand, target: &Target, json: bool) -> anyhow:
         ensure_contract_exists(&client, contract).await?;
     }
     let mut events = client.events(EventFilter { from, contract, topic, received });
-    loop {
+    while !output::is_closed() {
         let next = async { events.next().await.transpose() }.received();
         // Warn during an outage: the node then ends the stream, and reports on each reconnection
         // that it is cut off.
@@ -53,6 +53,7 @@ pub async fn run(command: EventsCommand, target: &Target, json: bool) -> anyhow:
             Some(event) => output::line(format_args!("{}", describe(event))),
         }
     }
+    Ok(())
 }
 
 fn warn_of_outage(cut_off: CutOff) {

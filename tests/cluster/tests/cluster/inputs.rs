@@ -1,6 +1,6 @@
 //! The CLI's input from files, the environment and the user, and its machine-readable output.
 
-use std::{fs, net::TcpListener};
+use std::{fs, net::TcpListener, process::Stdio};
 
 use precinto_cluster_tests::Network;
 use serde_json::{Value, json};
@@ -51,6 +51,15 @@ async fn a_status_is_neither_ignored_by_an_import_nor_hidden_by_an_export() {
     assert_eq!(json(&network, &["aeo", "import", &list, "--ignore-column", "Estado"])["done"], 1);
 
     json(&network, &["aeo", "suspend", "duns", "250000031", "ST-1", "--reason", "security"]);
+    let exit_code = |number: &str, stdout: Stdio| {
+        let mut command = network.program().command(["--at", "uy-dna", "--dir"]);
+        command.arg(network.directory()).args(["aeo", "show", "duns", number, "--check"]);
+        command.stdout(stdout).status().unwrap().code()
+    };
+    let closed_pipe = || Stdio::from(std::io::pipe().unwrap().1);
+    assert_eq!(exit_code("250000030", closed_pipe()), Some(0));
+    assert_eq!(exit_code("250000031", closed_pipe()), Some(5), "an unread no stays a no");
+    assert_eq!(exit_code("250000030", fs::File::create("/dev/full").unwrap().into()), Some(1));
     assert!(
         export("csv")
             .starts_with(&format!("{HEADINGS},operator,status,status_since,name,city,country\n"))
