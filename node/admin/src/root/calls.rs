@@ -37,8 +37,8 @@ const CALL_VALID_MS: u64 = 7 * DAY_MS;
 #[derive(Debug, clap::Args)]
 #[group(required = true, multiple = false)]
 pub struct NextKey {
-    /// Key file or PKCS#11 URI to create; a file gets a passphrase if the root key has one, or is
-    /// in a token
+    /// Key file or PKCS#11 URI to create; a file gets a passphrase only if the command also opens a
+    /// protected root key
     #[arg(long, value_name = "KEY")]
     pub new_key: Option<PathBuf>,
     /// Existing key to register instead, such as a key from `precinto key create`, or the current

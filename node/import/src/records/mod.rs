@@ -216,13 +216,13 @@ fn read_rows<E: From<Error>>(
         );
     };
     visit(assembler.finish(last))?;
-    let repeated_message = "these lines repeat values of their record, which count once ";
+    let repeated_message = "these lines repeat values of their record, which count once";
     let with_remedy = |it: Notice| it.with(Decision::remedy("equal_rows"));
     assembler
         .summary
         .notices
         .extend(assembler.repeats.once.notice("equal-rows", repeated_message).map(with_remedy));
-    let extra_line_message = "these lines repeat a declaration line, and count as a further one ";
+    let extra_line_message = "these lines repeat a declaration line, and count as a further one";
     assembler.summary.notices.extend(
         assembler.repeats.further.notice("equal-lines", extra_line_message).map(with_remedy),
     );
