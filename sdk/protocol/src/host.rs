@@ -76,6 +76,6 @@ pub fn is_topic(text: &[u8]) -> bool {
     is_name(text, |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.'))
 }
 
-fn is_name(text: &[u8], allowed: fn(u8) -> bool) -> bool {
-    (1..=MAX_NAME_BYTES).contains(&text.len()) && text.iter().all(|&byte| allowed(byte))
+fn is_name(text: &[u8], is_allowed: fn(u8) -> bool) -> bool {
+    (1..=MAX_NAME_BYTES).contains(&text.len()) && text.iter().all(|&byte| is_allowed(byte))
 }

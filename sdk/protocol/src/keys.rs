@@ -12,7 +12,7 @@ pub type Signature = [u8; 64];
 
 /// The y coordinates of the eight points of small order. Points with the same y differ only in the
 /// sign of x, which is the highest bit of their encoding.
-const SMALL_ORDER: [[u8; 32]; 5] = [
+const SMALL_ORDER_Y_COORDINATES: [[u8; 32]; 5] = [
     y_from_low_byte(0),
     y_from_low_byte(1),
     // p - 1
@@ -119,7 +119,7 @@ impl PublicKey {
 fn is_small_order(point: &[u8; 32]) -> bool {
     let mut y = *point;
     y[31] &= 0x7f;
-    SMALL_ORDER.contains(&y)
+    SMALL_ORDER_Y_COORDINATES.contains(&y)
 }
 
 /// Whether the Ed25519 public key `key` signed `message`, under strict verification; `false` if the
@@ -146,10 +146,11 @@ mod tests {
         assert!(!SigningKey::from_seed(&[8; 32]).public().verify(b"message", &signature));
     }
 
-    /// Checks the table itself. The signature vectors cover an R of each small order.
+    /// Checks the table of y coordinates. Separate test vectors cover signatures whose R has a
+    /// small order.
     #[test]
-    fn points_of_small_order_are_known_by_their_bytes() {
-        for mut point in SMALL_ORDER {
+    fn points_of_small_order_are_recognized_by_their_bytes() {
+        for mut point in SMALL_ORDER_Y_COORDINATES {
             for sign in [0, 0x80] {
                 point[31] = point[31] & 0x7f | sign;
                 assert!(is_small_order(&point));

@@ -3,7 +3,7 @@
 //!
 //! A statement leaf is the statement itself (a COSE_Sign1, first byte 0xd2); outcome and block
 //! leaves are CBOR arrays whose first element is their version and whose second is their kind.
-//! Decoding demands both, so no leaf can be decoded as one of another kind or version.
+//! Decoding checks both elements, so a leaf cannot be mistaken for another kind or version.
 
 use alloc::vec::Vec;
 
@@ -36,10 +36,10 @@ pub enum LeafKind {
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct OutcomeLeaf {
     /// [`LEAF_VERSION`].
-    #[cbor(n(0), decode_with = "leaf_version")]
+    #[cbor(n(0), decode_with = "decode_leaf_version")]
     pub version: u32,
     /// [`LeafKind::Outcome`].
-    #[cbor(n(1), decode_with = "outcome_kind")]
+    #[cbor(n(1), decode_with = "decode_outcome_kind")]
     pub kind: LeafKind,
     /// Genesis hash of the channel.
     #[n(2)]
@@ -65,7 +65,7 @@ pub struct OutcomeLeaf {
     /// [`crate::transaction::Transaction::endorsements_digest`].
     #[n(9)]
     pub endorsements: Hash,
-    /// The outcome; a code, never a message.
+    /// The outcome. A rejection is recorded with its code, but without its message.
     #[n(10)]
     pub outcome: Outcome,
     /// [`events_digest`].
@@ -77,15 +77,15 @@ pub struct OutcomeLeaf {
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BlockLeaf {
     /// [`LEAF_VERSION`].
-    #[cbor(n(0), decode_with = "leaf_version")]
+    #[cbor(n(0), decode_with = "decode_leaf_version")]
     pub version: u32,
     /// [`LeafKind::Block`].
-    #[cbor(n(1), decode_with = "block_kind")]
+    #[cbor(n(1), decode_with = "decode_block_kind")]
     pub kind: LeafKind,
     /// Genesis hash of the channel.
     #[n(2)]
     pub channel: Hash,
-    /// Quorum-loss recoveries so far.
+    /// Number of times that the channel has been recovered after a loss of quorum.
     #[n(3)]
     pub epoch: u32,
     /// Height of the block, from 1.
@@ -126,7 +126,7 @@ pub struct BlockLeaf {
     pub protocol_version: u32,
 }
 
-fn leaf_version<C>(d: &mut Decoder<'_>, _: &mut C) -> Result<u32, decode::Error> {
+fn decode_leaf_version<C>(d: &mut Decoder<'_>, _: &mut C) -> Result<u32, decode::Error> {
     let version = d.u32()?;
     if version == LEAF_VERSION {
         Ok(version)
@@ -135,15 +135,15 @@ fn leaf_version<C>(d: &mut Decoder<'_>, _: &mut C) -> Result<u32, decode::Error>
     }
 }
 
-fn outcome_kind<C>(d: &mut Decoder<'_>, ctx: &mut C) -> Result<LeafKind, decode::Error> {
-    kind(LeafKind::Outcome, d, ctx)
+fn decode_outcome_kind<C>(d: &mut Decoder<'_>, ctx: &mut C) -> Result<LeafKind, decode::Error> {
+    decode_expected_kind(LeafKind::Outcome, d, ctx)
 }
 
-fn block_kind<C>(d: &mut Decoder<'_>, ctx: &mut C) -> Result<LeafKind, decode::Error> {
-    kind(LeafKind::Block, d, ctx)
+fn decode_block_kind<C>(d: &mut Decoder<'_>, ctx: &mut C) -> Result<LeafKind, decode::Error> {
+    decode_expected_kind(LeafKind::Block, d, ctx)
 }
 
-fn kind<C>(
+fn decode_expected_kind<C>(
     expected: LeafKind,
     d: &mut Decoder<'_>,
     ctx: &mut C,

@@ -26,7 +26,7 @@ pub const MAX_LEAF_BYTES: usize = 65_535;
 /// Maximum number of endorsements of one transaction: enough for one from every member.
 pub const MAX_ENDORSEMENTS: usize = 64;
 
-/// Maximum number of transactions in one block. It bounds the memory of one apply step.
+/// Maximum number of transactions in one block. It bounds the memory needed to execute a block.
 pub const MAX_BLOCK_ITEMS: usize = 2_048;
 
 /// Maximum size of an encoded block in bytes. Such a block takes only a few network round trips to
@@ -36,8 +36,8 @@ pub const MAX_BLOCK_BYTES: usize = 1024 * 1024;
 /// Maximum length of a contract or method name in bytes.
 pub const MAX_NAME_BYTES: usize = 64;
 
-/// Maximum length of a state key in bytes, including its contract id. Bit indices then fit in 16
-/// bits.
+/// Maximum length of a state key in bytes, including its contract id. With this limit, the index of
+/// any bit of a key fits in a `u16`.
 pub const MAX_STATE_KEY_BYTES: usize = 128;
 
 /// Maximum size of a state value or record-log entry in bytes.
@@ -69,5 +69,5 @@ pub const MAX_CALL_OUTPUT_BYTES: usize = 64 * 1024;
 pub const MAX_QUERY_OUTPUT_BYTES: usize = 1024 * 1024;
 
 /// Maximum length of a rejection's human-readable message in bytes. Longer messages are truncated;
-/// none is hashed.
+/// the message is not part of any hash.
 pub const MAX_REJECTION_MESSAGE_BYTES: usize = 1024;

@@ -2,12 +2,12 @@
 //!
 //! # Mental model
 //! A writer needs only a [`Frontier`]: the roots of the complete subtrees that make up the log.
-//! Each append completes some nodes. Storage persists those by (level, index), and
+//! Each append completes some tree nodes. Storage persists these nodes by (level, index), and
 //! [`inclusion_proof`] and [`consistency_proof`] read them back. Verifiers hold only roots.
 //!
 //! Node (level, index) covers the leaves `index << level .. (index + 1) << level`; level 0 is the
-//! leaf hashes. Only complete nodes have an address; those on the ragged right edge depend on the
-//! size and are recomputed.
+//! leaf hashes. Only complete nodes have an address; the incomplete nodes on the tree's right edge
+//! change as the log grows, so they are recomputed when needed.
 //!
 //! # Invariants
 //! * The same leaves in the same order give the same root everywhere.

@@ -72,9 +72,9 @@ impl Membership {
         let mut after = self.clone();
         let is_required = match change {
             MembershipChange::AddLearner(id) => {
-                let demoted = node.is_some_and(|node| node.role == NodeRole::Learner)
+                let is_demoted = node.is_some_and(|node| node.role == NodeRole::Learner)
                     && after.voters.remove(&id);
-                (demoted || (node.is_some() && !self.contains(id))) && after.learners.insert(id)
+                (is_demoted || (node.is_some() && !self.contains(id))) && after.learners.insert(id)
             }
             MembershipChange::Promote(id) => {
                 node.is_some_and(|node| node.role == NodeRole::Voter)
@@ -148,21 +148,21 @@ mod tests {
         ];
         let wanted = Membership::wanted(&nodes);
         assert_eq!(wanted, group(&[2, 3, 5], &[6]));
-        let mut now = group(&[1, 2, 3], &[4]);
+        let mut current = group(&[1, 2, 3], &[4]);
         let mut steps = Vec::new();
-        while let Some(step) = { now.steps_to(&wanted).next() } {
+        while let Some(step) = { current.steps_to(&wanted).next() } {
             let node = nodes.iter().find(|node| node.id == step.node());
-            now = now.after(step, node).expect("asked for");
+            current = current.after(step, node).expect("the registry requires this step");
             steps.push(step);
         }
-        assert_eq!(now, wanted);
+        assert_eq!(current, wanted);
         use MembershipChange::{AddLearner, Promote, Remove};
         assert_eq!(steps, [AddLearner(5), AddLearner(6), Remove(1), Remove(4), Promote(5)]);
     }
 
     #[test]
     fn changes_that_the_registry_does_not_require_are_refused() {
-        let now = group(&[1, 2], &[3]);
+        let current = group(&[1, 2], &[3]);
         let voter = node(3, NodeRole::Voter, None);
         let joining = node(3, NodeRole::Joining, None);
         let retired = node(3, NodeRole::Voter, Some(1));
@@ -175,7 +175,7 @@ mod tests {
             (MembershipChange::Remove(3), Some(&voter)),
             (MembershipChange::Remove(9), None),
         ] {
-            assert_eq!(now.after(change, node), None, "{change:?} {node:?}");
+            assert_eq!(current.after(change, node), None, "{change:?} {node:?}");
         }
         assert_eq!(group(&[1], &[2]).after(MembershipChange::Remove(1), None), None);
     }

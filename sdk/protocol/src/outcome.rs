@@ -34,7 +34,7 @@ pub mod code {
     pub const IDENTITY_REVOKED: &str = "identity-revoked";
     /// The block's time is outside the validity period of the author's identity.
     pub const IDENTITY_EXPIRED: &str = "identity-expired";
-    /// `on_behalf` was stated by an identity that is not a node.
+    /// The call sets `on_behalf`, but its author is not a node.
     pub const NOT_A_NODE: &str = "not-a-node";
     /// The contract trapped.
     pub const CONTRACT_TRAPPED: &str = "contract-trapped";
@@ -133,7 +133,7 @@ pub struct OutcomeRecord {
 /// Status of a transaction as one node knows it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Status {
-    /// The node has never seen it.
+    /// The node has never seen the transaction.
     Unknown,
     /// Accepted, not yet final.
     Pending,

@@ -31,6 +31,7 @@ const MAX_ALTERNATIVES: usize = 16;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Policy {
     text: String,
+    /// The ways to satisfy the policy. The signers must meet all terms of one alternative.
     alternatives: Vec<Vec<Term>>,
 }
 
@@ -79,8 +80,10 @@ impl Policy {
     /// satisfy the policy exactly. Earlier candidates are preferred. The result is empty if
     /// `signers` already satisfy the policy, and `None` if no choice of candidates does.
     pub fn completion(&self, signers: &[Signer], candidates: &[Signer]) -> Option<Vec<usize>> {
-        let completions =
-            self.alternatives.iter().filter_map(|terms| complete(terms, signers, candidates));
+        let completions = self
+            .alternatives
+            .iter()
+            .filter_map(|terms| complete_alternative(terms, signers, candidates));
         completions.min_by_key(Vec::len)
     }
 
@@ -107,7 +110,11 @@ impl Policy {
 }
 
 /// Computes [`Policy::completion`] for one alternative.
-fn complete(terms: &[Term], signers: &[Signer], candidates: &[Signer]) -> Option<Vec<usize>> {
+fn complete_alternative(
+    terms: &[Term],
+    signers: &[Signer],
+    candidates: &[Signer],
+) -> Option<Vec<usize>> {
     // Skip candidates that have already signed: each key counts only once.
     let has_not_signed =
         |candidate: &Signer| signers.iter().all(|signer| signer.key_id != candidate.key_id);
@@ -142,8 +149,8 @@ impl FromStr for Policy {
     type Err = PolicyError;
 
     fn from_str(text: &str) -> Result<Policy, PolicyError> {
-        let mut parser = Parser { text, tokens: tokens(text), position: 0 };
-        let expression = parser.policy(0)?;
+        let mut parser = Parser { text, tokens: tokenize(text), position: 0 };
+        let expression = parser.parse_policy(0)?;
         if parser.position < parser.tokens.len() {
             return Err(parser.error("expected the end"));
         }
@@ -196,7 +203,7 @@ struct Parser<'a> {
     position: usize,
 }
 
-fn tokens(text: &str) -> Vec<&str> {
+fn tokenize(text: &str) -> Vec<&str> {
     let mut tokens = Vec::new();
     for word in text.split_ascii_whitespace() {
         let mut rest = word;
@@ -223,37 +230,37 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn take(&mut self, token: &str) -> bool {
-        let found = self.tokens.get(self.position) == Some(&token);
-        self.position += usize::from(found);
-        found
+    fn consume(&mut self, token: &str) -> bool {
+        let is_match = self.tokens.get(self.position) == Some(&token);
+        self.position += usize::from(is_match);
+        is_match
     }
 
-    fn policy(&mut self, depth: usize) -> Result<Expression, PolicyError> {
+    fn parse_policy(&mut self, depth: usize) -> Result<Expression, PolicyError> {
         if depth > MAX_DEPTH {
             return Err(self.error("parentheses nested too deep"));
         }
-        let mut parts = vec![self.term(depth)?];
-        let word = match self.tokens.get(self.position) {
+        let mut parts = vec![self.parse_term(depth)?];
+        let operator = match self.tokens.get(self.position) {
             Some(&"and") => "and",
             Some(&"or") => "or",
             _ => return Ok(parts.remove(0)),
         };
-        while self.take(word) {
-            parts.push(self.term(depth)?);
+        while self.consume(operator) {
+            parts.push(self.parse_term(depth)?);
         }
         if matches!(self.tokens.get(self.position), Some(&"and" | &"or")) {
             return Err(self.error("put parentheses around a mix of `and` and `or`"));
         }
-        Ok(if word == "and" { Expression::All(parts) } else { Expression::Any(parts) })
+        Ok(if operator == "and" { Expression::All(parts) } else { Expression::Any(parts) })
     }
 
-    fn term(&mut self, depth: usize) -> Result<Expression, PolicyError> {
-        if self.take("(") {
-            let inner = self.policy(depth + 1)?;
-            return if self.take(")") { Ok(inner) } else { Err(self.error("expected `)`")) };
+    fn parse_term(&mut self, depth: usize) -> Result<Expression, PolicyError> {
+        if self.consume("(") {
+            let inner = self.parse_policy(depth + 1)?;
+            return if self.consume(")") { Ok(inner) } else { Err(self.error("expected `)`")) };
         }
-        let count = self.count()?;
+        let count = self.parse_count()?;
         let Some(&word) = self.tokens.get(self.position) else {
             return Err(self.error("expected owner, others, members or anyone"));
         };
@@ -275,14 +282,14 @@ impl<'a> Parser<'a> {
         Ok(Expression::Term(Term { count, scope, role, distinct }))
     }
 
-    fn count(&mut self) -> Result<usize, PolicyError> {
+    fn parse_count(&mut self) -> Result<usize, PolicyError> {
         if self.tokens.get(self.position + 1) != Some(&"of") {
             return Ok(1);
         }
         let digits = self.tokens[self.position];
-        let canonical = digits.bytes().all(|b| b.is_ascii_digit()) && !digits.starts_with('0');
+        let is_canonical = digits.bytes().all(|b| b.is_ascii_digit()) && !digits.starts_with('0');
         match digits.parse() {
-            Ok(count) if canonical && (1..=MAX_SIGNATURES).contains(&count) => {
+            Ok(count) if is_canonical && (1..=MAX_SIGNATURES).contains(&count) => {
                 self.position += 2;
                 Ok(count)
             }
@@ -310,7 +317,7 @@ mod tests {
             .collect()
     }
 
-    fn met(policy: &str, members_and_roles: &[(&str, &[Role])]) -> bool {
+    fn is_met(policy: &str, members_and_roles: &[(&str, &[Role])]) -> bool {
         policy.parse::<Policy>().expect(policy).is_met_by(&signers(members_and_roles))
     }
 
@@ -320,54 +327,57 @@ mod tests {
 
     #[test]
     fn an_owner_policy_needs_exactly_one_signer_with_the_role() {
-        assert!(met("owner.officer", &[("uy", OFFICER)]));
-        assert!(!met("owner.officer", &[("uy", SUPERVISOR)]));
-        assert!(!met("owner.officer", &[("uy", OFFICER), ("uy", OFFICER)]), "surplus");
+        assert!(is_met("owner.officer", &[("uy", OFFICER)]));
+        assert!(!is_met("owner.officer", &[("uy", SUPERVISOR)]));
+        assert!(
+            !is_met("owner.officer", &[("uy", OFFICER), ("uy", OFFICER)]),
+            "the second signature is surplus"
+        );
     }
 
     #[test]
     fn maker_and_checker_are_two_keys_in_any_order() {
         let policy = "owner.officer and owner.supervisor";
-        assert!(met(policy, &[("uy", OFFICER), ("uy", SUPERVISOR)]));
-        assert!(met(policy, &[("uy", SUPERVISOR), ("uy", OFFICER)]));
-        assert!(met(policy, &[("uy", BOTH), ("uy", OFFICER)]), "needs backtracking");
-        assert!(!met(policy, &[("uy", BOTH)]));
-        assert!(!met(policy, &[("uy", OFFICER), ("py", SUPERVISOR)]));
+        assert!(is_met(policy, &[("uy", OFFICER), ("uy", SUPERVISOR)]));
+        assert!(is_met(policy, &[("uy", SUPERVISOR), ("uy", OFFICER)]));
+        assert!(is_met(policy, &[("uy", BOTH), ("uy", OFFICER)]), "needs backtracking");
+        assert!(!is_met(policy, &[("uy", BOTH)]));
+        assert!(!is_met(policy, &[("uy", OFFICER), ("py", SUPERVISOR)]));
     }
 
     #[test]
-    fn several_members_must_differ() {
-        assert!(met("2 of members", &[("uy", OFFICER), ("py", OFFICER)]));
-        assert!(!met("2 of members", &[("uy", OFFICER), ("uy", OFFICER)]));
-        assert!(met("2 of anyone", &[("uy", OFFICER), ("uy", OFFICER)]));
-        assert!(met("owner and 1 of members", &[("uy", OFFICER), ("py", OFFICER)]));
+    fn a_members_term_needs_signers_from_different_members() {
+        assert!(is_met("2 of members", &[("uy", OFFICER), ("py", OFFICER)]));
+        assert!(!is_met("2 of members", &[("uy", OFFICER), ("uy", OFFICER)]));
+        assert!(is_met("2 of anyone", &[("uy", OFFICER), ("uy", OFFICER)]));
+        assert!(is_met("owner and 1 of members", &[("uy", OFFICER), ("py", OFFICER)]));
     }
 
     #[test]
     fn others_excludes_signers_of_the_owner() {
         let policy = "owner.officer and 1 of others";
-        assert!(met(policy, &[("uy", OFFICER), ("py", &[Role::Node])]));
+        assert!(is_met(policy, &[("uy", OFFICER), ("py", &[Role::Node])]));
         assert!(
-            !met(policy, &[("uy", OFFICER), ("uy", &[Role::Node])]),
-            "a second node of its own"
+            !is_met(policy, &[("uy", OFFICER), ("uy", &[Role::Node])]),
+            "the owner's node is not another member"
         );
-        assert!(!met(policy, &[("uy", SUPERVISOR), ("py", OFFICER)]), "no officer of the owner");
+        assert!(!is_met(policy, &[("uy", SUPERVISOR), ("py", OFFICER)]), "no officer of the owner");
         assert!(
-            !met("2 of others", &[("uy", OFFICER), ("py", OFFICER)]),
-            "the author fits nowhere"
+            !is_met("2 of others", &[("uy", OFFICER), ("py", OFFICER)]),
+            "no term accepts the author"
         );
     }
 
     #[test]
-    fn alternatives() {
+    fn any_one_alternative_satisfies_the_policy() {
         let policy = "owner.admin or (owner.officer and owner.supervisor)";
-        assert!(met(policy, &[("uy", &[Role::Admin])]));
-        assert!(met(policy, &[("uy", OFFICER), ("uy", SUPERVISOR)]));
-        assert!(!met(policy, &[("uy", OFFICER)]));
+        assert!(is_met(policy, &[("uy", &[Role::Admin])]));
+        assert!(is_met(policy, &[("uy", OFFICER), ("uy", SUPERVISOR)]));
+        assert!(!is_met(policy, &[("uy", OFFICER)]));
     }
 
     /// Returns the indices of the candidates that must also sign to satisfy `policy`.
-    fn completed(
+    fn completion(
         policy: &str,
         signed: &[(&str, &[Role])],
         candidates: &[(&str, &[Role])],
@@ -378,11 +388,11 @@ mod tests {
     }
 
     #[test]
-    fn the_first_and_fewest_candidates_complete_a_policy() {
+    fn completion_chooses_the_fewest_and_earliest_candidates() {
         let uy = ("uy", OFFICER);
         let br = ("br", BOTH);
         let py = ("py", SUPERVISOR);
-        let complete_with = |policy, candidates: &[_]| completed(policy, &[uy], candidates);
+        let complete_with = |policy, candidates: &[_]| completion(policy, &[uy], candidates);
         assert_eq!(complete_with("owner.officer", &[br]), Some(vec![]));
         assert_eq!(complete_with("2 of members", &[uy, br, br, py]), Some(vec![1]));
         assert_eq!(complete_with("3 of members", &[uy, br, br, py]), Some(vec![1, 3]));
@@ -395,39 +405,53 @@ mod tests {
         assert_eq!(
             complete_with("owner.supervisor", &[br, py]),
             None,
-            "the author's own is surplus"
+            "no term accepts the author's signature"
         );
-        assert_eq!(completed("owner", &[uy, br], &[]), None, "surplus cannot be taken back");
+        assert_eq!(
+            completion("owner", &[uy, br], &[]),
+            None,
+            "completion cannot remove a surplus signature"
+        );
     }
 
     #[test]
     fn a_key_does_not_sign_twice() {
         let all = signers(&[("uy", OFFICER)]);
-        let policy: Policy = "2 of anyone".parse().expect("sound");
+        let policy: Policy = "2 of anyone".parse().expect("the policy is valid");
         assert_eq!(policy.completion(&all, &all), None);
     }
 
     /// Reference implementation that tries every assignment of signers to terms.
-    fn met_by_trying(terms: &[Term], signers: &[Signer], taken: &mut Vec<(usize, usize)>) -> bool {
-        let next = taken.len();
-        let Some(signer) = signers.get(next) else {
+    fn is_met_by_exhaustive_search(
+        terms: &[Term],
+        signers: &[Signer],
+        assignments: &mut Vec<(usize, usize)>,
+    ) -> bool {
+        let signer_index = assignments.len();
+        let Some(signer) = signers.get(signer_index) else {
             return signature_count(terms) == signers.len();
         };
         (0..terms.len()).any(|term| {
             let Term { count, scope, role, distinct } = terms[term];
-            let inside: Vec<usize> =
-                taken.iter().filter(|(t, _)| *t == term).map(|(_, s)| *s).collect();
-            let suits = (scope == MemberScope::Member || signer.member == signers[0].member)
+            let term_signers: Vec<usize> = assignments
+                .iter()
+                .filter(|(assigned_term, _)| *assigned_term == term)
+                .map(|(_, assigned_signer)| *assigned_signer)
+                .collect();
+            let can_assign = (scope == MemberScope::Member || signer.member == signers[0].member)
                 && role.is_none_or(|role| signer.roles.contains(&role))
-                && inside.len() < count
-                && !(distinct && inside.iter().any(|s| signers[*s].member == signer.member));
-            if !suits {
+                && term_signers.len() < count
+                && !(distinct
+                    && term_signers
+                        .iter()
+                        .any(|assigned_signer| signers[*assigned_signer].member == signer.member));
+            if !can_assign {
                 return false;
             }
-            taken.push((term, next));
-            let met = met_by_trying(terms, signers, taken);
-            taken.pop();
-            met
+            assignments.push((term, signer_index));
+            let is_satisfied = is_met_by_exhaustive_search(terms, signers, assignments);
+            assignments.pop();
+            is_satisfied
         })
     }
 
@@ -445,26 +469,27 @@ mod tests {
             .into_iter()
             .flat_map(|member| [OFFICER, SUPERVISOR, BOTH].map(|roles| (member, roles)))
             .collect();
-        let mut met = 0;
+        let mut satisfied_cases = 0;
         let count = kinds.len();
         for policy in policies {
             let policy: Policy = policy.parse().expect(policy);
             for case in 0..count.pow(4) {
                 let chosen = (0..4).map(|i| kinds[case / count.pow(i) % count]);
                 let signers = signers(&chosen.collect::<Vec<_>>());
-                let expected = met_by_trying(&policy.alternatives[0], &signers, &mut Vec::new());
+                let expected =
+                    is_met_by_exhaustive_search(&policy.alternatives[0], &signers, &mut Vec::new());
                 assert_eq!(policy.is_met_by(&signers), expected, "{policy}: {signers:?}");
-                met += usize::from(expected);
+                satisfied_cases += usize::from(expected);
             }
         }
-        assert!(met > 1_000, "the cases show something: {met}");
+        assert!(satisfied_cases > 1_000, "too few cases satisfy their policy: {satisfied_cases}");
     }
 
     #[test]
-    fn the_most_signatures_of_any_alternative_count() {
-        let most = |text: &str| text.parse::<Policy>().expect(text).most_signatures();
-        assert_eq!(most("owner.officer"), 1);
-        assert_eq!(most("owner.admin or (owner.officer and 2 of members)"), 3);
+    fn most_signatures_is_the_maximum_over_all_alternatives() {
+        let most_signatures = |text: &str| text.parse::<Policy>().expect(text).most_signatures();
+        assert_eq!(most_signatures("owner.officer"), 1);
+        assert_eq!(most_signatures("owner.admin or (owner.officer and 2 of members)"), 3);
     }
 
     #[test]

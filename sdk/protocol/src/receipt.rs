@@ -121,7 +121,7 @@ impl Receipt {
         self.verify_root_signature(root, key)
     }
 
-    /// Checks that `key` signed a log that begins with the older one, whose root the caller knows.
+    /// Checks that `key` signed a log that begins with the older log, whose root the caller knows.
     /// Returns the signed checkpoint, as [`Receipt::verify_inclusion`] does.
     ///
     /// # Errors
@@ -135,8 +135,8 @@ impl Receipt {
             return Err(ReceiptError::WrongKind);
         };
         let path = consistency_path(*old, old_root, path);
-        let (found, root) = roots_from_consistency(*old, self.size, &path)?;
-        if found != *old_root {
+        let (computed_old_root, root) = roots_from_consistency(*old, self.size, &path)?;
+        if computed_old_root != *old_root {
             return Err(LogProofError::WrongRoot.into());
         }
         self.verify_root_signature(root, key)
@@ -218,7 +218,7 @@ impl Receipt {
 pub struct TransparentStatement {
     /// The statement.
     pub statement: Statement,
-    /// At least one, at most [`MAX_RECEIPTS`].
+    /// The receipts: at least one, at most [`MAX_RECEIPTS`].
     pub receipts: Vec<Receipt>,
 }
 
@@ -230,8 +230,9 @@ impl TransparentStatement {
 
     fn encode_with(&self, seals: &[Seal]) -> Vec<u8> {
         let receipts = self.receipts.iter().map(|receipt| receipt.encode().into()).collect();
-        let encoded = || seals.iter().map(|seal| cbor::encode(seal).into()).collect();
-        self.statement.encode_with(Receipts { receipts, seals: (!seals.is_empty()).then(encoded) })
+        let encode_seals = || seals.iter().map(|seal| cbor::encode(seal).into()).collect();
+        self.statement
+            .encode_with(Receipts { receipts, seals: (!seals.is_empty()).then(encode_seals) })
     }
 
     /// Decodes a transparent statement, canonical and within limits. Nothing is verified, and the

@@ -321,8 +321,8 @@ impl SignerSet {
     /// Returns the number of members whose checkpoints are needed to attest a transaction: at least
     /// 1 and at most all.
     pub fn attesting(&self) -> usize {
-        let wanted = self.attest_members.unwrap_or(DEFAULT_ATTEST_MEMBERS);
-        usize::try_from(wanted).unwrap_or(usize::MAX).clamp(1, self.members().max(1))
+        let configured_count = self.attest_members.unwrap_or(DEFAULT_ATTEST_MEMBERS);
+        usize::try_from(configured_count).unwrap_or(usize::MAX).clamp(1, self.members().max(1))
     }
 }
 
@@ -345,27 +345,27 @@ pub struct RegistryKey;
 impl RegistryKey {
     /// Prefix of all [`Member`]s.
     pub fn members() -> StateKey {
-        Self::fixed(MEMBER)
+        Self::top_level_key(MEMBER)
     }
 
     /// Prefix of all [`Node`]s.
     pub fn nodes() -> StateKey {
-        Self::fixed(NODE)
+        Self::top_level_key(NODE)
     }
 
     /// Prefix of all [`Identity`] entries.
     pub fn identities() -> StateKey {
-        Self::fixed(IDENTITY)
+        Self::top_level_key(IDENTITY)
     }
 
     /// Prefix of all [`ContractEntry`]s.
     pub fn contracts() -> StateKey {
-        Self::fixed(CONTRACT)
+        Self::top_level_key(CONTRACT)
     }
 
     /// Prefix of all parameters.
     pub fn parameters() -> StateKey {
-        Self::fixed(PARAMETER)
+        Self::top_level_key(PARAMETER)
     }
 
     /// Returns the key of a [`Member`].
@@ -388,7 +388,7 @@ impl RegistryKey {
 
     /// Record log of an identity: entries are the [`Identity`] after each change.
     pub fn identity_history(id: &KeyId) -> StateKey {
-        Self::fixed(IDENTITY_HISTORY).component(id.0.as_bytes()).expect("a hash fits a key")
+        Self::top_level_key(IDENTITY_HISTORY).component(id.0.as_bytes()).expect("a hash fits a key")
     }
 
     /// Prefix of the index of a member's identities: one entry per key that was ever enrolled.
@@ -396,7 +396,7 @@ impl RegistryKey {
     /// # Errors
     /// If the id is too long for a key.
     pub fn member_identities(member: &str) -> Result<StateKey, StateKeyError> {
-        Self::fixed(MEMBER_IDENTITY).component(member.as_bytes())
+        Self::top_level_key(MEMBER_IDENTITY).component(member.as_bytes())
     }
 
     /// An entry of the index of a member's identities. Its value is the CBOR of the roles
@@ -428,47 +428,49 @@ impl RegistryKey {
     /// writes it: it is the actual Raft group, which may lag behind the roles that members have
     /// set.
     pub fn membership() -> StateKey {
-        Self::fixed(MEMBERSHIP)
+        Self::top_level_key(MEMBERSHIP)
     }
 
     /// Returns the key of the [`SignerSet`] in force.
     pub fn signer_set() -> StateKey {
-        Self::fixed(SIGNER_SET)
+        Self::top_level_key(SIGNER_SET)
     }
 
     /// Returns the key of the next [`SignerSet`], which execution derives from the registry. The
     /// key exists only while that set differs from the set in force.
     pub fn next_signer_set() -> StateKey {
-        Self::fixed(NEXT_SIGNER_SET)
+        Self::top_level_key(NEXT_SIGNER_SET)
     }
 
     /// The members that stay outside the signer set until one of their nodes calls
     /// [`START_SIGNING`](crate::governance::START_SIGNING): CBOR `[member, ...]`. From protocol
     /// version 3 on.
     pub fn awaited_members() -> StateKey {
-        Self::fixed(b"awaited-members")
+        Self::top_level_key(b"awaited-members")
     }
 
     /// Returns the key of the record log of all [`Seal`](crate::proof::Seal)s. The seal at index
     /// `i` introduced version `i + 2` of the signer set.
     pub fn seals() -> StateKey {
-        Self::fixed(SEALS)
+        Self::top_level_key(SEALS)
     }
 
     /// Record log of the [`Evidence`](crate::evidence::Evidence) against a node, one entry per
     /// kind.
     pub fn misconduct(node: NodeId) -> StateKey {
-        Self::fixed(MISCONDUCT).component(&node.to_be_bytes()).expect("eight bytes fit a key")
+        Self::top_level_key(MISCONDUCT)
+            .component(&node.to_be_bytes())
+            .expect("eight bytes fit a key")
     }
 
     /// The active protocol version (CBOR unsigned integer); absent under version 1.
     pub fn protocol() -> StateKey {
-        Self::fixed(b"protocol")
+        Self::top_level_key(b"protocol")
     }
 
     /// Prefix of all [`FormerMember`](crate::governance::FormerMember)s.
     pub fn former_members() -> StateKey {
-        Self::fixed(b"former-member")
+        Self::top_level_key(b"former-member")
     }
 
     /// Returns the key of a [`FormerMember`](crate::governance::FormerMember).
@@ -482,26 +484,28 @@ impl RegistryKey {
     /// Returns the key of a [`Proposal`](crate::governance::Proposal), with its number as eight
     /// big-endian bytes.
     pub fn proposal(id: u64) -> StateKey {
-        Self::fixed(b"proposal").component(&id.to_be_bytes()).expect("eight bytes fit a key")
+        Self::top_level_key(b"proposal")
+            .component(&id.to_be_bytes())
+            .expect("eight bytes fit a key")
     }
 
     /// Number of the newest proposal (CBOR unsigned integer).
     pub fn proposal_count() -> StateKey {
-        Self::fixed(b"proposal-count")
+        Self::top_level_key(b"proposal-count")
     }
 
     /// The open and accepted proposals: CBOR `[[number, proposer], ...]`, ascending.
     pub fn pending_proposals() -> StateKey {
-        Self::fixed(b"pending-proposals")
+        Self::top_level_key(b"pending-proposals")
     }
 
     /// Record log of all [`SignedStatement`](crate::governance::SignedStatement)s that took effect.
     /// Written by execution.
     pub fn root_statements() -> StateKey {
-        Self::fixed(b"root-statements")
+        Self::top_level_key(b"root-statements")
     }
 
-    fn fixed(component: &[u8]) -> StateKey {
+    fn top_level_key(component: &[u8]) -> StateKey {
         StateKey::new(GOVERNANCE_CONTRACT).component(component).expect("a short name fits a key")
     }
 }

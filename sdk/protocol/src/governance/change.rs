@@ -52,35 +52,49 @@ impl Configuration {
     /// Returns the values that differ in `after`. Addresses and root keys are left out: members
     /// change those without a vote.
     pub fn changes(&self, after: &Configuration) -> Vec<Change> {
+        // Maps each setting to `[old value, new value]`. The first pass fills in the old values
+        // (side 0), and the second pass fills in the new values (side 1).
         let mut values: BTreeMap<(Subject, String), [Option<String>; 2]> = BTreeMap::new();
         for (side, (this, other)) in [(self, after), (after, self)].into_iter().enumerate() {
-            let mut put = |subject, name, value| {
+            let mut set_value = |subject, name, value| {
                 values.entry((subject, name)).or_default()[side] = Some(value)
             };
-            for it in this.members.iter().filter(|it| other.member(&it.id).is_none()) {
-                put(Subject::Member, it.id.clone(), format!("{} ({})", it.name, it.country));
-            }
-            for it in this.active_nodes().filter(|it| !other.nodes.contains(it)) {
-                put(Subject::Node, it.id.to_string(), format!("{}, {}", it.role, it.member));
-            }
-            for it in this.parameters.iter().filter(|it| it.name != parameter::PROTOCOL_VERSION) {
-                put(Subject::Parameter, it.name.clone(), it.value.to_string());
-            }
-            for it in this.contracts.iter().filter(|it| !other.contracts.contains(it)) {
-                put(
-                    Subject::Contract,
-                    it.name.clone(),
-                    format!("v{} {}", it.version, it.code_hash),
+            for member in this.members.iter().filter(|member| other.member(&member.id).is_none()) {
+                set_value(
+                    Subject::Member,
+                    member.id.clone(),
+                    format!("{} ({})", member.name, member.country),
                 );
-                for method in &it.policies {
-                    put(
+            }
+            for node in this.active_nodes().filter(|node| !other.nodes.contains(node)) {
+                set_value(
+                    Subject::Node,
+                    node.id.to_string(),
+                    format!("{}, {}", node.role, node.member),
+                );
+            }
+            for setting in
+                this.parameters.iter().filter(|setting| setting.name != parameter::PROTOCOL_VERSION)
+            {
+                set_value(Subject::Parameter, setting.name.clone(), setting.value.to_string());
+            }
+            for contract in
+                this.contracts.iter().filter(|contract| !other.contracts.contains(contract))
+            {
+                set_value(
+                    Subject::Contract,
+                    contract.name.clone(),
+                    format!("v{} {}", contract.version, contract.code_hash),
+                );
+                for method in &contract.policies {
+                    set_value(
                         Subject::Policy,
-                        format!("{}.{}", it.name, method.method),
+                        format!("{}.{}", contract.name, method.method),
                         method.policy.clone(),
                     );
                 }
             }
-            put(Subject::Protocol, String::new(), this.protocol.to_string());
+            set_value(Subject::Protocol, String::new(), this.protocol.to_string());
         }
         let differing = values.into_iter().filter(|(_, [before, after])| before != after);
         differing

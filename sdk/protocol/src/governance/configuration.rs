@@ -80,7 +80,7 @@ pub struct Configuration {
     /// The active protocol version.
     #[n(0)]
     pub protocol: u32,
-    /// Sorted by id.
+    /// The current members, sorted by id.
     #[n(1)]
     pub members: Vec<Member>,
     /// Removed members.
@@ -89,10 +89,10 @@ pub struct Configuration {
     /// Active and retired nodes, sorted by id.
     #[n(3)]
     pub nodes: Vec<Node>,
-    /// Sorted by name.
+    /// The active version of each contract, sorted by name.
     #[n(4)]
     pub contracts: Vec<ContractEntry>,
-    /// Sorted by name.
+    /// The channel's parameters, sorted by name.
     #[n(5)]
     pub parameters: Vec<Parameter>,
     /// The Raft group in force.
@@ -157,9 +157,9 @@ impl Configuration {
     /// The Raft group, the signer set and the epoch are not included, because block execution
     /// writes them.
     pub fn writes(&self, after: &Configuration) -> Vec<(StateKey, Option<Vec<u8>>)> {
-        let mut before = self.entries();
+        let mut before = self.state_entries();
         let mut writes = Vec::new();
-        for (key, value) in after.entries() {
+        for (key, value) in after.state_entries() {
             if before.remove(&key).as_ref() != Some(&value) {
                 writes.push((key, Some(value)));
             }
@@ -168,7 +168,7 @@ impl Configuration {
         writes
     }
 
-    fn entries(&self) -> BTreeMap<StateKey, Vec<u8>> {
+    fn state_entries(&self) -> BTreeMap<StateKey, Vec<u8>> {
         let mut entries = BTreeMap::new();
         // Key errors can be ignored: validation limits the length of every name, so no key is too
         // long.
@@ -217,9 +217,10 @@ impl Configuration {
     }
 
     /// Returns the members that can seal the next signer set without a root key. Such a member has
-    /// an active node that is in the current signer set and for which `available` returns `true`.
-    pub fn sealing_members(&self, available: impl Fn(NodeId) -> bool) -> BTreeSet<&MemberId> {
-        let can_sign = |node: &&Node| self.signers.signer(node.id).is_some() && available(node.id);
+    /// an active node that is in the current signer set and for which `is_available` is true.
+    pub fn sealing_members(&self, is_available: impl Fn(NodeId) -> bool) -> BTreeSet<&MemberId> {
+        let can_sign =
+            |node: &&Node| self.signers.signer(node.id).is_some() && is_available(node.id);
         self.active_nodes().filter(can_sign).map(|node| &node.member).collect()
     }
 
@@ -233,14 +234,14 @@ impl Configuration {
         self.parameters.iter().find(|it| it.name == name).map(|it| it.value)
     }
 
-    /// Returns how many members are needed for `quorum` when there are `members` in total. The
+    /// Returns how many members are needed for `quorum`, out of `member_count` members. The
     /// result is always more than half.
-    pub fn needed(&self, quorum: Quorum, members: usize) -> usize {
+    pub fn needed(&self, quorum: Quorum, member_count: usize) -> usize {
         let needed = match self.parameter(quorum.name()) {
-            Some(percent) => (members * percent.min(100) as usize).div_ceil(100),
-            None => (2 * members).div_ceil(3),
+            Some(percent) => (member_count * percent.min(100) as usize).div_ceil(100),
+            None => (2 * member_count).div_ceil(3),
         };
-        needed.max(members / 2 + 1)
+        needed.max(member_count / 2 + 1)
     }
 
     /// Whether the Raft group has applied every registration, retirement and demotion. Pending

@@ -22,7 +22,8 @@ pub struct NewNode {
     /// Voter or learner. A voter starts to vote when it has caught up.
     #[n(1)]
     pub role: NodeRole,
-    /// The node's id, keys, addresses and proofs of possession. `replaces` and `valid_until_ms`
+    /// The node's id, keys, addresses and proofs of possession. The type is shared with node
+    /// replacement, so the new node is in the field `successor`. `replaces` and `valid_until_ms`
     /// have no effect here.
     #[n(2)]
     pub request: ReplaceNode,
@@ -31,16 +32,16 @@ pub struct NewNode {
 impl NewNode {
     /// Returns the node's registry entry.
     pub fn node(&self) -> Node {
-        let new = &self.request.successor;
+        let new_node = &self.request.successor;
         Node {
-            id: new.id,
+            id: new_node.id,
             member: self.member.clone(),
             role: self.role,
-            identity_key: new.identity_key,
-            network_key: new.network_key,
-            attestation_key: new.attestation_key,
-            addresses: new.addresses.clone(),
-            storage_id: new.storage_id,
+            identity_key: new_node.identity_key,
+            network_key: new_node.network_key,
+            attestation_key: new_node.attestation_key,
+            addresses: new_node.addresses.clone(),
+            storage_id: new_node.storage_id,
             retired_ms: None,
         }
     }
@@ -49,15 +50,19 @@ impl NewNode {
     ///
     /// # Errors
     /// [`code::NO_POSSESSION`].
-    pub fn verify(&self, channel: &Hash, check: CheckSignature<'_>) -> Result<(), Objection> {
-        let new = &self.request.successor;
-        let message = new.possession(channel);
-        let mut proofs = new.keys().into_iter().zip(self.request.possessions());
-        if proofs.all(|(key, signature)| check(key, message.as_bytes(), signature)) {
+    pub fn verify(
+        &self,
+        channel: &Hash,
+        check_signature: CheckSignature<'_>,
+    ) -> Result<(), Objection> {
+        let new_node = &self.request.successor;
+        let message = new_node.possession(channel);
+        let mut proofs = new_node.keys().into_iter().zip(self.request.possessions());
+        if proofs.all(|(key, signature)| check_signature(key, message.as_bytes(), signature)) {
             return Ok(());
         }
         let message =
-            format!("node {}: the request was altered, or made for another channel", new.id);
+            format!("node {}: the request was altered, or made for another channel", new_node.id);
         Err(Objection::new(code::NO_POSSESSION, message))
     }
 }
@@ -85,8 +90,8 @@ pub struct Applicant {
 impl Applicant {
     /// SHA-256(tag "precinto/applicant", channel, admin key, CBOR [member, nodes]).
     pub fn digest(&self, channel: &Hash) -> Hash {
-        let rest = cbor::encode(&(&self.member, &self.nodes));
-        tagged("precinto/applicant", &[channel.as_bytes(), &self.admin_key, &rest])
+        let member_and_nodes = cbor::encode(&(&self.member, &self.nodes));
+        tagged("precinto/applicant", &[channel.as_bytes(), &self.admin_key, &member_and_nodes])
     }
 
     /// Checks all signatures, so that the member that proposes the applicant cannot alter the
@@ -94,16 +99,20 @@ impl Applicant {
     ///
     /// # Errors
     /// [`code::NO_POSSESSION`].
-    pub fn verify(&self, channel: &Hash, check: CheckSignature<'_>) -> Result<(), Objection> {
+    pub fn verify(
+        &self,
+        channel: &Hash,
+        check_signature: CheckSignature<'_>,
+    ) -> Result<(), Objection> {
         let digest = self.digest(channel);
-        if !check(&self.member.root_key, digest.as_bytes(), &self.root_signature)
-            || !check(&self.admin_key, digest.as_bytes(), &self.admin_signature)
+        if !check_signature(&self.member.root_key, digest.as_bytes(), &self.root_signature)
+            || !check_signature(&self.admin_key, digest.as_bytes(), &self.admin_signature)
         {
             let id = &self.member.id;
             let message =
                 format!("member {id}: the request was altered, or made for another channel");
             return Err(Objection::new(code::NO_POSSESSION, message));
         }
-        self.nodes.iter().try_for_each(|node| node.verify(channel, check))
+        self.nodes.iter().try_for_each(|node| node.verify(channel, check_signature))
     }
 }

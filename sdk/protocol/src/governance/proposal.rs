@@ -218,12 +218,14 @@ impl Propose {
     /// The errors of [`Proposal::check_pending`].
     pub fn inherit_quorums(&mut self, target: &Proposal, time_ms: u64) -> Result<(), Objection> {
         target.check_pending(time_ms)?;
-        let needed: Vec<Quorum> = target.terms.actions.iter().flat_map(Action::quorums).collect();
+        let target_quorums: Vec<Quorum> =
+            target.terms.actions.iter().flat_map(Action::quorums).collect();
         for action in &mut self.actions {
             if let Action::CancelProposal { proposal, quorums } = action
                 && *proposal == target.id
             {
-                *quorums = Quorum::ALL.iter().copied().filter(|it| needed.contains(it)).collect();
+                *quorums =
+                    Quorum::ALL.iter().copied().filter(|it| target_quorums.contains(it)).collect();
             }
         }
         Ok(())
@@ -355,11 +357,11 @@ impl Proposal {
     /// Returns the members that must vote yes because the proposal registers a node in their name.
     /// A node signs for its member and receives its member's records.
     pub fn required(&self) -> BTreeSet<&MemberId> {
-        let nodes = self.terms.actions.iter().filter_map(|action| match action {
+        let node_owners = self.terms.actions.iter().filter_map(|action| match action {
             Action::AddNode(node) => Some(&node.member),
             _ => None,
         });
-        nodes.collect()
+        node_owners.collect()
     }
 
     /// Returns a member's ballot.
@@ -399,8 +401,9 @@ impl Proposal {
     /// Returns the active nodes that have not reported a successful installation; none if the
     /// proposal needs no reports.
     pub fn lagging(&self, configuration: &Configuration) -> Vec<NodeId> {
-        let has_installed =
-            |id: &NodeId| self.installs.iter().any(|it| it.node == *id && it.problem.is_none());
+        let has_installed = |id: &NodeId| {
+            self.installs.iter().any(|report| report.node == *id && report.problem.is_none())
+        };
         let nodes =
             configuration.active_nodes().filter(|node| Some(&node.member) != self.removes());
         nodes.map(|node| node.id).filter(|id| self.needs_installs() && !has_installed(id)).collect()
@@ -410,17 +413,19 @@ impl Proposal {
     /// required. If the proposal activates a protocol version, all members that run a node are
     /// required.
     pub fn installed_members(&self, configuration: &Configuration) -> (usize, usize) {
-        let lagging = self.lagging(configuration);
+        let lagging_nodes = self.lagging(configuration);
         let has_lagging_node = |id: &str| {
-            configuration.active_nodes().any(|it| it.member == id && lagging.contains(&it.id))
+            configuration
+                .active_nodes()
+                .any(|node| node.member == id && lagging_nodes.contains(&node.id))
         };
-        let members =
+        let remaining_members =
             || configuration.operating_members().filter(|it| Some(&it.id) != self.removes());
         let needed = match self.protocol() {
-            Some(_) => members().count(),
-            None => configuration.needed(Quorum::Install, members().count()),
+            Some(_) => remaining_members().count(),
+            None => configuration.needed(Quorum::Install, remaining_members().count()),
         };
-        (members().filter(|member| !has_lagging_node(&member.id)).count(), needed)
+        (remaining_members().filter(|member| !has_lagging_node(&member.id)).count(), needed)
     }
 
     /// Returns the first condition that keeps an accepted proposal from taking effect at this time
@@ -440,7 +445,7 @@ impl Proposal {
             (changes_nodes && !configuration.is_settled(), Waiting::NodeChange),
         ]
         .into_iter()
-        .find_map(|(waits, waiting)| waits.then_some(waiting))
+        .find_map(|(must_wait, waiting)| must_wait.then_some(waiting))
     }
 
     /// Returns the configuration that the proposal would produce now.
@@ -506,20 +511,25 @@ impl Proposal {
         }
         // Members may have joined or left since the last step, and the quorum may have changed.
         self.update_electorate(configuration);
-        let voted = |member: &&MemberId, approve| {
+        let has_voted = |member: &&MemberId, approve| {
             self.ballot(member).is_some_and(|it| it.approve == approve)
         };
-        let needed = self.needed as usize;
-        let required = self.required();
-        if self.electorate.len() - self.votes(false) < needed
-            || required.iter().any(|it| voted(it, false) || !self.electorate.contains(it))
+        let yes_votes = self.votes(true);
+        let no_votes = self.votes(false);
+        let votes_needed = self.needed as usize;
+        let required_approvers = self.required();
+        if self.electorate.len() - no_votes < votes_needed
+            || required_approvers
+                .iter()
+                .any(|member| has_voted(member, false) || !self.electorate.contains(member))
         {
             self.close(ProposalStatus::Rejected, time_ms);
             return None;
         }
-        let accepted = self.votes(true) >= needed && required.iter().all(|it| voted(it, true));
-        self.status = if accepted { ProposalStatus::Accepted } else { ProposalStatus::Open };
-        if !accepted || self.waiting(configuration, time_ms, height).is_some() {
+        let is_accepted = yes_votes >= votes_needed
+            && required_approvers.iter().all(|member| has_voted(member, true));
+        self.status = if is_accepted { ProposalStatus::Accepted } else { ProposalStatus::Open };
+        if !is_accepted || self.waiting(configuration, time_ms, height).is_some() {
             return None;
         }
         match self.effect(configuration, time_ms) {

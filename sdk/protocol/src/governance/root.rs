@@ -72,7 +72,7 @@ pub enum RootAction {
     },
     /// Replaces a lost root key. It needs the quorum of a recovery, and activates protocol
     /// version 3. The member signs with the new key, and its own admin submits the statement, so
-    /// that the others cannot take the member over.
+    /// that the other members cannot take control of that member.
     #[n(3)]
     ReplaceRoot {
         /// The member.
@@ -165,7 +165,7 @@ pub struct SignedStatement {
     /// The statement.
     #[n(0)]
     pub statement: RootStatement,
-    /// Sorted by member.
+    /// The members' signatures, sorted by member.
     #[n(1)]
     pub signatures: Vec<RootSignature>,
     /// For a recovery: the seal of the new signer set. Its head is the recovery block, cosigned by
@@ -256,7 +256,9 @@ impl RootStatement {
             }
             RootAction::ReplaceRoot { member, lost, key, expires_ms } => {
                 let mut after = prepare_repair(configuration, time_ms, *expires_ms)?;
-                let is_owner = |it: &&mut Member| it.id == *member && it.root_key == *lost;
+                let is_owner = |candidate: &&mut Member| {
+                    candidate.id == *member && candidate.root_key == *lost
+                };
                 let owner = after.members.iter_mut().find(is_owner).filter(|_| key != lost);
                 let key_changed_error = || {
                     bad_statement(format!("the root key of {member} has changed since the draft"))
@@ -331,11 +333,11 @@ impl Recovery {
                 after.active_node(*id)?.role = role;
             }
         }
-        let operating = after.operating_members().count();
+        let operating_count = after.operating_members().count();
         let members = after.members.len();
-        if 2 * operating <= members {
+        if 2 * operating_count <= members {
             let message = format!(
-                "only {operating} of {members} members would run a node, which is not a majority: add successors for \
+                "only {operating_count} of {members} members would run a node, which is not a majority: add successors for \
                  the lost nodes"
             );
             return Err(Objection::new(code::WOULD_LOSE_QUORUM, message));
@@ -367,26 +369,29 @@ impl SignedStatement {
         }
         let digest = self.statement.digest();
         for RootSignature { member, signature } in &self.signatures {
-            if !configuration.member(member).is_some_and(|it| {
-                check(&self.statement.action.key_of(it), digest.as_bytes(), signature)
+            if !configuration.member(member).is_some_and(|signer| {
+                check(&self.statement.action.key_of(signer), digest.as_bytes(), signature)
             }) {
                 return refuse(format!(
                     "the signature of {member:?} is not by a member's current root key"
                 ));
             }
         }
-        let signed: BTreeSet<&MemberId> = self.signatures.iter().map(|it| &it.member).collect();
-        let found = signed.len();
+        let signing_members: BTreeSet<&MemberId> =
+            self.signatures.iter().map(|it| &it.member).collect();
+        let signer_count = signing_members.len();
         let needed = self.statement.needed(configuration);
-        if found < needed {
-            let others = configuration.members.iter().filter(|it| !signed.contains(&it.id));
-            let others = others.map(|it| it.id.as_str()).collect::<Vec<_>>().join(", ");
+        if signer_count < needed {
+            let missing_signers =
+                configuration.members.iter().filter(|it| !signing_members.contains(&it.id));
+            let missing_signers =
+                missing_signers.map(|it| it.id.as_str()).collect::<Vec<_>>().join(", ");
             return refuse(format!(
-                "too few members signed: {found} of {needed} required; not signed by {others}"
+                "too few members signed: {signer_count} of {needed} required; not signed by {missing_signers}"
             ));
         }
         match (&self.statement.action, &self.seal) {
-            (RootAction::ReplaceRoot { member, .. }, None) if !signed.contains(member) => {
+            (RootAction::ReplaceRoot { member, .. }, None) if !signing_members.contains(member) => {
                 refuse(format!("{member} must sign with its new root key"))
             }
             (
@@ -395,7 +400,7 @@ impl SignedStatement {
             ) => Ok(()),
             (RootAction::Recover(recovery), Some(seal)) => {
                 if let Some(node) =
-                    recovery.successors.iter().find(|it| !signed.contains(&it.member))
+                    recovery.successors.iter().find(|it| !signing_members.contains(&it.member))
                 {
                     return refuse(format!(
                         "{} must sign, because the statement registers a node in its name",

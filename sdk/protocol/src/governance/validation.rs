@@ -19,7 +19,8 @@ pub const MAX_ADDRESS_BYTES: usize = 260;
 /// A new node's id may exceed the highest existing id by at most this much. Without a limit, one
 /// member could take the largest possible id and leave none for later nodes.
 pub const MAX_ID_STEP: u64 = 1000;
-/// Maximum number of members, and of active nodes. A proposal holds an entry for each.
+/// Maximum number of members, and of active nodes. It bounds the size of a proposal, which holds a
+/// ballot for each member and an installation report for each node.
 const MAX_PARTIES: usize = 64;
 const MAX_MEMBER_NAME_BYTES: usize = 256;
 /// Methods of the governance contract that nodes call automatically.
@@ -45,14 +46,14 @@ pub fn address_problem(address: &str) -> Option<&'static str> {
     };
     let name = host.strip_suffix('.').unwrap_or(host);
     // Reject numeric host names such as "0": resolvers read them as IP addresses.
-    let is_name = name.split('.').all(is_label)
+    let is_host_name = name.split('.').all(is_label)
         && !name.bytes().all(|b| b.is_ascii_digit() || b == b'.')
         && address.len() <= MAX_ADDRESS_BYTES;
     match ip {
         Some(ip) if ip.is_unspecified() => {
             Some("peers cannot reach a node at an unspecified address")
         }
-        None if !is_name => {
+        None if !is_host_name => {
             Some("expected a host name, an IPv4 address or a bracketed IPv6 address")
         }
         _ => None,
@@ -68,15 +69,17 @@ impl Configuration {
         for contract in &self.contracts {
             self.check_contract(contract, &mut problems);
         }
-        for it in &self.parameters {
-            match self.range(&it.name) {
-                None => problems.push(format!("parameter {:?} is not a known parameter", it.name)),
-                Some((min, max)) if !(min..=max).contains(&it.value) => {
+        for setting in &self.parameters {
+            match self.parameter_range(&setting.name) {
+                None => {
+                    problems.push(format!("parameter {:?} is not a known parameter", setting.name))
+                }
+                Some((min, max)) if !(min..=max).contains(&setting.value) => {
                     let max =
                         if max == u64::MAX { String::new() } else { format!(" and at most {max}") };
                     problems.push(format!(
                         "parameter {} = {}: must be at least {min}{max}",
-                        it.name, it.value
+                        setting.name, setting.value
                     ));
                 }
                 Some(_) => {}
@@ -94,14 +97,14 @@ impl Configuration {
     pub fn check_change(&self, after: &Configuration) -> Result<(), Objection> {
         let mut problems = after.problems();
         if !problems.is_empty() {
-            let known = self.problems();
-            problems.retain(|problem| !known.contains(problem));
+            let existing_problems = self.problems();
+            problems.retain(|problem| !existing_problems.contains(problem));
         }
         if problems.is_empty() { Ok(()) } else { Err(Objection::invalid(problems.join("; "))) }
     }
 
     /// Returns the lowest and the highest value of a known parameter.
-    fn range(&self, name: &str) -> Option<(u64, u64)> {
+    fn parameter_range(&self, name: &str) -> Option<(u64, u64)> {
         Some(match name {
             parameter::ATTEST_MEMBERS => (1, self.members.len() as u64),
             // With less than the minimum, the governance contract could not undo the change. At the
@@ -155,7 +158,7 @@ impl Configuration {
         if !self.active_nodes().any(|node| node.role == NodeRole::Voter) {
             problems.push("a channel needs at least one voter".into());
         }
-        let mut keys = BTreeSet::new();
+        let mut used_keys = BTreeSet::new();
         for node in &self.nodes {
             let id = node.id;
             if self.protocol >= GOVERNED_VERSION && id >= FIRST_ROOT_SIGNER {
@@ -163,15 +166,15 @@ impl Configuration {
             }
             if ![&node.identity_key, &node.network_key, &node.attestation_key]
                 .iter()
-                .all(|key| keys.insert(*key))
+                .all(|key| used_keys.insert(*key))
             {
                 problems.push(format!("node {id}: one of its keys is already in use"));
             }
         }
-        for member in self.members.iter().filter(|member| !keys.insert(&member.root_key)) {
+        for member in self.members.iter().filter(|member| !used_keys.insert(&member.root_key)) {
             problems.push(format!("member {}: its root key is already in use", member.id));
         }
-        let mut addresses = BTreeSet::new();
+        let mut used_addresses = BTreeSet::new();
         for node in self.active_nodes() {
             let id = node.id;
             if !(1..=MAX_ADDRESSES).contains(&node.addresses.len()) {
@@ -180,7 +183,7 @@ impl Configuration {
             for address in &node.addresses {
                 if let Some(problem) = address_problem(address) {
                     problems.push(format!("node {id}: address {address:?}: {problem}"));
-                } else if !addresses.insert(address.to_ascii_lowercase()) {
+                } else if !used_addresses.insert(address.to_ascii_lowercase()) {
                     problems.push(format!("node {id}: address {address:?} is already in use"));
                 }
             }
@@ -197,10 +200,10 @@ impl Configuration {
         if !contract.policies.is_sorted_by(|a, b| a.method < b.method) {
             problems.push(format!("contract {name}: policies must be sorted by method and unique"));
         }
-        let members = self.members.len();
-        for it in &contract.policies {
-            let method = &it.method;
-            let text = &it.policy;
+        let member_count = self.members.len();
+        for method_policy in &contract.policies {
+            let method = &method_policy.method;
+            let text = &method_policy.policy;
             let problem = match text.parse::<Policy>().map(|policy| policy.fewest_members()) {
                 _ if name == CONTRACT
                     && NODE_METHODS.contains(&method.as_str())
@@ -213,8 +216,8 @@ impl Configuration {
                 Ok(None) => {
                     format!("no author can satisfy {text:?}: the policy needs a term for the owner")
                 }
-                Ok(Some(fewest)) if fewest > members => {
-                    format!("{members} members cannot satisfy {text:?}, which needs {fewest}")
+                Ok(Some(fewest)) if fewest > member_count => {
+                    format!("{member_count} members cannot satisfy {text:?}, which needs {fewest}")
                 }
                 Ok(Some(_)) => continue,
             };

@@ -34,8 +34,8 @@ impl Frontier {
     /// largest first. Returns `None` unless `size` is below 2^63 and there is one hash for each of
     /// its set bits.
     pub fn of(size: u64, subtrees: Vec<Hash>) -> Option<Frontier> {
-        let fits = size <= MAX_TREE_SIZE && subtrees.len() == size.count_ones() as usize;
-        fits.then_some(Frontier { size, subtrees })
+        let is_valid = size <= MAX_TREE_SIZE && subtrees.len() == size.count_ones() as usize;
+        is_valid.then_some(Frontier { size, subtrees })
     }
 
     /// Level, index and hash of each complete subtree, the largest first.
@@ -64,7 +64,7 @@ impl Frontier {
         // Adding one to the size carries through its trailing one bits; each carry joins two
         // subtrees of equal size.
         for carry in 0..self.size.trailing_ones() as u8 {
-            let left = self.subtrees.pop().expect("one subtree per one bit of the size");
+            let left = self.subtrees.pop().expect("one subtree per set bit of the size");
             hash = node_hash(&left, &hash);
             let level = carry + 1;
             on_complete(level, self.size >> level, &hash);

@@ -30,7 +30,7 @@ pub enum LogProofError {
 /// Returns the inclusion proof of leaf `index` in the log of `size` leaves, ordered from the leaf
 /// upwards.
 ///
-/// `node(level, index)` looks up complete nodes, as [`Frontier::append_with`](super::Frontier)
+/// `read_node(level, index)` looks up complete nodes, as [`Frontier::append_with`](super::Frontier)
 /// reported them.
 ///
 /// # Errors
@@ -38,7 +38,7 @@ pub enum LogProofError {
 pub fn inclusion_proof(
     index: u64,
     size: u64,
-    mut node: impl FnMut(u8, u64) -> Option<Hash>,
+    mut read_node: impl FnMut(u8, u64) -> Option<Hash>,
 ) -> Result<Vec<Hash>, LogProofError> {
     if index >= size {
         return Err(LogProofError::OutOfRange);
@@ -47,12 +47,12 @@ pub fn inclusion_proof(
     let mut start = 0;
     let mut end = size;
     while end - start > 1 {
-        let middle = start + split(end - start);
+        let middle = start + split_point(end - start);
         if index < middle {
-            path.push(range_hash(middle, end, &mut node)?);
+            path.push(range_hash(middle, end, &mut read_node)?);
             end = middle;
         } else {
-            path.push(range_hash(start, middle, &mut node)?);
+            path.push(range_hash(start, middle, &mut read_node)?);
             start = middle;
         }
     }
@@ -67,9 +67,9 @@ pub fn inclusion_proof(
 /// [`LogProofError::MissingNode`].
 pub fn subtrees(
     size: u64,
-    mut node: impl FnMut(u8, u64) -> Option<Hash>,
+    mut read_node: impl FnMut(u8, u64) -> Option<Hash>,
 ) -> Result<Vec<Hash>, LogProofError> {
-    range_subtrees(0, size, &mut node)
+    range_subtrees(0, size, &mut read_node)
 }
 
 /// Returns the proof that the log of `old` leaves is a prefix of the log of `new` leaves. The proof
@@ -80,7 +80,7 @@ pub fn subtrees(
 pub fn consistency_proof(
     old: u64,
     new: u64,
-    mut node: impl FnMut(u8, u64) -> Option<Hash>,
+    mut read_node: impl FnMut(u8, u64) -> Option<Hash>,
 ) -> Result<Vec<Hash>, LogProofError> {
     if old > new {
         return Err(LogProofError::OutOfRange);
@@ -92,19 +92,19 @@ pub fn consistency_proof(
     let mut start = 0;
     let mut end = new;
     while end != old {
-        let middle = start + split(end - start);
+        let middle = start + split_point(end - start);
         if old <= middle {
-            path.push(range_hash(middle, end, &mut node)?);
+            path.push(range_hash(middle, end, &mut read_node)?);
             end = middle;
         } else {
-            path.push(range_hash(start, middle, &mut node)?);
+            path.push(range_hash(start, middle, &mut read_node)?);
             start = middle;
         }
     }
     // The walk ends at the last subtree of the old log. If that is the whole old log, the verifier
     // has its hash already.
     if start != 0 {
-        path.push(range_hash(start, end, &mut node)?);
+        path.push(range_hash(start, end, &mut read_node)?);
     }
     path.reverse();
     Ok(path)
@@ -123,7 +123,7 @@ pub fn root_from_inclusion(
     if index >= size {
         return Err(LogProofError::OutOfRange);
     }
-    let mut cursor = PathCursor { position: index, last: size - 1 };
+    let mut cursor = PathCursor { position: index, last_position: size - 1 };
     let mut root = *leaf;
     for sibling in proof {
         root = match cursor.step()? {
@@ -156,8 +156,8 @@ pub fn verify_inclusion(
 /// already has it. This function prepends that root: evidence of a fork must state which old root
 /// the new log contains.
 pub fn consistency_path(old: u64, old_root: &Hash, proof: &[Hash]) -> Vec<Hash> {
-    let seed = old.is_power_of_two().then_some(*old_root);
-    seed.into_iter().chain(proof.iter().copied()).collect()
+    let first_hash = old.is_power_of_two().then_some(*old_root);
+    first_hash.into_iter().chain(proof.iter().copied()).collect()
 }
 
 /// Computes the roots at the sizes `old` and `new` (`0 < old < new`) from a [`consistency_path`].
@@ -175,11 +175,15 @@ pub fn roots_from_consistency(
     if old == 0 || old >= new {
         return Err(LogProofError::OutOfRange);
     }
-    let (seed, path) = path.split_first().ok_or(LogProofError::WrongLength)?;
-    let skipped = (old - 1).trailing_ones();
-    let mut cursor = PathCursor { position: (old - 1) >> skipped, last: (new - 1) >> skipped };
-    let mut old_root = *seed;
-    let mut new_root = *seed;
+    let (first_hash, path) = path.split_first().ok_or(LogProofError::WrongLength)?;
+    // The path starts at the root of the old log's last complete subtree, not at a leaf.
+    let skipped_levels = (old - 1).trailing_ones();
+    let mut cursor = PathCursor {
+        position: (old - 1) >> skipped_levels,
+        last_position: (new - 1) >> skipped_levels,
+    };
+    let mut old_root = *first_hash;
+    let mut new_root = *first_hash;
     for sibling in path {
         match cursor.step()? {
             Side::Left => {
@@ -214,9 +218,9 @@ pub fn verify_consistency(
         return expect_root(expected, old_root);
     }
     let path = consistency_path(old, old_root, proof);
-    let (old_found, new_found) = roots_from_consistency(old, new, &path)?;
-    expect_root(old_found, old_root)?;
-    expect_root(new_found, new_root)
+    let (computed_old_root, computed_new_root) = roots_from_consistency(old, new, &path)?;
+    expect_root(computed_old_root, old_root)?;
+    expect_root(computed_new_root, new_root)
 }
 
 /// Whether the next hash of a path is the left or the right sibling.
@@ -230,17 +234,17 @@ struct PathCursor {
     /// Position of the current node within its level.
     position: u64,
     /// Position of the level's last node.
-    last: u64,
+    last_position: u64,
 }
 
 impl PathCursor {
     /// Moves up one level, and returns the side of the sibling. On the right edge, also skips the
     /// levels where the node has no sibling.
     fn step(&mut self) -> Result<Side, LogProofError> {
-        if self.last == 0 {
+        if self.last_position == 0 {
             return Err(LogProofError::WrongLength);
         }
-        let (side, levels) = if self.position & 1 == 1 || self.position == self.last {
+        let (side, levels) = if self.position & 1 == 1 || self.position == self.last_position {
             (Side::Left, self.position.trailing_zeros() + 1)
         } else {
             (Side::Right, 1)
@@ -248,22 +252,22 @@ impl PathCursor {
         // Shift in two steps, because `levels` can be 64 and a single shift would overflow. It
         // cannot exceed 64: trailing zeros are counted only for a non-zero position.
         self.position = self.position >> (levels - 1) >> 1;
-        self.last = self.last >> (levels - 1) >> 1;
+        self.last_position = self.last_position >> (levels - 1) >> 1;
         Ok(side)
     }
 
     fn finish(self) -> Result<(), LogProofError> {
-        if self.last == 0 { Ok(()) } else { Err(LogProofError::WrongLength) }
+        if self.last_position == 0 { Ok(()) } else { Err(LogProofError::WrongLength) }
     }
 }
 
-fn expect_root(found: Hash, expected: &Hash) -> Result<(), LogProofError> {
-    if found == *expected { Ok(()) } else { Err(LogProofError::WrongRoot) }
+fn expect_root(computed: Hash, expected: &Hash) -> Result<(), LogProofError> {
+    if computed == *expected { Ok(()) } else { Err(LogProofError::WrongRoot) }
 }
 
 /// Returns the point at which RFC 6962 splits a tree: the largest power of two below `size`. `size`
 /// must be at least 2.
-fn split(size: u64) -> u64 {
+fn split_point(size: u64) -> u64 {
     1 << (size - 1).ilog2()
 }
 
@@ -272,21 +276,21 @@ fn split(size: u64) -> u64 {
 fn range_hash(
     start: u64,
     end: u64,
-    node: &mut impl FnMut(u8, u64) -> Option<Hash>,
+    read_node: &mut impl FnMut(u8, u64) -> Option<Hash>,
 ) -> Result<Hash, LogProofError> {
-    Ok(root_of(&range_subtrees(start, end, node)?))
+    Ok(root_of(&range_subtrees(start, end, read_node)?))
 }
 
 fn range_subtrees(
     mut start: u64,
     end: u64,
-    node: &mut impl FnMut(u8, u64) -> Option<Hash>,
+    read_node: &mut impl FnMut(u8, u64) -> Option<Hash>,
 ) -> Result<Vec<Hash>, LogProofError> {
     let mut subtrees = Vec::new();
     while start < end {
         let level = (end - start).ilog2() as u8;
         let index = start >> level;
-        let hash = node(level, index).ok_or(LogProofError::MissingNode { level, index })?;
+        let hash = read_node(level, index).ok_or(LogProofError::MissingNode { level, index })?;
         subtrees.push(hash);
         start += 1 << level;
     }

@@ -57,15 +57,16 @@ impl<'a> Matching<'a> {
             if !self.is_eligible(term, signer) || !visited.groups.insert((term, group)) {
                 continue;
             }
-            let assigned = self.assigned(term);
+            let term_signers = self.signers_of_term(term);
             // If the term already has a signer of this group, that signer must move. Otherwise, use
             // a free slot, or move any of the term's signers.
-            let holder = assigned.iter().copied().find(|other| self.group(term, *other) == group);
-            let has_free_slot = match holder {
-                Some(holder) => self.find_slot(holder, visited),
+            let same_group_signer =
+                term_signers.iter().copied().find(|other| self.group(term, *other) == group);
+            let has_free_slot = match same_group_signer {
+                Some(same_group_signer) => self.find_slot(same_group_signer, visited),
                 None if !visited.terms.insert(term) => false,
-                None if assigned.len() < self.terms[term].count => true,
-                None => assigned.into_iter().any(|other| {
+                None if term_signers.len() < self.terms[term].count => true,
+                None => term_signers.into_iter().any(|other| {
                     visited.groups.insert((term, self.group(term, other)))
                         && self.find_slot(other, visited)
                 }),
@@ -78,7 +79,7 @@ impl<'a> Matching<'a> {
         false
     }
 
-    fn assigned(&self, term: usize) -> Vec<usize> {
+    fn signers_of_term(&self, term: usize) -> Vec<usize> {
         (0..self.signers.len()).filter(|signer| self.assignments[*signer] == Some(term)).collect()
     }
 

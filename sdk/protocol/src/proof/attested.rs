@@ -41,6 +41,7 @@ impl Attested {
 struct Signature {
     key: [u8; 32],
     checkpoint: Checkpoint,
+    /// Whether the signature vouches for a part of the log that a recovery discarded.
     is_abandoned: bool,
 }
 
@@ -51,26 +52,28 @@ impl Verifier {
     /// See [`ChainError`].
     pub fn receipts(&self, file: &SealedStatement) -> Result<Attested, ChainError> {
         let receipts = &file.transparent.receipts;
-        if let Some(other) = receipts.iter().find(|it| it.genesis != self.trust.channel) {
-            return Err(ProofError::WrongChannel(other.genesis).into());
+        if let Some(foreign_receipt) = receipts.iter().find(|it| it.genesis != self.trust.channel) {
+            return Err(ProofError::WrongChannel(foreign_receipt.genesis).into());
         }
         let chain = self.chain(&file.seals, &verify_signature)?;
         let leaf = file.transparent.statement.encode();
-        let nodes = nodes(&chain);
+        let nodes = all_node_keys(&chain);
         let mut signatures = Vec::new();
         for receipt in receipts {
             let signer = nodes.iter().find(|(_, key)| KeyId::of(key) == receipt.key_id);
             let Some(&(node, key)) = signer else { continue };
             let public_key = PublicKey::from_bytes(&key).ok();
-            let signed = public_key.and_then(|key| receipt.verify_inclusion(&leaf, &key).ok());
-            let (Some(checkpoint), Evidence::Inclusion { index, .. }) = (signed, &receipt.evidence)
+            let signed_checkpoint =
+                public_key.and_then(|key| receipt.verify_inclusion(&leaf, &key).ok());
+            let (Some(checkpoint), Evidence::Inclusion { index, .. }) =
+                (signed_checkpoint, &receipt.evidence)
             else {
                 return Err(ProofError::BadSignature(node).into());
             };
             let is_abandoned = chain.is_abandoned(checkpoint.epoch, index + 1);
             signatures.push(Signature { key, checkpoint, is_abandoned });
         }
-        self.attested(&chain, &signatures)
+        self.find_attesting_set(&chain, &signatures)
     }
 
     /// Verifies that enough members of one signer set cosigned a note's checkpoint, and returns the
@@ -91,49 +94,55 @@ impl Verifier {
         let chain = self.chain(&[], &verify_signature)?;
         let is_abandoned = chain.is_abandoned(checkpoint.epoch, checkpoint.size);
         let mut signatures = Vec::new();
-        for (node, key) in nodes(&chain) {
+        for (node, key) in all_node_keys(&chain) {
             let cosigner = checkpoint.cosigner_key(node, &key);
             if cosigner.line(note).is_some() {
                 checkpoint.cosigned(&cosigner, note).ok_or(ProofError::BadSignature(node))?;
                 signatures.push(Signature { key, checkpoint, is_abandoned });
             }
         }
-        Ok((checkpoint, self.attested(&chain, &signatures)?))
+        Ok((checkpoint, self.find_attesting_set(&chain, &signatures)?))
     }
 
     /// Finds the newest signer set for which the signatures pass all checks. If there is none,
     /// returns the error from the newest set that had enough signatures. If no set had enough,
     /// returns the error from the newest set.
-    fn attested(
+    fn find_attesting_set(
         &self,
         chain: &Chain<'_>,
         signatures: &[Signature],
     ) -> Result<Attested, ChainError> {
-        let is_too_few = |it: &_| matches!(it, ChainError::Proof(ProofError::TooFewMembers { .. }));
+        let is_too_few_members =
+            |error: &_| matches!(error, ChainError::Proof(ProofError::TooFewMembers { .. }));
         let newest = chain.sets.len() - 1;
-        let mut result = self.attested_by(chain, newest, signatures);
+        let mut result = self.verify_against_set(chain, newest, signatures);
         for index in (0..newest).rev() {
-            let Err(refusal) = &result else { break };
-            match self.attested_by(chain, index, signatures) {
-                Err(error) if is_too_few(&error) || !is_too_few(refusal) => {}
-                better => result = better,
+            let Err(current_error) = &result else { break };
+            match self.verify_against_set(chain, index, signatures) {
+                Err(error) if is_too_few_members(&error) || !is_too_few_members(current_error) => {}
+                older_result => result = older_result,
             }
         }
         result
     }
 
-    fn attested_by(
+    fn verify_against_set(
         &self,
         chain: &Chain<'_>,
-        index: usize,
+        set_index: usize,
         signatures: &[Signature],
     ) -> Result<Attested, ChainError> {
-        let signers = chain.sets[index];
+        let signers = chain.sets[set_index];
         let attested_where = |is_counted: &dyn Fn(&Signature) -> bool| {
-            let signed = signatures.iter().filter(|it| is_counted(it)).filter_map(|it| {
-                Some((signers.nodes().find(|node| node.key == it.key)?.clone(), it.checkpoint))
-            });
-            let replaced = index + 1 < chain.sets.len();
+            let signed = signatures.iter().filter(|signature| is_counted(signature)).filter_map(
+                |signature| {
+                    Some((
+                        signers.nodes().find(|node| node.key == signature.key)?.clone(),
+                        signature.checkpoint,
+                    ))
+                },
+            );
+            let replaced = set_index + 1 < chain.sets.len();
             Attested { signers: signers.clone(), replaced, signed: signed.collect() }
         };
         let found = attested_where(&|_| true).members().len();
@@ -141,12 +150,13 @@ impl Verifier {
         if found < needed {
             return Err(ProofError::TooFewMembers { found, needed }.into());
         }
-        chain.usable(index)?;
-        if attested_where(&|it| !it.is_abandoned).members().len() < needed {
+        chain.usable(set_index)?;
+        if attested_where(&|signature| !signature.is_abandoned).members().len() < needed {
             return Err(ChainError::Abandoned);
         }
-        let attested =
-            attested_where(&|it| !it.is_abandoned && chain.follows_pin(index, &it.checkpoint));
+        let attested = attested_where(&|signature| {
+            !signature.is_abandoned && chain.follows_pin(set_index, &signature.checkpoint)
+        });
         if attested.members().len() < needed {
             return Err(ProofError::BehindPin.into());
         }
@@ -155,6 +165,6 @@ impl Verifier {
 }
 
 /// Returns the id and the key of every node in the chain's signer sets.
-fn nodes(chain: &Chain<'_>) -> BTreeSet<(u64, [u8; 32])> {
+fn all_node_keys(chain: &Chain<'_>) -> BTreeSet<(u64, [u8; 32])> {
     chain.sets.iter().flat_map(|set| set.nodes()).map(|it| (it.node, it.key)).collect()
 }

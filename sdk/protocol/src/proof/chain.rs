@@ -39,7 +39,8 @@ impl DatedSeal {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Verifier {
-    /// The genesis signer set, the required number of members, and the pin.
+    /// The genesis signer set, the required number of members, and the pin (a state of the channel
+    /// that was verified earlier).
     pub trust: Trust,
     /// The seals since the genesis, as far as they are known. Each verification checks them.
     pub seals: Vec<DatedSeal>,
@@ -124,22 +125,23 @@ impl Verifier {
             return Err(ProofError::WrongChannel(block.channel).into());
         }
         let chain = self.chain(&bundle.seals, check)?;
-        let index = match bundle.seals.len() {
+        let set_index = match bundle.seals.len() {
             0 => chain.index_of(block.signer_set_version)?,
-            seals => seals,
+            seal_count => seal_count,
         };
-        let signers = chain.usable(index)?;
+        let signers = chain.usable(set_index)?;
         let checkpoint =
             bundle.head.verify(&trust.channel, signers, trust.needed(signers), check)?;
-        let is_block_after =
-            |it: &DatedSeal| block.height >= it.height || block.time_ms >= it.time_ms;
-        if self.replacement(signers).is_some_and(is_block_after) {
+        let is_replaced_at_block = |replacement: &DatedSeal| {
+            block.height >= replacement.height || block.time_ms >= replacement.time_ms
+        };
+        if self.replacement(signers).is_some_and(is_replaced_at_block) {
             return Err(ChainError::AfterReplacement(signers.version));
         }
         if chain.is_abandoned(checkpoint.epoch, checkpoint.size) {
             return Err(ChainError::Abandoned);
         }
-        if !chain.follows_pin(index, &checkpoint) || self.precedes_pin(&checkpoint) {
+        if !chain.follows_pin(set_index, &checkpoint) || self.precedes_pin(&checkpoint) {
             return Err(ProofError::BehindPin.into());
         }
         bundle.verify_claims(&checkpoint, check)?;
@@ -149,10 +151,11 @@ impl Verifier {
     /// Whether the checkpoint is older than the pin or conflicts with it, and is not a known prefix
     /// of the pinned log.
     pub(super) fn precedes_pin(&self, checkpoint: &Checkpoint) -> bool {
-        !self.is_linked(checkpoint) && self.trust.pin.is_some_and(|pin| pin.refuses(checkpoint))
+        !self.is_prefix_of_pinned_log(checkpoint)
+            && self.trust.pin.is_some_and(|pin| pin.refuses(checkpoint))
     }
 
-    fn is_linked(&self, checkpoint: &Checkpoint) -> bool {
+    fn is_prefix_of_pinned_log(&self, checkpoint: &Checkpoint) -> bool {
         self.linked.contains(&(checkpoint.size, checkpoint.root))
     }
 
@@ -189,6 +192,7 @@ pub(super) struct Chain<'a> {
 }
 
 impl Chain<'_> {
+    /// Returns the index in `sets` of the signer set whose version is `needed`.
     fn index_of(&self, needed: u64) -> Result<usize, ChainError> {
         let known = self.sets[self.seals.len()].version;
         if needed > known {
@@ -212,13 +216,15 @@ impl Chain<'_> {
 
     /// Whether a recovery discarded any of the first `size` leaves of the log of `epoch`.
     pub(super) fn is_abandoned(&self, epoch: u64, size: u64) -> bool {
-        self.seals.iter().any(|it| u64::from(it.head.block.epoch) > epoch && it.head.size <= size)
+        self.seals
+            .iter()
+            .any(|seal| u64::from(seal.head.block.epoch) > epoch && seal.head.size <= size)
     }
 
     /// Whether the pin, if any, allows the set at `index` to sign `checkpoint`.
     pub(super) fn follows_pin(&self, index: usize, checkpoint: &Checkpoint) -> bool {
         let pin = self.verifier.trust.pin;
         pin.is_none_or(|pin| self.sets[..=index].iter().any(|it| pin.fits(it)))
-            || self.verifier.is_linked(checkpoint)
+            || self.verifier.is_prefix_of_pinned_log(checkpoint)
     }
 }

@@ -198,7 +198,7 @@ impl Listing {
     /// key.
     ///
     /// # Errors
-    /// Those of `read`.
+    /// The errors of `read`.
     pub fn of<E>(
         trie: &Trie,
         prefix: StateKey,
@@ -207,9 +207,10 @@ impl Listing {
         let found = match trie.prove_prefix(&prefix) {
             PrefixProof::Nothing(proof) => Found::Nothing(proof),
             PrefixProof::All { leaves, steps } => {
-                let record = |leaf: StateLeaf| Ok(Record { value: read(&leaf)?, key: leaf.key });
+                let read_record =
+                    |leaf: StateLeaf| Ok(Record { value: read(&leaf)?, key: leaf.key });
                 Found::All {
-                    records: leaves.into_iter().map(record).collect::<Result<_, _>>()?,
+                    records: leaves.into_iter().map(read_record).collect::<Result<_, _>>()?,
                     steps,
                 }
             }

@@ -27,7 +27,7 @@ impl ProofBundle {
     /// Returns the issuers of the listed authorizations and documents, and the parties of the
     /// listed arrangements.
     pub fn named_members(&self) -> BTreeSet<MemberId> {
-        self.values().filter_map(members).flatten().collect()
+        self.listed_values().filter_map(members_named_in).flatten().collect()
     }
 
     /// Whether a result may differ between two ledger times: a listed change was recorded or took
@@ -36,22 +36,23 @@ impl ProofBundle {
     pub fn may_differ(&self, earlier_ms: u64, later_ms: u64) -> bool {
         let is_new_day = Date::of_ms(earlier_ms) < Date::of_ms(later_ms);
         let is_between = |time_ms| earlier_ms < time_ms && time_ms <= later_ms;
-        self.values().any(|value| is_new_day || times(value).into_iter().any(is_between))
+        self.listed_values()
+            .any(|value| is_new_day || change_times(value).into_iter().any(is_between))
     }
 
-    fn values(&self) -> impl Iterator<Item = &RecordValue> {
+    fn listed_values(&self) -> impl Iterator<Item = &RecordValue> {
         self.listings().flat_map(Listing::records).map(|record| &record.value)
     }
 }
 
-fn members(value: &RecordValue) -> Option<Vec<MemberId>> {
+fn members_named_in(value: &RecordValue) -> Option<Vec<MemberId>> {
     match value {
         RecordValue::Plain(value) => Some(decode::<Mra>(value).ok()?.terms.parties),
         RecordValue::Log(entries) => {
-            let first = &entries.first()?.payload;
-            let issuer = match decode::<Transition>(first) {
+            let first_payload = &entries.first()?.payload;
+            let issuer = match decode::<Transition>(first_payload) {
                 Ok(transition) => transition.authorization.member,
-                Err(_) => decode::<DocumentChange>(first).ok()?.document.issuer,
+                Err(_) => decode::<DocumentChange>(first_payload).ok()?.document.issuer,
             };
             Some([issuer].into())
         }
@@ -59,7 +60,7 @@ fn members(value: &RecordValue) -> Option<Vec<MemberId>> {
 }
 
 /// Returns the times at which the changes in a value were recorded and take effect.
-fn times(value: &RecordValue) -> Vec<u64> {
+fn change_times(value: &RecordValue) -> Vec<u64> {
     let mut times = Vec::new();
     match value {
         RecordValue::Log(entries) => {
@@ -73,8 +74,11 @@ fn times(value: &RecordValue) -> Vec<u64> {
             times.extend(decode::<FormerMember>(value).map(|it| it.removed_ms));
             if let Ok(mra) = decode::<Mra>(value) {
                 times.extend(mra.acceptances.iter().map(|it| it.accepted_ms));
-                times
-                    .extend(mra.departures.iter().flat_map(|it| [it.recorded_ms, it.effective_ms]));
+                times.extend(
+                    mra.departures
+                        .iter()
+                        .flat_map(|departure| [departure.recorded_ms, departure.effective_ms]),
+                );
             }
             for period in decode::<Alias>(value).iter().flat_map(|it| &it.periods) {
                 times.push(period.from_ms);

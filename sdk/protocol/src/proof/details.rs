@@ -40,7 +40,7 @@ pub struct Details(BTreeMap<(MemberId, String), Holder>);
 fn newest_version(listing: &Listing) -> Option<Version<DetailFacts>> {
     let has_record_prefix = listing.prefix.components().next()? == RECORD;
     match listing.records() {
-        [only] if has_record_prefix => match &only.value {
+        [record] if has_record_prefix => match &record.value {
             RecordValue::Plain(value) => cbor::decode(value).ok(),
             RecordValue::Log(_) => None,
         },
@@ -48,14 +48,17 @@ fn newest_version(listing: &Listing) -> Option<Version<DetailFacts>> {
     }
 }
 
+/// Whether the listing contains only the newest version of an `aeo` record.
 pub(super) fn is_details(listing: &Listing) -> bool {
     newest_version(listing).is_some()
 }
 
-/// Maps each commitment to the bundle's record versions that have it, each with its contract id.
+/// Groups the bundle's record versions by commitment, as (contract id, version) pairs.
 /// Withdrawn versions are skipped. Several versions may share a commitment, because any member can
 /// notarize the commitment of another member's record.
-fn versions(bundle: &ProofBundle) -> BTreeMap<Hash, Vec<(u32, Version<DetailFacts>)>> {
+fn versions_by_commitment(
+    bundle: &ProofBundle,
+) -> BTreeMap<Hash, Vec<(u32, Version<DetailFacts>)>> {
     let mut by_commitment = BTreeMap::<_, Vec<_>>::new();
     for listing in bundle.listings() {
         if let Some(version) = newest_version(listing).filter(|it| it.withdrawn.is_none()) {
@@ -82,16 +85,18 @@ impl Details {
     ) -> Result<Details, ProofError> {
         let mut holders = BTreeMap::new();
         let listed_versions =
-            if disclosures.is_empty() { BTreeMap::new() } else { versions(bundle) };
+            if disclosures.is_empty() { BTreeMap::new() } else { versions_by_commitment(bundle) };
         for disclosure in disclosures {
             let matching_versions = listed_versions
                 .get(&disclosure.commitment()?)
                 .filter(|_| disclosure.record_type == RecordType::Aeo);
-            for (id, version) in matching_versions.ok_or(DisclosureError::WrongCommitment)? {
-                if Some(*id) == contract {
+            for (listed_contract, version) in
+                matching_versions.ok_or(DisclosureError::WrongCommitment)?
+            {
+                if Some(*listed_contract) == contract {
                     holders
                         .entry((version.member.clone(), version.facts.number.clone()))
-                        .or_insert_with(|| Holder::of(disclosure));
+                        .or_insert_with(|| Holder::from_disclosure(disclosure));
                 }
             }
         }
@@ -100,11 +105,12 @@ impl Details {
 
     /// Removes the disclosures that match no record version in the bundle, which [`Details::read`]
     /// would refuse. This happens if a record changes after the disclosure is created, but before
-    /// the proof is.
+    /// the proof is generated.
     pub fn retain_listed(disclosures: &mut Vec<Disclosure>, bundle: &ProofBundle) {
-        let listed_versions = versions(bundle);
-        disclosures
-            .retain(|it| it.commitment().is_ok_and(|hash| listed_versions.contains_key(&hash)));
+        let listed_versions = versions_by_commitment(bundle);
+        disclosures.retain(|disclosure| {
+            disclosure.commitment().is_ok_and(|hash| listed_versions.contains_key(&hash))
+        });
     }
 
     /// Returns the holder of an authorization, if the proof discloses anything about it.
@@ -128,8 +134,8 @@ impl Details {
 }
 
 impl Holder {
-    fn of(disclosure: &Disclosure) -> Holder {
-        let text = |pointer: &str| {
+    fn from_disclosure(disclosure: &Disclosure) -> Holder {
+        let text_at = |pointer: &str| {
             let position =
                 disclosure.fields.binary_search_by(|it| (*it.field.pointer).cmp(pointer)).ok()?;
             match &disclosure.fields[position].field.value {
@@ -137,13 +143,14 @@ impl Holder {
                 _ => None,
             }
         };
-        let identifier = |pointer: &str| {
+        let identifier_at = |pointer: &str| {
             let index = pointer.strip_prefix("/identifiers/")?.strip_suffix("/value")?;
-            let scheme =
-                text(&format!("/identifiers/{index}/scheme")).filter(|_| !index.contains('/'))?;
-            Some(PublicIdentifier { scheme, value: text(pointer)? })
+            let scheme = text_at(&format!("/identifiers/{index}/scheme"))
+                .filter(|_| !index.contains('/'))?;
+            Some(PublicIdentifier { scheme, value: text_at(pointer)? })
         };
-        let identifiers = disclosure.fields.iter().filter_map(|it| identifier(&it.field.pointer));
-        Holder { name: text(LEGAL_NAME), identifiers: identifiers.collect() }
+        let identifiers =
+            disclosure.fields.iter().filter_map(|it| identifier_at(&it.field.pointer));
+        Holder { name: text_at(LEGAL_NAME), identifiers: identifiers.collect() }
     }
 }

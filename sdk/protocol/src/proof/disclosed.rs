@@ -23,14 +23,14 @@ pub(super) fn disclosed(
         Claim::Transaction(_) => &[],
         Claim::Listing(listing) => listing.records(),
     });
-    let mut versions = records.flat_map(versions);
+    let mut versions = records.flat_map(stored_versions);
     versions
-        .find(|it| it.commitment == commitment && it.schema == disclosure.schema)
+        .find(|version| version.commitment == commitment && version.schema == disclosure.schema)
         .ok_or(ProofError::Disclosure(DisclosureError::WrongCommitment))
 }
 
 /// Returns all versions stored under a key; none if the key is not that of a notarized record.
-fn versions(record: &Record) -> impl Iterator<Item = Version<AnyFacts>> {
+fn stored_versions(record: &Record) -> impl Iterator<Item = Version<AnyFacts>> {
     let (plain, log): (Option<&ByteVec>, &[RecordLogEntry]) = match &record.value {
         RecordValue::Plain(value) => (Some(value), &[]),
         RecordValue::Log(entries) => (None, entries),

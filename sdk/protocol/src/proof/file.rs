@@ -51,8 +51,9 @@ impl FileFormat {
         T: for<'b> Decode<'b, ()> + Encode<()>,
     {
         let mut results = formats.iter().map(|it| it.decode(bytes));
-        let known = results.find(|it| !matches!(it, Err(ProofError::UnknownFormat)));
-        known.unwrap_or(Err(ProofError::UnknownFormat))
+        let matching_result =
+            results.find(|result| !matches!(result, Err(ProofError::UnknownFormat)));
+        matching_result.unwrap_or(Err(ProofError::UnknownFormat))
     }
 
     /// Like [`FileFormat::decode`], but with a size limit of `max_bytes`.

@@ -86,8 +86,8 @@ impl Head {
         if self.block.channel != *channel {
             return Err(ProofError::WrongChannel(self.block.channel));
         }
-        let set = (self.block.signer_set_version, self.block.signer_set);
-        if set != (signers.version, signers.digest()) {
+        let set_in_block = (self.block.signer_set_version, self.block.signer_set);
+        if set_in_block != (signers.version, signers.digest()) {
             return Err(ProofError::WrongSigners);
         }
         let checkpoint = self.checkpoint()?;

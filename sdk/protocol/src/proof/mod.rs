@@ -22,8 +22,8 @@
 //! * A bundle proves the state at the head's block, not the current state. This module has no
 //!   clock: the caller decides whether a proof is recent enough.
 //!
-//! The caller supplies the function that verifies signatures, so that contracts can use their
-//! host's.
+//! The caller supplies the function that verifies signatures, so that a contract can pass the
+//! function that its host provides.
 
 #[cfg(feature = "signatures")]
 mod attested;
@@ -75,12 +75,14 @@ const FORMAT: FileFormat = FileFormat { label: "precinto/proof/1", tag: "precint
 /// The format for a bundle in which an authorization's first day of validity was corrected. The
 /// body is encoded as in [`FORMAT`]. The new label makes verifiers older than release 0.4 refuse
 /// the file: they cannot decode the correction, and would report the operator as unknown.
-const CORRECTED: FileFormat = FileFormat { label: "precinto/proof/2", tag: "precinto/proof/2" };
+const CORRECTION_FORMAT: FileFormat =
+    FileFormat { label: "precinto/proof/2", tag: "precinto/proof/2" };
 
 /// The format for a bundle that lists a withholding. The body is encoded as in [`FORMAT`]. The new
 /// label makes verifiers older than release 0.5 refuse the file, because they do not understand
 /// withholdings.
-const WITHHOLDING: FileFormat = FileFormat { label: "precinto/proof/3", tag: "precinto/proof/3" };
+const WITHHOLDING_FORMAT: FileFormat =
+    FileFormat { label: "precinto/proof/3", tag: "precinto/proof/3" };
 
 /// A function that returns whether a public key signed a message, under strict Ed25519:
 /// `(key, message, signature)`.
@@ -259,9 +261,9 @@ impl ProofBundle {
     /// Encodes the bundle as a `.precinto` file.
     pub fn encode(&self) -> Vec<u8> {
         if self.lists_withholding() {
-            WITHHOLDING.encode(self)
+            WITHHOLDING_FORMAT.encode(self)
         } else if self.corrects_first_day() {
-            CORRECTED.encode(self)
+            CORRECTION_FORMAT.encode(self)
         } else {
             FORMAT.encode(self)
         }
@@ -293,7 +295,7 @@ impl ProofBundle {
     }
 
     fn decode_bare(bytes: &[u8]) -> Result<ProofBundle, ProofError> {
-        FileFormat::decode_any(&[FORMAT, CORRECTED, WITHHOLDING], bytes)
+        FileFormat::decode_any(&[FORMAT, CORRECTION_FORMAT, WITHHOLDING_FORMAT], bytes)
     }
 
     /// Verifies the whole bundle, with strict Ed25519 for signatures. On success, every claim was
@@ -350,11 +352,11 @@ impl ProofBundle {
     /// Checks that the claims ascend, and that none contains another.
     fn check_order(&self) -> Result<(), ProofError> {
         let is_ordered_and_disjoint = |pair: &[Claim]| {
-            let contained = match (&pair[0], &pair[1]) {
+            let is_contained = match (&pair[0], &pair[1]) {
                 (Claim::Listing(a), Claim::Listing(b)) => a.prefix.is_prefix_of(&b.prefix),
                 _ => false,
             };
-            pair[0].sort_key() < pair[1].sort_key() && !contained
+            pair[0].sort_key() < pair[1].sort_key() && !is_contained
         };
         if self.claims.windows(2).all(is_ordered_and_disjoint) {
             Ok(())

@@ -31,7 +31,7 @@ pub const ISSUER_UNPROVEN: &str = "issuer-unproven";
 pub struct Removals {
     former: Vec<FormerMember>,
     /// The members whose removal status is known. `None` means that it is known for every member.
-    covered: Option<BTreeSet<MemberId>>,
+    covered_members: Option<BTreeSet<MemberId>>,
     withholdings: Arc<Withholdings>,
 }
 
@@ -58,16 +58,22 @@ impl Removals {
     /// Reads the removals and withholdings from a verified bundle. `signers` is the set that signed
     /// the bundle's head.
     pub fn proven(bundle: &ProofBundle, signers: &SignerSet) -> Removals {
-        let listed = bundle.listings().filter_map(Removals::read_listing).map(|(id, _)| id);
-        let covered = listed.chain(signers.signers.iter().map(|it| it.member.clone())).collect();
+        let listed_members = bundle.listings().filter_map(Removals::read_listing).map(|(id, _)| id);
+        let covered_members =
+            listed_members.chain(signers.signers.iter().map(|it| it.member.clone())).collect();
         let withholdings = bundle.listings().flat_map(Listing::records).filter_map(read_log);
         let withholdings = Arc::new(withholdings.flatten().collect());
-        Removals { covered: Some(covered), withholdings, ..Removals::listed(bundle) }
+        Removals {
+            covered_members: Some(covered_members),
+            withholdings,
+            ..Removals::listed(bundle)
+        }
     }
 
     /// Reads the listings of a verified bundle, and assumes that none was omitted.
     pub(crate) fn listed(bundle: &ProofBundle) -> Removals {
-        Removals::new(bundle.listings().filter_map(|it| Removals::read_listing(it)?.1).collect())
+        let listed_members = bundle.listings().filter_map(Removals::read_listing);
+        Removals::new(listed_members.filter_map(|(_, former_member)| former_member).collect())
     }
 
     /// Decodes a `former-member` listing into the member's id and, if the member was removed, its
@@ -97,7 +103,9 @@ impl Removals {
 
     /// Whether the proof lacks the data to determine if the member was removed.
     pub fn is_unproven(&self, member: &str) -> bool {
-        self.covered.as_ref().is_some_and(|covered| !covered.contains(member))
+        self.covered_members
+            .as_ref()
+            .is_some_and(|covered_members| !covered_members.contains(member))
     }
 
     /// Returns the name of an authorization's status, and the time since which the status applies.
@@ -126,6 +134,8 @@ impl Removals {
         }
     }
 
+    /// Returns the status that overrides the issuer's records, with the time of the issuer's
+    /// removal if it is known. Returns `None` if the issuer is still a member at `as_of`.
     fn issuer_status(&self, issuer: &str, as_of: AsOf) -> Option<(&'static str, Option<u64>)> {
         match self.removed_ms(issuer, as_of.effective_ms.min(as_of.recorded_ms)) {
             Some(removed_ms) => Some((ISSUER_LEFT, Some(removed_ms))),

@@ -26,7 +26,8 @@ const FORMAT: FileFormat = FileFormat { label: "precinto/answer/1", tag: "precin
 /// The format for a file whose bundle lists a withholding. The body is encoded as in [`FORMAT`].
 /// The new label makes release 0.4 refuse the file; that release would otherwise report the
 /// operator as unknown.
-const WITHHOLDING: FileFormat = FileFormat { label: "precinto/answer/2", tag: "precinto/answer/2" };
+const WITHHOLDING_FORMAT: FileFormat =
+    FileFormat { label: "precinto/answer/2", tag: "precinto/answer/2" };
 
 /// An operator, with the identifier that the officer queried. CBOR `[tag, [scheme, value]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -156,7 +157,7 @@ impl ProofFile {
 
     /// Returns the bytes of the file.
     pub fn encode(&self) -> Vec<u8> {
-        let format = if self.bundle.lists_withholding() { WITHHOLDING } else { FORMAT };
+        let format = if self.bundle.lists_withholding() { WITHHOLDING_FORMAT } else { FORMAT };
         match &self.question {
             Some(question) => format.encode(&(question, &self.bundle, &self.details)),
             None => self.bundle.encode(),
@@ -169,7 +170,7 @@ impl ProofFile {
     /// As [`ProofBundle::decode`]; [`ProofError::Mismatch`] for a time that the proof cannot
     /// answer.
     pub fn decode(bytes: &[u8]) -> Result<ProofFile, ProofError> {
-        let decoded = FileFormat::decode_any(&[FORMAT, WITHHOLDING], bytes);
+        let decoded = FileFormat::decode_any(&[FORMAT, WITHHOLDING_FORMAT], bytes);
         let (question, bundle, details): (Question, ProofBundle, _) = match decoded {
             Err(ProofError::UnknownFormat) => {
                 return ProofBundle::decode_bare(bytes).map(Into::into);
@@ -191,7 +192,9 @@ impl ProofFile {
     pub fn without_details(mut self) -> ProofFile {
         if self.question.is_some() {
             self.details.clear();
-            self.bundle.claims.retain(|it| !matches!(it, Claim::Listing(it) if is_details(it)));
+            self.bundle
+                .claims
+                .retain(|claim| !matches!(claim, Claim::Listing(listing) if is_details(listing)));
         }
         self
     }

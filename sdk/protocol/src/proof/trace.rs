@@ -96,26 +96,26 @@ pub struct Trace {
     pub membership: Membership,
 }
 
-fn key(owner: &str, id: &RecordId) -> Option<StateKey> {
+fn record_key(owner: &str, id: &RecordId) -> Option<StateKey> {
     StateKey::new(0).component(owner.as_bytes()).and_then(|key| key.component(&id.0)).ok()
 }
 
 impl Manifest {
     /// Returns the root of the tree; `None` unless the records are sorted and unique.
     pub fn root(&self) -> Option<Hash> {
-        Some(self.tree()?.root())
+        Some(self.build_tree()?.root())
     }
 
     /// Proves that a record is or is not listed. Returns `None` unless the records are sorted and
     /// unique.
     pub fn prove(&self, owner: &str, id: &RecordId) -> Option<Membership> {
-        let path = self.tree()?.prove(&key(owner, id)?);
-        let listed = self.records.iter().find(|it| it.owner == owner && it.id == *id);
+        let path = self.build_tree()?.prove(&record_key(owner, id)?);
+        let listed = self.records.iter().find(|record| record.owner == owner && record.id == *id);
         Some(Membership {
             owner: owner.into(),
             id: *id,
             path,
-            leaf: listed.map(|it| self.leaf(it)),
+            leaf: listed.map(|record| self.leaf(record)),
         })
     }
 
@@ -125,9 +125,12 @@ impl Manifest {
         Leaf { version: record.version, commitment: record.commitment, salt }
     }
 
-    fn tree(&self) -> Option<Trie> {
-        let entry = |it: &TrainingRecord| {
-            Some((key(&it.owner, &it.id)?, Entry::plain(&cbor::encode(&self.leaf(it)))))
+    fn build_tree(&self) -> Option<Trie> {
+        let entry = |record: &TrainingRecord| {
+            Some((
+                record_key(&record.owner, &record.id)?,
+                Entry::plain(&cbor::encode(&self.leaf(record))),
+            ))
         };
         let entries: Option<Vec<_>> = self.records.iter().map(entry).collect();
         Trie::from_sorted(entries?).ok()
@@ -141,7 +144,7 @@ impl Membership {
     /// [`ProofError::State`] if the path leads elsewhere; [`ProofError::Mismatch`] if the tree has
     /// another value than [`Membership::leaf`].
     pub fn verify(&self, root: &Hash) -> Result<(), ProofError> {
-        let key = key(&self.owner, &self.id)
+        let key = record_key(&self.owner, &self.id)
             .ok_or(ProofError::Mismatch("the record's owner is invalid"))?;
         let claimed = self.leaf.as_ref().map(|leaf| Entry::plain(&cbor::encode(leaf)));
         match self.path.verify_key(root, &key)? == claimed {
@@ -171,11 +174,16 @@ impl Trace {
     /// # Errors
     /// [`ProofError::Mismatch`] if no root is disclosed, and the errors of [`Membership::verify`].
     pub fn verify_membership(&self) -> Result<(), ProofError> {
-        let card = self.model.disclosure.iter().filter(|it| it.record_type == RecordType::Model);
-        let root = card.flat_map(|it| &it.fields).find_map(|it| match &it.field.value {
-            Value::Text(root) if it.field.pointer == ROOT_POINTER => root.parse().ok(),
-            _ => None,
-        });
+        let card = self
+            .model
+            .disclosure
+            .iter()
+            .filter(|disclosure| disclosure.record_type == RecordType::Model);
+        let root =
+            card.flat_map(|it| &it.fields).find_map(|disclosed| match &disclosed.field.value {
+                Value::Text(root) if disclosed.field.pointer == ROOT_POINTER => root.parse().ok(),
+                _ => None,
+            });
         self.membership.verify(&root.ok_or(ProofError::Mismatch("no manifest is disclosed"))?)
     }
 }
@@ -208,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn the_opposite_cannot_be_proven() {
+    fn forged_membership_proofs_are_refused() {
         let manifest = manifest();
         let root = manifest.root().unwrap();
         let listed = manifest.prove("uy", &RecordId([2; 16])).unwrap();
@@ -227,8 +235,8 @@ mod tests {
     #[test]
     fn the_root_depends_on_the_seed_and_needs_sorted_records() {
         assert_ne!(Manifest { seed: [8; 32], ..manifest() }.root(), manifest().root());
-        let mut twice = manifest();
-        twice.records.push(twice.records[2].clone());
-        assert_eq!(twice.root(), None);
+        let mut with_duplicate = manifest();
+        with_duplicate.records.push(with_duplicate.records[2].clone());
+        assert_eq!(with_duplicate.root(), None);
     }
 }

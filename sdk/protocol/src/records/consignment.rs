@@ -52,9 +52,9 @@ impl ConsignmentScheme {
         let expected = self.expected();
         // Take one character more than the maximum of 35, so that an overlong identifier is
         // refused.
-        let significant =
+        let significant_chars =
             text.chars().filter_map(plain).filter(|c| !matches!(c, ' ' | '-' | '.' | '/')).take(36);
-        let identifier: String = significant.map(|c| c.to_ascii_uppercase()).collect();
+        let identifier: String = significant_chars.map(|c| c.to_ascii_uppercase()).collect();
         if !self.has_shape(&identifier) {
             return Err(IdentifierError::Shape { text: text.into(), scheme, expected });
         }
@@ -82,28 +82,30 @@ impl ConsignmentScheme {
             ConsignmentScheme::Container => "AAAU9999999",
             ConsignmentScheme::Parcel => "AA999999999AA",
         };
-        let fits = |(byte, symbol): (u8, u8)| match symbol {
+        let matches_symbol = |(byte, symbol): (u8, u8)| match symbol {
             b'9' => byte.is_ascii_digit(),
             b'A' => byte.is_ascii_uppercase(),
             b'U' => matches!(byte, b'U' | b'J' | b'Z'),
             _ => byte.is_ascii_alphanumeric(),
         };
-        identifier.len() == shape.len() && identifier.bytes().zip(shape.bytes()).all(fits)
+        identifier.len() == shape.len() && identifier.bytes().zip(shape.bytes()).all(matches_symbol)
     }
 
     fn has_valid_check_digit(self, identifier: &[u8]) -> bool {
         match self {
             ConsignmentScheme::Ucr => true,
-            ConsignmentScheme::Mrn => identifier[17] == freight_digit(&identifier[..17]),
-            ConsignmentScheme::Container => identifier[10] == freight_digit(&identifier[..10]),
-            ConsignmentScheme::Parcel => identifier[10] == postal_digit(&identifier[2..10]),
+            ConsignmentScheme::Mrn => identifier[17] == iso_6346_check_digit(&identifier[..17]),
+            ConsignmentScheme::Container => {
+                identifier[10] == iso_6346_check_digit(&identifier[..10])
+            }
+            ConsignmentScheme::Parcel => identifier[10] == s10_check_digit(&identifier[2..10]),
         }
     }
 }
 
 /// Returns the ISO 6346 check digit, which movement reference numbers also use. Letter values start
 /// at 10 and skip multiples of 11, and each position has twice the weight of the previous one.
-fn freight_digit(body: &[u8]) -> u8 {
+fn iso_6346_check_digit(body: &[u8]) -> u8 {
     let value = |byte: u8| match byte {
         b'A'..=b'Z' => {
             let letter = u32::from(byte - b'A');
@@ -116,7 +118,7 @@ fn freight_digit(body: &[u8]) -> u8 {
 }
 
 /// Check digit of UPU S10.
-fn postal_digit(body: &[u8]) -> u8 {
+fn s10_check_digit(body: &[u8]) -> u8 {
     const WEIGHTS: [u32; 8] = [8, 6, 4, 2, 3, 5, 9, 7];
     let sum: u32 =
         body.iter().zip(WEIGHTS).map(|(byte, weight)| u32::from(byte - b'0') * weight).sum();
@@ -146,35 +148,35 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_digit_anywhere_is_found() {
-        for (scheme, identifier, digits) in [
+    fn a_wrong_digit_in_any_position_is_detected() {
+        for (scheme, identifier, digit_positions) in [
             (ConsignmentScheme::Container, "CSQU3054383", 4..11),
             (ConsignmentScheme::Parcel, "RR473124829GB", 2..11),
             (ConsignmentScheme::Mrn, "99IT9876AB88901209", 12..18),
         ] {
-            for at in digits {
+            for position in digit_positions {
                 let mut wrong = identifier.to_string().into_bytes();
-                wrong[at] = if wrong[at] == b'9' { b'0' } else { wrong[at] + 1 };
+                wrong[position] = if wrong[position] == b'9' { b'0' } else { wrong[position] + 1 };
                 let wrong = String::from_utf8(wrong).unwrap();
-                let refused = scheme.normalize(&wrong);
+                let result = scheme.normalize(&wrong);
                 assert!(
-                    matches!(refused, Err(IdentifierError::CheckDigit { .. })),
-                    "{wrong}: {refused:?}"
+                    matches!(result, Err(IdentifierError::CheckDigit { .. })),
+                    "{wrong}: {result:?}"
                 );
             }
         }
         // This container number is widely used as an example, but its check digit is wrong.
-        let famous = ConsignmentScheme::Container.normalize("MSCU6639871");
-        assert!(matches!(famous, Err(IdentifierError::CheckDigit { .. })));
+        let common_example = ConsignmentScheme::Container.normalize("MSCU6639871");
+        assert!(matches!(common_example, Err(IdentifierError::CheckDigit { .. })));
     }
 
     #[test]
-    fn other_shapes_are_refused() {
+    fn malformed_identifiers_are_refused() {
         let long = "9".repeat(1000);
         for scheme in ConsignmentScheme::ALL {
             for text in ["", " ", "ñ", "ＣＳＱＵ3054383", "CSQA3054383\0", "💥", &long] {
-                let refused = scheme.normalize(text);
-                assert!(matches!(refused, Err(IdentifierError::Shape { .. })), "{scheme} {text}");
+                let result = scheme.normalize(text);
+                assert!(matches!(result, Err(IdentifierError::Shape { .. })), "{scheme} {text}");
             }
         }
     }

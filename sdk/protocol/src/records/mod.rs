@@ -59,8 +59,8 @@ pub const MAX_TAGS: usize = 8;
 
 named! {
     /// A category of irregularity that administrations agree to share: false declarations (based on
-    /// SISAM's kinds of errors), and illicit border crossings (based on the WCO's Customs
-    /// Enforcement Network).
+    /// the kinds of errors in SISAM, Brazil's customs risk system), and illicit border crossings
+    /// (based on the WCO's Customs Enforcement Network).
     #[derive(PartialOrd, Ord)]
     pub enum Category {
         /// The declared value.

@@ -1,8 +1,8 @@
 //! Public facts and calls of the contract `models`, the registry of a member's risk models.
 //!
-//! A model's record is its card, which never changes. Each change of its [`ModelStatus`] is a new
-//! version with the same commitment. Besides the keys of all [notarized records](super), the state
-//! has:
+//! A model's record is its *model card*, a description that never changes. Each change of the
+//! [`ModelStatus`] is a new version with the same commitment. Besides the keys of all
+//! [notarized records](super), the state has:
 //!
 //! | key | value |
 //! |---|---|
@@ -39,8 +39,8 @@ impl ModelStatus {
     /// displayed as `approved`.
     #[doc(hidden)]
     pub fn name_in<F>(self, version: &Version<F>) -> &'static str {
-        let is_later = version.number > 1 && version.withdrawn.is_none();
-        if self == ModelStatus::Candidate && is_later { "approved" } else { self.name() }
+        let is_approval_version = version.number > 1 && version.withdrawn.is_none();
+        if self == ModelStatus::Candidate && is_approval_version { "approved" } else { self.name() }
     }
 }
 

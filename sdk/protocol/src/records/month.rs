@@ -38,8 +38,8 @@ impl FromStr for Month {
     type Err = ParseMonthError;
 
     fn from_str(text: &str) -> Result<Month, ParseMonthError> {
-        let first = Date::parse(&alloc::format!("{text}-01"));
-        first.map(Month::of).ok_or(ParseMonthError)
+        let first_day = Date::parse(&alloc::format!("{text}-01"));
+        first_day.map(Month::of).ok_or(ParseMonthError)
     }
 }
 

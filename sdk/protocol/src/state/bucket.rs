@@ -16,7 +16,7 @@
 //!
 //! A record is: kind (1 bit) and length of the head (7 bits), offset of a dictionary fragment (1
 //! byte), whether the digest is stored (1 bit) and length of the fragment (7 bits), digest, head,
-//! tail. The digest of the empty value, which every entry of an index has, is not stored.
+//! tail. The digest is omitted if the value is empty, as it is for the keys of lookup indexes.
 //!
 //! A record's key is prefix, head, fragment, tail. The head ends with the first component that
 //! varies, often a hash. The components after it (a member, the start of a number) tend to repeat,
@@ -43,7 +43,7 @@ const _: () = assert!(MAX_STATE_KEY_BYTES <= 128, "bit indices and lengths must 
 const MAX_FRAGMENT_BYTES: usize = 127;
 
 /// The digest of [`Entry::plain`] for an empty value.
-const EMPTY_VALUE: Hash = Hash([
+const EMPTY_VALUE_DIGEST: Hash = Hash([
     0x8c, 0x42, 0xef, 0x8e, 0x2e, 0x28, 0x35, 0xde, 0x97, 0xdb, 0x92, 0x2e, 0xba, 0x04, 0xc8, 0xf2,
     0x3a, 0xb0, 0xd0, 0x74, 0x4e, 0xf0, 0x8c, 0x4c, 0x82, 0x14, 0x13, 0x4e, 0xc8, 0x7e, 0x5b, 0x92,
 ]);
@@ -77,23 +77,23 @@ impl Bucket {
     }
 
     /// Returns the offset of a leaf's record.
-    fn bound(&self, leaf: usize) -> usize {
+    fn record_offset(&self, leaf: usize) -> usize {
         self.word(usize::from(self.0[0]) - 1 + leaf).into()
     }
 
     /// Returns the hash mask and the stored hashes, both starting at the node whose post-order
     /// index is `node`.
     fn hashes_from(&self, node: usize) -> (u128, &[[u8; HASH_BYTES]]) {
-        let mask = u128::from_le_bytes(array(&self.0[3..])) >> node;
+        let mask = u128::from_le_bytes(first_bytes(&self.0[3..])) >> node;
         (mask, self.0[self.0.len() - HASH_BYTES * mask.count_ones() as usize..].as_chunks().0)
     }
 }
 
-fn array<const N: usize>(bytes: &[u8]) -> [u8; N] {
+fn first_bytes<const N: usize>(bytes: &[u8]) -> [u8; N] {
     *bytes.first_chunk().expect("a bucket holds all its fields")
 }
 
-fn digest_bytes(record: &[u8]) -> usize {
+fn stored_digest_len(record: &[u8]) -> usize {
     HASH_BYTES * usize::from(record[2] & 1)
 }
 
@@ -120,20 +120,20 @@ impl<'t> Span<'t> {
     /// Returns the bit index and the children of the top branch; `None` for a single leaf.
     #[inline]
     pub(super) fn split(self) -> Option<(u16, [Span<'t>; 2])> {
-        let branch = self.bucket.word(self.branches().next_back()?);
-        let left = (branch % (1 << LEFT_COUNT_BITS)) as u8;
+        let branch = self.bucket.word(self.branch_indices().next_back()?);
+        let left_count = (branch % (1 << LEFT_COUNT_BITS)) as u8;
         let right = Span {
             bucket: self.bucket,
-            first_leaf: self.first_leaf + left,
-            first_branch: self.first_branch + left - 1,
-            count: self.count - left,
+            first_leaf: self.first_leaf + left_count,
+            first_branch: self.first_branch + left_count - 1,
+            count: self.count - left_count,
         };
-        Some((branch >> LEFT_COUNT_BITS, [Span { count: left, ..self }, right]))
+        Some((branch >> LEFT_COUNT_BITS, [Span { count: left_count, ..self }, right]))
     }
 
     /// Returns the stored hash, or computes it. Recurses at most [`MAX_LEAVES`] deep.
     pub(super) fn hash(self) -> Hash {
-        match (self.bucket.hashes_from(self.nodes().end - 1), self.split()) {
+        match (self.bucket.hashes_from(self.node_indices().end - 1), self.split()) {
             ((mask, [hash, ..]), _) if mask & 1 == 1 => Hash(*hash),
             (_, Some((bit, [left, right]))) => {
                 branch_hash(bit, self.count(), &left.hash(), &right.hash())
@@ -153,12 +153,12 @@ impl<'t> Span<'t> {
         (index..index + usize::from(self.count)).map(move |index| Leaf { bucket, index })
     }
 
-    fn nodes(self) -> Range<usize> {
+    fn node_indices(self) -> Range<usize> {
         let first = usize::from(self.first_leaf + self.first_branch);
         first..first + 2 * usize::from(self.count) - 1
     }
 
-    fn branches(self) -> Range<usize> {
+    fn branch_indices(self) -> Range<usize> {
         self.first_branch.into()..usize::from(self.first_branch + self.count - 1)
     }
 }
@@ -175,7 +175,8 @@ impl<'t> Leaf<'t> {
     pub(super) fn key(self, buffer: &mut KeyBuffer) -> &[u8] {
         let [prefix, dictionary, _] = self.bucket.sections();
         let record = self.record();
-        let (head, tail) = record[3 + digest_bytes(record)..].split_at(usize::from(record[0] >> 1));
+        let (head, tail) =
+            record[3 + stored_digest_len(record)..].split_at(usize::from(record[0] >> 1));
         let fragment = &dictionary[record[1].into()..][..usize::from(record[2] >> 1)];
         let mut length = 0;
         for part in [prefix, head, fragment, tail] {
@@ -188,13 +189,16 @@ impl<'t> Leaf<'t> {
     pub(super) fn entry(self) -> Entry {
         let record = self.record();
         let kind = if record[0] & 1 == 0 { EntryKind::Plain } else { EntryKind::RecordLog };
-        let is_stored = digest_bytes(record) > 0;
-        Entry { kind, digest: if is_stored { Hash(array(&record[3..])) } else { EMPTY_VALUE } }
+        let is_stored = stored_digest_len(record) > 0;
+        Entry {
+            kind,
+            digest: if is_stored { Hash(first_bytes(&record[3..])) } else { EMPTY_VALUE_DIGEST },
+        }
     }
 
     fn record(self) -> &'t [u8] {
         let [_, _, records] = self.bucket.sections();
-        &records[self.bucket.bound(self.index)..self.bucket.bound(self.index + 1)]
+        &records[self.bucket.record_offset(self.index)..self.bucket.record_offset(self.index + 1)]
     }
 }
 
@@ -207,7 +211,7 @@ pub(super) struct Packer<'t> {
     prefix: Vec<u8>,
     dictionary: Vec<u8>,
     branches: Vec<[u8; 2]>,
-    ends: Vec<[u8; 2]>,
+    record_ends: Vec<[u8; 2]>,
     records: Vec<u8>,
     mask: u128,
     hashes: Vec<[u8; HASH_BYTES]>,
@@ -215,14 +219,15 @@ pub(super) struct Packer<'t> {
 }
 
 impl<'t> Packer<'t> {
-    /// Starts a bucket of keys that begin with `prefix`. `old` is any existing span that will be
+    /// Starts a bucket of keys that begin with `prefix`. `old_span` is any existing span to be
     /// added; its dictionary is reused if the prefix is the same.
-    pub(super) fn start(&mut self, prefix: &[u8], old: Option<Span<'t>>) {
+    pub(super) fn start(&mut self, prefix: &[u8], old_span: Option<Span<'t>>) {
         prefix.clone_into(&mut self.prefix);
-        self.source = old.map(|span| span.bucket).filter(|old| old.sections()[0] == prefix);
-        self.source.map_or(&[][..], |old| old.sections()[1]).clone_into(&mut self.dictionary);
+        self.source =
+            old_span.map(|span| span.bucket).filter(|bucket| bucket.sections()[0] == prefix);
+        self.source.map_or(&[][..], |bucket| bucket.sections()[1]).clone_into(&mut self.dictionary);
         self.branches.clear();
-        self.ends.clear();
+        self.record_ends.clear();
         self.records.clear();
         self.mask = 0;
         self.hashes.clear();
@@ -231,31 +236,38 @@ impl<'t> Packer<'t> {
     /// Adds a leaf.
     pub(super) fn leaf(&mut self, key: &[u8], entry: &Entry) {
         let suffix = &key[self.prefix.len()..];
-        let head = suffix.windows(2).position(|pair| pair == [0, 1]).unwrap_or(0);
-        let (head, rest) = suffix.split_at(head);
-        let (offset, length) = self.fragment(&rest[..rest.len().min(MAX_FRAGMENT_BYTES)]);
-        let first = (head.len() as u8) << 1 | u8::from(entry.kind == EntryKind::RecordLog);
-        let lengths =
-            [first, offset as u8, (length as u8) << 1 | u8::from(entry.digest != EMPTY_VALUE)];
-        let digest = &entry.digest.as_bytes()[..digest_bytes(&lengths)];
-        for part in [&lengths[..], digest, head, &rest[length..]] {
+        // The bytes `00 01` end a key component.
+        let head_len = suffix.windows(2).position(|pair| pair == [0, 1]).unwrap_or(0);
+        let (head, rest) = suffix.split_at(head_len);
+        let (offset, length) =
+            self.find_or_add_fragment(&rest[..rest.len().min(MAX_FRAGMENT_BYTES)]);
+        let head_len_and_kind =
+            (head.len() as u8) << 1 | u8::from(entry.kind == EntryKind::RecordLog);
+        let record_header = [
+            head_len_and_kind,
+            offset as u8,
+            (length as u8) << 1 | u8::from(entry.digest != EMPTY_VALUE_DIGEST),
+        ];
+        let digest = &entry.digest.as_bytes()[..stored_digest_len(&record_header)];
+        for part in [&record_header[..], digest, head, &rest[length..]] {
             self.records.extend_from_slice(part);
         }
-        self.ends.push((self.records.len() as u16).to_le_bytes());
+        self.record_ends.push((self.records.len() as u16).to_le_bytes());
     }
 
     /// Returns the offset and length of the longest prefix of `bytes` in the dictionary. If that
     /// prefix is shorter than half of `bytes`, appends `bytes` to the dictionary instead, provided
     /// that they fit.
-    fn fragment(&mut self, bytes: &[u8]) -> (usize, usize) {
+    fn find_or_add_fragment(&mut self, bytes: &[u8]) -> (usize, usize) {
         let end = self.dictionary.len();
-        let shared =
+        let common_prefix_at =
             |position| self.dictionary[position..].iter().zip(bytes).take_while(|(a, b)| a == b);
         let starts = (0..end).filter(|position| Some(&self.dictionary[*position]) == bytes.first());
-        let matches = starts.map(|position| (position, shared(position).count()));
-        let best = matches.max_by_key(|(_, length)| *length).unwrap_or((0, 0));
-        if 2 * best.1 >= bytes.len() || end + bytes.len() > u8::MAX.into() {
-            return best;
+        let matches = starts.map(|position| (position, common_prefix_at(position).count()));
+        let (best_offset, best_length) =
+            matches.max_by_key(|(_, length)| *length).unwrap_or((0, 0));
+        if 2 * best_length >= bytes.len() || end + bytes.len() > u8::MAX.into() {
+            return (best_offset, best_length);
         }
         self.dictionary.extend_from_slice(bytes);
         (end, bytes.len())
@@ -268,9 +280,9 @@ impl<'t> Packer<'t> {
 
     /// Stores the hash of the last node added, unless it is stored already.
     pub(super) fn store(&mut self, hash: Hash) {
-        let last = self.ends.len() + self.branches.len() - 1;
-        if self.mask >> last == 0 {
-            self.mask |= 1 << last;
+        let last_node = self.record_ends.len() + self.branches.len() - 1;
+        if self.mask >> last_node == 0 {
+            self.mask |= 1 << last_node;
             self.hashes.push(hash.0);
         }
     }
@@ -278,32 +290,35 @@ impl<'t> Packer<'t> {
     /// Adds an unchanged subtree with its stored hashes.
     pub(super) fn span(&mut self, span: Span<'t>) {
         let Leaf { bucket, index } = span.first();
-        let (mask, hashes) = bucket.hashes_from(span.nodes().start);
-        let mask = mask & ((1 << span.nodes().len()) - 1);
-        self.mask |= mask << (self.ends.len() + self.branches.len());
+        let (mask, hashes) = bucket.hashes_from(span.node_indices().start);
+        let mask = mask & ((1 << span.node_indices().len()) - 1);
+        self.mask |= mask << (self.record_ends.len() + self.branches.len());
         self.hashes.extend_from_slice(&hashes[..mask.count_ones() as usize]);
         if self.source.is_some_and(|source| Arc::ptr_eq(&source.0, &bucket.0)) {
-            let start = bucket.bound(index);
-            let last = index + usize::from(span.count);
+            let start = bucket.record_offset(index);
+            let end_leaf = index + usize::from(span.count);
             let base = self.records.len();
-            let ends = (index..last).map(|leaf| base + bucket.bound(leaf + 1) - start);
-            self.ends.extend(ends.map(|end| (end as u16).to_le_bytes()));
-            self.records.extend_from_slice(&bucket.sections()[2][start..bucket.bound(last)]);
+            let record_ends =
+                (index..end_leaf).map(|leaf| base + bucket.record_offset(leaf + 1) - start);
+            self.record_ends.extend(record_ends.map(|end| (end as u16).to_le_bytes()));
+            self.records
+                .extend_from_slice(&bucket.sections()[2][start..bucket.record_offset(end_leaf)]);
         } else {
             span.leaves().for_each(|leaf| self.leaf(leaf.key(&mut [0; _]), &leaf.entry()));
         }
-        self.branches.extend_from_slice(&bucket.0[HEADER_BYTES..].as_chunks().0[span.branches()]);
+        self.branches
+            .extend_from_slice(&bucket.0[HEADER_BYTES..].as_chunks().0[span.branch_indices()]);
     }
 
     /// Returns the bucket.
     pub(super) fn finish(&mut self) -> Bucket {
         self.bytes.clear();
         for part in [
-            &[self.ends.len() as u8, self.prefix.len() as u8, self.dictionary.len() as u8][..],
+            &[self.record_ends.len() as u8, self.prefix.len() as u8, self.dictionary.len() as u8][..],
             &self.mask.to_le_bytes(),
             self.branches.as_flattened(),
             &[0, 0],
-            self.ends.as_flattened(),
+            self.record_ends.as_flattened(),
             &self.prefix,
             &self.dictionary,
             &self.records,
@@ -321,13 +336,13 @@ mod tests {
 
     #[test]
     fn the_digest_of_the_empty_value_takes_no_space() {
-        let [empty, other] = [&[][..], &[0]].map(|value| {
+        let [empty_value_size, other_value_size] = [&[][..], &[0]].map(|value| {
             let mut packer = Packer::default();
             packer.leaf(b"key", &Entry::plain(value));
             let bucket = packer.finish();
             assert_eq!(bucket.span().first().entry(), Entry::plain(value));
             bucket.0.len()
         });
-        assert_eq!(empty + HASH_BYTES, other);
+        assert_eq!(empty_value_size + HASH_BYTES, other_value_size);
     }
 }

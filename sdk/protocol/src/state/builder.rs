@@ -19,17 +19,17 @@ struct Packing {
     /// A subtree within a bucket stores its hash only if it has at least this many leaves. Updates
     /// and proofs recompute the hashes of smaller subtrees. With random keys, the values 1 to 5
     /// cost 64, 32, 23, 15 and 12 bytes of stored hashes per key.
-    min_hashed: u8,
+    min_leaves_to_store_hash: u8,
 }
 
 impl Packing {
     /// Returns the packing for a tree with this many keys. Small trees favour speed, and large
     /// trees favour low memory use.
-    fn of(keys: u64) -> Packing {
-        match keys {
-            ..100_000 => Packing { max_leaves: 16, min_hashed: 1 },
-            100_000..1_000_000 => Packing { max_leaves: 24, min_hashed: 2 },
-            _ => Packing { max_leaves: MAX_LEAVES, min_hashed: 4 },
+    fn for_key_count(key_count: u64) -> Packing {
+        match key_count {
+            ..100_000 => Packing { max_leaves: 16, min_leaves_to_store_hash: 1 },
+            100_000..1_000_000 => Packing { max_leaves: 24, min_leaves_to_store_hash: 2 },
+            _ => Packing { max_leaves: MAX_LEAVES, min_leaves_to_store_hash: 4 },
         }
     }
 }
@@ -51,7 +51,7 @@ enum Piece<'t> {
 
 /// A complete subtree. Its [`Piece`]s are packed only once its parent is known to be too large for
 /// a bucket.
-struct Part {
+struct CompleteSubtree {
     first_piece: usize,
     /// Whether the only piece is a [`Piece::Branch`].
     is_branch: bool,
@@ -68,11 +68,11 @@ pub(super) struct Builder<'t> {
     pub(super) keys: u64,
     /// The branches that still lack their right child, each as (bit index, left child), in
     /// ascending order of bit index.
-    open: Vec<(u16, Part)>,
+    open_branches: Vec<(u16, CompleteSubtree)>,
     /// The most recently added leaf or subtree.
-    last: Option<Part>,
+    last: Option<CompleteSubtree>,
     /// First bit at which the next key to be added differs from the last added key.
-    gap: u16,
+    separating_bit: u16,
     pieces: Vec<Piece<'t>>,
     packer: Packer<'t>,
 }
@@ -81,7 +81,7 @@ impl<'t> Builder<'t> {
     /// Records the first bit at which two neighbouring keys differ. When keys are skipped, this
     /// method is called several times between two additions, and the lowest bit applies.
     pub(super) fn separate(&mut self, bit: u16) {
-        self.gap = self.gap.min(bit);
+        self.separating_bit = self.separating_bit.min(bit);
     }
 
     /// Adds a new leaf.
@@ -102,50 +102,51 @@ impl<'t> Builder<'t> {
     /// Returns the root; `None` if nothing was added.
     pub(super) fn finish(mut self) -> Option<Node> {
         let last = self.last.take()?;
-        let root = self.close(last, 0);
-        Some(self.node(&root))
+        let root = self.close_branches(last, 0);
+        Some(self.pop_node(&root))
     }
 
     fn add(&mut self, piece: Piece<'t>, bit: u16, count: u64, hash: Hash) {
         if let Some(last) = self.last.take() {
-            // Open branches whose bit is at or after `gap` cannot contain the new piece, so they
-            // are complete.
-            let left = self.close(last, self.gap);
-            self.open.push((self.gap, left));
+            // Open branches whose bit is at or after `separating_bit` cannot contain the new piece,
+            // so they are complete.
+            let left = self.close_branches(last, self.separating_bit);
+            self.open_branches.push((self.separating_bit, left));
         }
         let is_branch = matches!(piece, Piece::Branch(_));
-        self.last = Some(Part { first_piece: self.pieces.len(), is_branch, bit, count, hash });
+        self.last =
+            Some(CompleteSubtree { first_piece: self.pieces.len(), is_branch, bit, count, hash });
         self.pieces.push(piece);
-        self.gap = u16::MAX;
+        self.separating_bit = u16::MAX;
     }
 
-    /// Completes the open branches whose bit is `from` or later. `right` is the right child of the
-    /// deepest open branch.
-    fn close(&mut self, mut right: Part, from: u16) -> Part {
-        let max_leaves = Packing::of(self.keys).max_leaves;
-        while let Some((bit, left)) = self.open.pop_if(|(bit, _)| *bit >= from) {
+    /// Completes the open branches whose bit is `from_bit` or later. `right` is the right child
+    /// of the deepest open branch.
+    fn close_branches(&mut self, mut right: CompleteSubtree, from_bit: u16) -> CompleteSubtree {
+        let max_leaves = Packing::for_key_count(self.keys).max_leaves;
+        while let Some((bit, left)) = self.open_branches.pop_if(|(bit, _)| *bit >= from_bit) {
             let count = left.count + right.count;
             let hash = branch_hash(bit, count, &left.hash, &right.hash);
             let is_branch = count > max_leaves || left.is_branch || right.is_branch;
             let piece = if !is_branch {
                 Piece::Join { bit, left_count: left.count as u8, count: count as u8, hash }
             } else {
-                let right = self.node(&right);
-                let children = [self.node(&left), right];
+                let right = self.pop_node(&right);
+                let children = [self.pop_node(&left), right];
                 Piece::Branch(Arc::new(Branch { bit, count, hash, children }))
             };
             self.pieces.push(piece);
-            right = Part { first_piece: left.first_piece, is_branch, bit, count, hash };
+            right = CompleteSubtree { first_piece: left.first_piece, is_branch, bit, count, hash };
         }
         right
     }
 
-    /// Removes the last pieces, which are those of `part`, and returns them as a node.
-    fn node(&mut self, part: &Part) -> Node {
-        if let Some(Piece::Branch(branch)) = self.pieces.pop_if(|_| part.is_branch) {
+    /// Removes the last pieces, which are those of `subtree`, and returns them as a node.
+    fn pop_node(&mut self, subtree: &CompleteSubtree) -> Node {
+        if let Some(Piece::Branch(branch)) = self.pieces.pop_if(|_| subtree.is_branch) {
             return Node::Branch(branch);
         }
-        let pieces = self.pieces.drain(part.first_piece..);
+        let pieces = self.pieces.drain(subtree.first_piece..);
         if let [Piece::Span(span)] = pieces.as_slice()
             && let Some(bucket) = span.as_full_bucket()
         {
@@ -157,14 +158,15 @@ impl<'t> Builder<'t> {
             Piece::Span(span) => span.first().key(&mut buffer),
             _ => unreachable!("a bucket starts with a leaf"),
         };
-        let old = pieces.as_slice().iter().find_map(|piece| match piece {
+        let old_span = pieces.as_slice().iter().find_map(|piece| match piece {
             Piece::Span(span) => Some(*span),
             _ => None,
         });
         // The common prefix ends at the top branch's bit. Only the first key can be shorter than
         // that.
-        self.packer.start(&first_key[..first_key.len().min(usize::from(part.bit / 8))], old);
-        let min_hashed = Packing::of(self.keys).min_hashed;
+        self.packer
+            .start(&first_key[..first_key.len().min(usize::from(subtree.bit / 8))], old_span);
+        let min_leaves_to_store_hash = Packing::for_key_count(self.keys).min_leaves_to_store_hash;
         for piece in pieces {
             let (count, hash) = match piece {
                 Piece::Leaf(key, entry, hash) => {
@@ -179,13 +181,13 @@ impl<'t> Builder<'t> {
                     self.packer.span(span);
                     continue;
                 }
-                Piece::Branch(_) => unreachable!("a bucket holds no other node"),
+                Piece::Branch(_) => unreachable!("a bucket never contains a `Piece::Branch`"),
             };
-            if count >= min_hashed {
+            if count >= min_leaves_to_store_hash {
                 self.packer.store(hash);
             }
         }
-        self.packer.store(part.hash);
+        self.packer.store(subtree.hash);
         Node::Bucket(self.packer.finish())
     }
 }

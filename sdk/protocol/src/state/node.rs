@@ -72,35 +72,36 @@ impl<'t> Subtree<'t> {
     pub(super) fn child(self, direction: usize) -> Subtree<'t> {
         match self {
             Subtree::Packed(span) => {
-                Subtree::Packed(span.split().expect("a branch has children").1[direction])
+                let (_, children) = span.split().expect("the subtree is not a leaf");
+                Subtree::Packed(children[direction])
             }
             Subtree::Branch(branch) => branch.children[direction].subtree(),
         }
     }
 
-    /// Follows `key` down to the first subtree that is a leaf or whose bit is `until` or later.
+    /// Follows `key` down to the first subtree that is a leaf or whose bit is `until_bit` or later.
     /// Calls `visit` with every branch passed and the direction taken there.
     #[inline]
     pub(super) fn descend(
         self,
         key: &[u8],
-        until: u16,
+        until_bit: u16,
         mut visit: impl FnMut(Subtree<'t>, usize),
     ) -> Subtree<'t> {
         // Branches and buckets have separate loops for speed: every look-up runs this code.
         let mut subtree = self;
         while let Subtree::Branch(branch) = subtree
-            && branch.bit < until
+            && branch.bit < until_bit
         {
             let direction = bit(key, branch.bit);
             visit(subtree, direction);
             subtree = branch.children[direction].subtree();
         }
         let Subtree::Packed(mut span) = subtree else { return subtree };
-        while let Some((index, [left, right])) = span.split()
-            && index < until
+        while let Some((branch_bit, [left, right])) = span.split()
+            && branch_bit < until_bit
         {
-            let direction = bit(key, index);
+            let direction = bit(key, branch_bit);
             visit(Subtree::Packed(span), direction);
             span = if direction == 0 { left } else { right };
         }

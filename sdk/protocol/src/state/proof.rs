@@ -179,10 +179,10 @@ impl PrefixProof {
     }
 }
 
-/// Starts from the subtree hash `below`, hashes upwards through `steps`, and compares the result
+/// Starts from `subtree_hash`, hashes upwards through `steps`, and compares the result
 /// with `root`. At each step, the bit of `key` decides on which side the sibling is.
 fn verify_steps(
-    below: Hash,
+    subtree_hash: Hash,
     steps: &[Step],
     key: &StateKey,
     root: &Hash,
@@ -190,12 +190,12 @@ fn verify_steps(
     if !steps.is_sorted_by(|above, below| above.bit < below.bit) {
         return Err(StateProofError::BadBits);
     }
-    let found = steps.iter().rev().fold(below, |hash, step| {
+    let computed_root = steps.iter().rev().fold(subtree_hash, |hash, step| {
         let (left, right) = match bit(key.as_bytes(), step.bit) {
             0 => (hash, step.sibling),
             _ => (step.sibling, hash),
         };
         branch_hash(step.bit, step.count, &left, &right)
     });
-    if found == *root { Ok(()) } else { Err(StateProofError::WrongRoot) }
+    if computed_root == *root { Ok(()) } else { Err(StateProofError::WrongRoot) }
 }

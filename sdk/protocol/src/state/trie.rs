@@ -56,13 +56,13 @@ impl Trie {
 
     /// Number of keys that begin with `prefix`.
     pub fn prefix_count(&self, prefix: &StateKey) -> u64 {
-        self.subtree(prefix).map_or(0, Subtree::count)
+        self.prefix_subtree(prefix).map_or(0, Subtree::count)
     }
 
     /// Returns a hash over all entries whose keys begin with `prefix`, for detecting changes;
     /// `None` if there are none.
     pub fn prefix_hash(&self, prefix: &StateKey) -> Option<Hash> {
-        self.subtree(prefix).map(Subtree::hash)
+        self.prefix_subtree(prefix).map(Subtree::hash)
     }
 
     /// All entries in key order.
@@ -72,7 +72,7 @@ impl Trie {
 
     /// The entries whose keys begin with `prefix`, in key order.
     pub fn iter_prefix(&self, prefix: &StateKey) -> impl Iterator<Item = (StateKey, Entry)> + '_ {
-        leaves(self.subtree(prefix).into_iter().collect()).map(unpack)
+        leaves(self.prefix_subtree(prefix).into_iter().collect()).map(unpack)
     }
 
     /// The entries whose keys begin with `prefix` and are greater than `after`, in key order.
@@ -81,7 +81,8 @@ impl Trie {
         prefix: &StateKey,
         after: &StateKey,
     ) -> impl Iterator<Item = (StateKey, Entry)> + '_ {
-        let pending = self.subtree(prefix).map(|subtree| subtrees_after(subtree, after.as_bytes()));
+        let pending =
+            self.prefix_subtree(prefix).map(|subtree| subtrees_after(subtree, after.as_bytes()));
         leaves(pending.unwrap_or_default()).map(unpack)
     }
 
@@ -93,17 +94,17 @@ impl Trie {
             return StateProof::Empty;
         };
         let key = key.as_bytes();
-        let steps = steps(root, key, u16::MAX);
+        let steps = proof_steps(root, key, u16::MAX);
         StateProof::Path(StatePath { leaf: proof_leaf(root.closest(key)), steps })
     }
 
     /// Proves the complete list of entries whose keys begin with `prefix`
     /// ([`PrefixProof::verify`]).
     pub fn prove_prefix(&self, prefix: &StateKey) -> PrefixProof {
-        let (Some(root), Some(subtree)) = (self.top(), self.subtree(prefix)) else {
+        let (Some(root), Some(subtree)) = (self.top(), self.prefix_subtree(prefix)) else {
             return PrefixProof::Nothing(self.prove(prefix));
         };
-        let steps = steps(root, prefix.as_bytes(), bit_length(prefix));
+        let steps = proof_steps(root, prefix.as_bytes(), bit_length(prefix));
         PrefixProof::All { leaves: leaves(vec![subtree]).map(proof_leaf).collect(), steps }
     }
 
@@ -113,7 +114,7 @@ impl Trie {
     }
 
     /// The subtree of all keys that begin with `prefix`, if there are any.
-    fn subtree(&self, prefix: &StateKey) -> Option<Subtree<'_>> {
+    fn prefix_subtree(&self, prefix: &StateKey) -> Option<Subtree<'_>> {
         let key = prefix.as_bytes();
         let node = self.top()?.descend(key, bit_length(prefix), |_, _| {});
         // The keys of this subtree share their first bits, but the descent skipped some of those
@@ -137,10 +138,10 @@ fn proof_leaf(leaf: Leaf<'_>) -> StateLeaf {
     StateLeaf { key, entry }
 }
 
-/// Returns the proof steps for the branches before bit `until` on the path of `key`.
-fn steps(root: Subtree<'_>, key: &[u8], until: u16) -> Vec<Step> {
+/// Returns the proof steps for the branches before bit `until_bit` on the path of `key`.
+fn proof_steps(root: Subtree<'_>, key: &[u8], until_bit: u16) -> Vec<Step> {
     let mut steps = Vec::new();
-    root.descend(key, until, |branch, direction| {
+    root.descend(key, until_bit, |branch, direction| {
         let sibling = branch.child(1 - direction).hash();
         steps.push(Step { bit: branch.bit(), count: branch.count(), sibling });
     });
@@ -163,17 +164,17 @@ fn leaves(mut pending: Vec<Subtree<'_>>) -> impl Iterator<Item = Leaf<'_>> {
 /// Returns the stack of subtrees that hold the keys of `subtree` greater than `after`.
 fn subtrees_after<'t>(subtree: Subtree<'t>, after: &[u8]) -> Vec<Subtree<'t>> {
     let mut pending = Vec::new();
-    let difference = first_difference(subtree.closest(after).key(&mut [0; _]), after);
+    let differing_bit = first_difference(subtree.closest(after).key(&mut [0; _]), after);
     // Follow the path of `after` down to the first differing bit. Every right sibling on that path
     // holds only greater keys.
-    let rest = subtree.descend(after, difference.unwrap_or(u16::MAX), |branch, direction| {
+    let rest = subtree.descend(after, differing_bit.unwrap_or(u16::MAX), |branch, direction| {
         if direction == 0 {
             pending.push(branch.child(1));
         }
     });
     // At the differing bit, every key in `rest` has a 1 if `after` has a 0, and is then greater
     // than `after`. If no bit differs, `rest` is the leaf of `after` itself.
-    if difference.is_some_and(|difference| bit(after, difference) == 0) {
+    if differing_bit.is_some_and(|differing_bit| bit(after, differing_bit) == 0) {
         pending.push(rest);
     }
     pending

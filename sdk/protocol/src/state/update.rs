@@ -53,9 +53,13 @@ impl Trie {
         let mut last: Option<K> = None;
         for (count, (key, entry)) in (preceding + 1..).zip(entries) {
             if let Some(last) = &last {
-                builder.separate(gap(last.borrow().as_bytes(), key.borrow().as_bytes())?);
+                builder.separate(first_difference_if_ascending(
+                    last.borrow().as_bytes(),
+                    key.borrow().as_bytes(),
+                )?);
             }
-            // The final size is unknown: assume a large one, so that a large tree starts compact.
+            // The final size is unknown: overestimate it, so that a large tree is packed compactly
+            // from an early stage.
             builder.keys = 10 * count;
             builder.leaf(key.borrow(), entry);
             last = Some(key);
@@ -69,29 +73,35 @@ impl Trie {
     /// # Errors
     /// [`NotAscending`], unless each part's keys are greater than those of the parts before it.
     pub fn join(parts: &[Trie]) -> Result<Trie, NotAscending> {
-        let tops: Vec<Subtree<'_>> = parts.iter().filter_map(Trie::top).collect();
+        let part_roots: Vec<Subtree<'_>> = parts.iter().filter_map(Trie::top).collect();
         // The bit that separates each part from the one before it; 0 at both ends of the tree.
-        let mut cuts = vec![0];
-        for pair in tops.windows(2) {
-            let last = edge(pair[0], 1);
-            let first = edge(pair[1], 0);
-            cuts.push(gap(last.key(&mut [0; _]), first.key(&mut [0; _]))?);
+        let mut boundary_bits = vec![0];
+        for pair in part_roots.windows(2) {
+            let last = outermost_leaf(pair[0], 1);
+            let first = outermost_leaf(pair[1], 0);
+            boundary_bits.push(first_difference_if_ascending(
+                last.key(&mut [0; _]),
+                first.key(&mut [0; _]),
+            )?);
         }
-        cuts.push(0);
+        boundary_bits.push(0);
         let mut builder = Builder::default();
         builder.keys = parts.iter().map(Trie::len).sum();
-        for (top, cuts) in tops.into_iter().zip(cuts.windows(2)) {
+        for (part_root, boundary_bits) in part_roots.into_iter().zip(boundary_bits.windows(2)) {
             // Subtrees to add, each with the bits that separate it from its left and right
             // neighbours.
-            let mut pending = vec![(top, cuts[0], cuts[1])];
-            while let Some((subtree, left, right)) = pending.pop() {
+            let mut pending = vec![(part_root, boundary_bits[0], boundary_bits[1])];
+            while let Some((subtree, left_bit, right_bit)) = pending.pop() {
                 let bit = subtree.bit();
-                if bit < left.max(right) {
+                if bit < left_bit.max(right_bit) {
                     // A neighbouring part's keys belong below this branch, so add the children
                     // separately.
-                    pending.extend([(subtree.child(1), bit, right), (subtree.child(0), left, bit)]);
+                    pending.extend([
+                        (subtree.child(1), bit, right_bit),
+                        (subtree.child(0), left_bit, bit),
+                    ]);
                 } else {
-                    builder.separate(left);
+                    builder.separate(left_bit);
                     builder.subtree(subtree);
                 }
             }
@@ -122,12 +132,14 @@ impl Trie {
 }
 
 /// Returns the first bit at which `next` differs from the smaller key `last`.
-fn gap(last: &[u8], next: &[u8]) -> Result<u16, NotAscending> {
-    first_difference(last, next).filter(|gap| bit(next, *gap) == 1).ok_or(NotAscending)
+fn first_difference_if_ascending(last: &[u8], next: &[u8]) -> Result<u16, NotAscending> {
+    first_difference(last, next)
+        .filter(|separating_bit| bit(next, *separating_bit) == 1)
+        .ok_or(NotAscending)
 }
 
 /// Returns the first (0) or last (1) leaf.
-fn edge(mut subtree: Subtree<'_>, direction: usize) -> Leaf<'_> {
+fn outermost_leaf(mut subtree: Subtree<'_>, direction: usize) -> Leaf<'_> {
     while subtree.count() > 1 {
         subtree = subtree.child(direction);
     }
@@ -141,13 +153,13 @@ const PREFETCHED_KEYS: usize = 16;
 /// one level at a time, so that their cache misses overlap.
 fn prefetch(root: Subtree<'_>, changes: &[(&StateKey, Option<Entry>)]) {
     let mut positions = [root; PREFETCHED_KEYS];
-    let mut moved = true;
-    while mem::take(&mut moved) {
+    let mut any_advanced = true;
+    while mem::take(&mut any_advanced) {
         for (position, (key, _)) in positions.iter_mut().zip(changes) {
             if let Subtree::Branch(branch) = *position {
                 black_box(branch.children.each_ref().map(|child| child.subtree().count()));
                 *position = position.child(bit(key.as_bytes(), branch.bit));
-                moved = true;
+                any_advanced = true;
             }
         }
     }
@@ -159,11 +171,11 @@ struct Edit<'k> {
     entry: Option<Entry>,
     /// Index, in key order, of the old leaf with this key. For a new key, the index of whichever
     /// adjacent leaf shares the longer prefix with it.
-    leaf: u64,
+    leaf_index: u64,
     /// Order of the key relative to that leaf's key.
     side: Ordering,
     /// First bit at which the two keys differ; `u16::MAX` if they are equal.
-    depth: u16,
+    differing_bit: u16,
 }
 
 impl<'k> Edit<'k> {
@@ -172,29 +184,32 @@ impl<'k> Edit<'k> {
         let bytes = key.as_bytes();
         let closest = root.closest(bytes);
         let difference = first_difference(closest.key(&mut [0; _]), bytes);
-        if entry == difference.is_none().then(|| closest.entry()) {
+        let old_entry = difference.is_none().then(|| closest.entry());
+        if entry == old_entry {
             return None;
         }
-        let depth = difference.unwrap_or(u16::MAX);
-        let mut leaf = 0;
-        let sibling = root.descend(bytes, depth, |branch, direction| {
-            leaf += direction as u64 * branch.child(0).count();
+        let differing_bit = difference.unwrap_or(u16::MAX);
+        let mut leaf_index = 0;
+        let sibling = root.descend(bytes, differing_bit, |branch, direction| {
+            leaf_index += direction as u64 * branch.child(0).count();
         });
-        let (leaf, side) = match difference {
-            None => (leaf, Ordering::Equal),
-            Some(_) if bit(bytes, depth) == 0 => (leaf, Ordering::Less),
-            Some(_) => (leaf + sibling.count() - 1, Ordering::Greater),
+        let (leaf_index, side) = match difference {
+            None => (leaf_index, Ordering::Equal),
+            Some(_) if bit(bytes, differing_bit) == 0 => (leaf_index, Ordering::Less),
+            Some(_) => (leaf_index + sibling.count() - 1, Ordering::Greater),
         };
-        Some(Edit { key, entry, leaf, side, depth })
+        Some(Edit { key, entry, leaf_index, side, differing_bit })
     }
 
     /// Returns the first bit at which this edit's key differs from the next key in the direction of
-    /// `self.leaf`. If the edit `neighbour` lies between this edit and the leaf, its key is
+    /// the old leaf. If the edit `neighbour` is between this edit and the leaf, its key is
     /// compared; otherwise, the leaf's key is.
-    fn gap(&self, neighbour: Option<&Edit<'_>>) -> u16 {
-        let between = neighbour.filter(|other| (other.leaf, other.side) == (self.leaf, self.side));
-        let gap = between.and_then(|it| first_difference(self.key.as_bytes(), it.key.as_bytes()));
-        gap.unwrap_or(self.depth)
+    fn separating_bit(&self, neighbour: Option<&Edit<'_>>) -> u16 {
+        let edit_between = neighbour
+            .filter(|other| (other.leaf_index, other.side) == (self.leaf_index, self.side));
+        let separating_bit = edit_between
+            .and_then(|other| first_difference(self.key.as_bytes(), other.key.as_bytes()));
+        separating_bit.unwrap_or(self.differing_bit)
     }
 
     fn write(&self, builder: &mut Builder<'_>) {
@@ -214,20 +229,23 @@ fn merge(root: Subtree<'_>, edits: &[Edit<'_>], tree_size: u64) -> Option<Node> 
     // The numbers of old leaves and of edits that have been processed.
     let mut leaves_done = 0;
     let mut edits_done = 0;
-    while let Some((subtree, gap)) = pending.pop() {
-        builder.separate(gap);
+    while let Some((subtree, separating_bit)) = pending.pop() {
+        builder.separate(separating_bit);
         let bit = subtree.bit();
         let end = leaves_done + subtree.count();
         // New keys directly before the subtree.
         while let Some(edit) = edits.get(edits_done)
-            && (edit.leaf, edit.side) == (leaves_done, Ordering::Less)
-            && edit.depth < bit
+            && (edit.leaf_index, edit.side) == (leaves_done, Ordering::Less)
+            && edit.differing_bit < bit
         {
             edits_done += 1;
             edit.write(&mut builder);
-            builder.separate(edit.gap(edits.get(edits_done)));
+            builder.separate(edit.separating_bit(edits.get(edits_done)));
         }
-        match edits.get(edits_done).filter(|edit| edit.leaf < end && edit.depth >= bit) {
+        match edits
+            .get(edits_done)
+            .filter(|edit| edit.leaf_index < end && edit.differing_bit >= bit)
+        {
             None => builder.subtree(subtree),
             Some(edit) if subtree.count() == 1 => {
                 edits_done += 1;
@@ -241,9 +259,9 @@ fn merge(root: Subtree<'_>, edits: &[Edit<'_>], tree_size: u64) -> Option<Node> 
         leaves_done = end;
         // New keys directly after the subtree.
         while let Some(edit) = edits.get(edits_done)
-            && edit.leaf < end
+            && edit.leaf_index < end
         {
-            builder.separate(edit.gap(edits[..edits_done].last()));
+            builder.separate(edit.separating_bit(edits[..edits_done].last()));
             edit.write(&mut builder);
             edits_done += 1;
         }
@@ -261,12 +279,12 @@ mod tests {
         state::{EntryKind, branch_hash, empty_root, leaf_hash},
     };
 
-    fn random(seed: u64) -> Hash {
+    fn seeded_hash(seed: u64) -> Hash {
         sha256(&[&seed.to_be_bytes()])
     }
 
     fn key(number: u64) -> StateKey {
-        let id = random(number).0;
+        let id = seeded_hash(number).0;
         let text = format!("T-OEA-{number}");
         let member = [&b"uy-dna"[..], b"br-rfb", b"pe-sunat"][number as usize % 3];
         let mut longest = [0xff; 122];
@@ -281,21 +299,22 @@ mod tests {
         components.iter().fold(StateKey::new(7), |key, part| key.component(part).unwrap())
     }
 
-    /// Returns the root by its definition.
+    /// Reference implementation that computes the root hash recursively, without a `Trie`.
     fn root_of(entries: &[(&StateKey, &Entry)]) -> Hash {
         match entries {
             [] => empty_root(),
             [(key, entry)] => leaf_hash(key.as_bytes(), entry),
             [(first, _), .., (last, _)] => {
-                let at = first_difference(first.as_bytes(), last.as_bytes()).unwrap();
-                let split = entries.partition_point(|(key, _)| bit(key.as_bytes(), at) == 0);
+                let branch_bit = first_difference(first.as_bytes(), last.as_bytes()).unwrap();
+                let split =
+                    entries.partition_point(|(key, _)| bit(key.as_bytes(), branch_bit) == 0);
                 let (left, right) = entries.split_at(split);
-                branch_hash(at, entries.len() as u64, &root_of(left), &root_of(right))
+                branch_hash(branch_bit, entries.len() as u64, &root_of(left), &root_of(right))
             }
         }
     }
 
-    fn check(trie: &Trie, model: &BTreeMap<StateKey, Entry>, probes: &[StateKey]) {
+    fn assert_matches_model(trie: &Trie, model: &BTreeMap<StateKey, Entry>, probes: &[StateKey]) {
         let root = root_of(&model.iter().collect::<Vec<_>>());
         assert_eq!(trie.root(), root);
         assert!(trie.iter().eq(model.clone()));
@@ -303,8 +322,8 @@ mod tests {
             let entry = model.get(probe).copied();
             assert_eq!(trie.get(probe), entry);
             assert_eq!(trie.prove(probe).verify_key(&root, probe), Ok(entry));
-            let under = model.keys().filter(|key| probe.is_prefix_of(key));
-            assert_eq!(trie.prefix_count(probe), under.count() as u64);
+            let keys_with_prefix = model.keys().filter(|key| probe.is_prefix_of(key));
+            assert_eq!(trie.prefix_count(probe), keys_with_prefix.count() as u64);
             let after = trie.iter_after(&StateKey::new(7), probe).map(|(key, _)| key);
             assert!(after.eq(model.keys().filter(|key| *key > probe).cloned()));
         }
@@ -322,18 +341,18 @@ mod tests {
             parts.insert(1, Trie::new());
             let mut joined = Trie::join(&parts).unwrap();
             let mut model = model.clone();
-            check(&joined, &model, &probes);
+            assert_matches_model(&joined, &model, &probes);
             joined.update(probes.iter().map(|key| (key, Some(entry))));
             model.extend(probes.iter().map(|key| (key.clone(), entry)));
-            check(&joined, &model, &probes);
+            assert_matches_model(&joined, &model, &probes);
         }
         assert!(Trie::join(&[]).unwrap().is_empty());
         // A cut at the first bit.
         let ends = [0, u32::MAX].map(|contract| (StateKey::new(contract), entry));
         let joined = Trie::join(&[part(0, &ends[..1]), part(0, &ends[1..])]).unwrap();
         assert_eq!(joined.root(), part(0, &ends).root());
-        for (one, other) in [(0..9, 8..20), (0..9, 3..5), (9..20, 0..9)] {
-            let parts = [part(0, &entries[one]), part(0, &entries[other])];
+        for (first_range, second_range) in [(0..9, 8..20), (0..9, 3..5), (9..20, 0..9)] {
+            let parts = [part(0, &entries[first_range]), part(0, &entries[second_range])];
             assert_eq!(Trie::join(&parts).unwrap_err(), NotAscending);
         }
     }
@@ -343,8 +362,8 @@ mod tests {
     fn buckets_split_and_merge_without_changing_the_tree() {
         let keys: Vec<_> = (0..600).map(key).collect();
         let mut seeds = 1_000..;
-        let mut below = |end: usize| {
-            let [a, b, ..] = random(seeds.next().unwrap()).0;
+        let mut random_below = |end: usize| {
+            let [a, b, ..] = seeded_hash(seeds.next().unwrap()).0;
             usize::from(u16::from_be_bytes([a, b])) % end
         };
         for sizes in [&[0][..], &[500_000], &[u64::MAX], &[0, 500_000, u64::MAX]] {
@@ -354,19 +373,19 @@ mod tests {
                 let old = trie.clone();
                 let old_model = model.clone();
                 let mut changes = Vec::new();
-                for _ in 0..[3, 40, 500][below(3)] {
-                    let key = &keys[below(keys.len())];
-                    let kind = [EntryKind::Plain, EntryKind::RecordLog][below(2)];
-                    let entry = Entry { kind, digest: Hash([below(2) as u8; 32]) };
-                    let entry = (below(100) < [90, 3][round / 10 % 2]).then_some(entry);
+                for _ in 0..[3, 40, 500][random_below(3)] {
+                    let key = &keys[random_below(keys.len())];
+                    let kind = [EntryKind::Plain, EntryKind::RecordLog][random_below(2)];
+                    let entry = Entry { kind, digest: Hash([random_below(2) as u8; 32]) };
+                    let entry = (random_below(100) < [90, 3][round / 10 % 2]).then_some(entry);
                     match entry {
                         Some(entry) => model.insert(key.clone(), entry),
                         None => model.remove(key),
                     };
                     changes.push((key, entry));
                 }
-                trie.apply(changes, sizes[below(sizes.len())]);
-                check(&trie, &model, &keys[below(590)..][..8]);
+                trie.apply(changes, sizes[random_below(sizes.len())]);
+                assert_matches_model(&trie, &model, &keys[random_below(590)..][..8]);
                 assert!(old.iter().eq(old_model));
             }
         }

@@ -17,7 +17,7 @@ const MAX_PREFIX_CHARS: usize = 24;
 /// Returns the entry in upper case, with ASCII digits, and with spaces, hyphens and full stops as
 /// its only separators.
 fn normalize_entry(entry: &str) -> String {
-    let replace = |character: char| match character {
+    let normalize_char = |character: char| match character {
         '\t' | '/' | ':' | '#' | '°' | 'º' => ' ',
         ',' => '.',
         'ñ' => 'Ñ',
@@ -26,14 +26,14 @@ fn normalize_entry(entry: &str) -> String {
         }
         _ => character.to_ascii_uppercase(),
     };
-    let text: String = entry.chars().filter_map(plain).map(replace).collect();
+    let text: String = entry.chars().filter_map(plain).map(normalize_char).collect();
     text.trim_matches(' ').into()
 }
 
 /// Whether an entry is the authorization number `number`.
 pub(super) fn is_number(entry: &str, number: &str) -> bool {
     let text = normalize_entry(entry);
-    text.bytes().all(|it| it.is_ascii_alphanumeric() || b" -".contains(&it))
+    text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b" -".contains(&byte))
         && normalize_number(&text).is_some_and(|it| it == number)
 }
 
@@ -41,25 +41,32 @@ pub(super) fn is_number(entry: &str, number: &str) -> bool {
 /// and its country, such as `UY RUT`.
 pub fn spells(entry: &str, identifier: &PublicIdentifier) -> bool {
     let Ok(scheme) = identifier.scheme.parse::<Scheme>() else { return false };
-    let as_national_number =
-        |it: &Scheme| Some((*it, identifier.value.strip_prefix(country(*it)?.as_str())?));
-    let national =
+    // A Trader Identification Number (TIN) may be a country code followed by a national tax
+    // number. In that case, compare the entry with the national number.
+    let as_national_number = |national_scheme: &Scheme| {
+        Some((
+            *national_scheme,
+            identifier.value.strip_prefix(country(*national_scheme)?.as_str())?,
+        ))
+    };
+    let national_number =
         Scheme::ALL.iter().filter(|_| scheme == Scheme::Tin).find_map(as_national_number);
-    let (scheme, value) = national.unwrap_or((scheme, identifier.value.as_str()));
+    let (scheme, value) = national_number.unwrap_or((scheme, identifier.value.as_str()));
 
     let text = normalize_entry(entry);
     let is_national = country(scheme).is_some();
-    let zeros: &[char] = if is_national { &['0'] } else { &[] };
-    let value = value.trim_start_matches(zeros);
+    // Leading zeros are not significant in a national tax number.
+    let ignored_padding: &[char] = if is_national { &['0'] } else { &[] };
+    let value = value.trim_start_matches(ignored_padding);
     let compact = text.replace([' ', '-', '.'], "");
     let Some(prefix) = compact.strip_suffix(value) else { return false };
     if value.is_empty() || (is_national && may_be_damaged(&text)) {
         return false;
     }
     let name = scheme.name().to_ascii_uppercase();
-    let parts = name.split('-').filter(|_| scheme != Scheme::Aeo);
-    let labels: Vec<&str> = parts.chain(is_national.then_some("TIN")).collect();
-    let prefix = prefix.trim_end_matches(zeros);
+    let scheme_name_parts = name.split('-').filter(|_| scheme != Scheme::Aeo);
+    let labels: Vec<&str> = scheme_name_parts.chain(is_national.then_some("TIN")).collect();
+    let prefix = prefix.trim_end_matches(ignored_padding);
     prefix.len() <= MAX_PREFIX_CHARS && consists_of_labels(prefix, &labels, &[])
 }
 
@@ -90,8 +97,9 @@ fn may_be_damaged(text: &str) -> bool {
 }
 
 /// Whether `text` is a concatenation of `labels` and [`NUMBER_WORDS`]. The first item must come
-/// from `labels` or `words`.
-fn consists_of_labels(text: &str, labels: &[&str], words: &[&str]) -> bool {
-    let mut rests = labels.iter().chain(words).filter_map(|it| text.strip_prefix(*it));
-    text.is_empty() || rests.any(|rest| consists_of_labels(rest, labels, &NUMBER_WORDS))
+/// from `labels` or `extra_first_words`.
+fn consists_of_labels(text: &str, labels: &[&str], extra_first_words: &[&str]) -> bool {
+    let mut remainders =
+        labels.iter().chain(extra_first_words).filter_map(|it| text.strip_prefix(*it));
+    text.is_empty() || remainders.any(|rest| consists_of_labels(rest, labels, &NUMBER_WORDS))
 }

@@ -96,7 +96,7 @@ impl ProvenRow {
 
     /// Whether the row is proven and eligible.
     pub fn is_due(&self) -> bool {
-        self.verdict.as_ref().is_some_and(|it| it.0.is_due())
+        self.verdict.as_ref().is_some_and(|(verdict, _)| verdict.is_due())
     }
 }
 
@@ -148,7 +148,7 @@ impl ListProof {
             let time_ms = part.bundle.head.block.time_ms;
             let as_of = AsOf { recorded_ms: self.as_of.recorded_ms.min(time_ms), ..self.as_of };
             let removals = Removals::proven(&part.bundle, &proven.signers);
-            let inputs = Inputs {
+            let inputs = PartInputs {
                 inquiry: Inquiry {
                     party: self.party.clone(),
                     as_of,
@@ -165,20 +165,21 @@ impl ListProof {
                 has_lookup_key: lookup_key.is_some(),
             };
             rows.extend(part.rows.iter().map(|row| inputs.decide(row)));
-            heads.push((time_ms, index, proven, as_of));
+            heads.push(PartHead { time_ms, part_index: index, proven, as_of });
         }
         let has_wrong_tag = |subject: &ListSubject| {
             let key_and_identifier = lookup_key.zip(subject.identifier.as_ref());
-            key_and_identifier
-                .is_some_and(|(key, it)| identifier::tag(key, &it.scheme, &it.value) != subject.tag)
+            key_and_identifier.is_some_and(|(key, claimed)| {
+                identifier::tag(key, &claimed.scheme, &claimed.value) != subject.tag
+            })
         };
         if self.rows().flat_map(|it| &it.subjects).any(has_wrong_tag) {
             return Err(WRONG_TAG.into());
         }
-        let first = heads.into_iter().min_by_key(|it| it.0);
-        let (_, earliest, proven, as_of) =
-            first.ok_or(ProofError::Mismatch("the list is empty"))?;
-        Ok(ProvenList { earliest, proven, as_of, rows })
+        let earliest_head = heads.into_iter().min_by_key(|head| head.time_ms);
+        let PartHead { part_index, proven, as_of, .. } =
+            earliest_head.ok_or(ProofError::Mismatch("the list is empty"))?;
+        Ok(ProvenList { earliest: part_index, proven, as_of, rows })
     }
 
     fn check_limits(&self) -> Result<(), ProofError> {
@@ -197,8 +198,16 @@ impl ListProof {
     }
 }
 
+/// The verified head of one part's bundle.
+struct PartHead {
+    time_ms: u64,
+    part_index: usize,
+    proven: Proven,
+    as_of: AsOf,
+}
+
 /// The data from which the results of one part's rows are derived.
-struct Inputs {
+struct PartInputs {
     inquiry: Inquiry,
     operators: ProvenOperators,
     mras: Option<Vec<Mra>>,
@@ -208,7 +217,7 @@ struct Inputs {
     has_lookup_key: bool,
 }
 
-impl Inputs {
+impl PartInputs {
     fn decide(&self, row: &ListRow) -> ProvenRow {
         let Inquiry { party, as_of, .. } = &self.inquiry;
         let removals = self.operators.removals();
@@ -219,16 +228,22 @@ impl Inputs {
         let Some(mras) = self.mras.as_ref().filter(|_| has_all_listings) else {
             return ProvenRow::without_verdict(UNPROVEN);
         };
-        let find_authorizations =
-            |it: &ListSubject| self.operators.authorizations(it.tag, Some(party.as_str()), *as_of);
+        let find_authorizations = |subject: &ListSubject| {
+            self.operators.authorizations(subject.tag, Some(party.as_str()), *as_of)
+        };
         let mut authorizations: Vec<_> =
             row.subjects.iter().flat_map(find_authorizations).collect();
+        // `row.only` is set if the entry is an authorization number. Other authorizations of the
+        // same operator are then ignored.
         if let Some((member, number)) = &row.only {
-            authorizations.retain(|it| {
-                it.authorization.member == *member && it.authorization.number == *number
+            authorizations.retain(|candidate| {
+                candidate.authorization.member == *member
+                    && candidate.authorization.number == *number
             });
         }
-        if authorizations.iter().any(|it| removals.is_unproven(&it.authorization.member))
+        if authorizations
+            .iter()
+            .any(|candidate| removals.is_unproven(&candidate.authorization.member))
             || (removals.is_unproven(party)
                 && mras.iter().any(|it| it.terms.parties.contains(party)))
         {
@@ -242,15 +257,16 @@ impl Inputs {
         if let Some(verdict) =
             self.inquiry.verdict_for(&queried_tags, &authorizations, mras, removals)
         {
-            let deciding = &verdict.authorization.authorization;
+            let deciding_authorization = &verdict.authorization.authorization;
             result.reason = verdict.reason();
-            result.tie = self.tie(row, deciding);
+            result.tie = self.find_tie(row, deciding_authorization);
             if result.tie == Some(Tie::Published) {
-                result.identifiers = deciding.terms.identifier.iter().cloned().collect();
+                result.identifiers =
+                    deciding_authorization.terms.identifier.iter().cloned().collect();
             }
             let disclosed_identifier = self
                 .details
-                .matching_identifier(deciding, &row.entry)
+                .matching_identifier(deciding_authorization, &row.entry)
                 .filter(|_| row.only.is_none());
             if let Some(disclosed_identifier) =
                 disclosed_identifier.filter(|_| result.tie.is_none())
@@ -258,30 +274,33 @@ impl Inputs {
                 result.tie = Some(Tie::IssuerRecord);
                 result.identifiers = [disclosed_identifier].into();
             }
-            let holder = self.details.holder(&deciding.member, &deciding.number);
+            let holder =
+                self.details.holder(&deciding_authorization.member, &deciding_authorization.number);
             result.name = holder.and_then(|it| it.name.clone());
-            let (standing, _) = removals.authorization(&verdict.authorization, *as_of);
-            result.verdict = Some((verdict, standing));
+            let (status, _) = removals.authorization(&verdict.authorization, *as_of);
+            result.verdict = Some((verdict, status));
         }
         result
     }
 
-    fn tie(&self, row: &ListRow, deciding: &Authorization) -> Option<Tie> {
+    /// Returns the evidence that the row's entry refers to the authorization that decided the
+    /// verdict, if there is any.
+    fn find_tie(&self, row: &ListRow, deciding_authorization: &Authorization) -> Option<Tie> {
         if row.only.is_some() {
-            return is_number(&row.entry, &deciding.number).then_some(Tie::Number);
+            return is_number(&row.entry, &deciding_authorization.number).then_some(Tie::Number);
         }
-        let matches_entry = |it: &ListSubject| {
-            it.identifier.as_ref().is_some_and(|identifier| spells(&row.entry, identifier))
+        let matches_entry = |subject: &ListSubject| {
+            subject.identifier.as_ref().is_some_and(|identifier| spells(&row.entry, identifier))
         };
         if self.has_lookup_key && row.subjects.iter().all(matches_entry) {
             return Some(Tie::LookupKey);
         }
         // The contract cannot check a published identifier against its tag. So only the identifier
         // that the deciding authorization itself publishes is trusted.
-        let is_published = |it: &ListSubject| {
-            it.tag == deciding.operator
-                && it.identifier == deciding.terms.identifier
-                && matches_entry(it)
+        let is_published = |subject: &ListSubject| {
+            subject.tag == deciding_authorization.operator
+                && subject.identifier == deciding_authorization.terms.identifier
+                && matches_entry(subject)
         };
         row.subjects.iter().any(is_published).then_some(Tie::Published)
     }

@@ -20,7 +20,7 @@ use crate::{
 const UNPROVEN: &str = "unproven";
 const NO_AUTHORIZATION: &str = "no-authorization";
 
-const OTHER_IDENTIFIER: ProofError =
+const IDENTIFIER_MISMATCH: ProofError =
     ProofError::Mismatch("the question names another identifier than the authorization publishes");
 
 /// The result of verifying a [`ProofFile`].
@@ -51,7 +51,11 @@ impl ProvenAnswer {
     }
 }
 
-type Decision = (&'static str, Option<StandingAuthorization>);
+/// The reason for an answer, and the authorization on which the answer is based.
+struct Decision {
+    reason: &'static str,
+    authorization: Option<StandingAuthorization>,
+}
 
 impl ProofFile {
     /// Verifies the file, and answers its question if that is about an operator or an
@@ -99,34 +103,37 @@ impl ProofFile {
         }
         let decision =
             contract(aeo::CONTRACT).and_then(|id| self.decide(id, subject, *as_of, removals));
-        let (reason, authorization) = decision.unwrap_or((UNPROVEN, None));
+        let Decision { reason, authorization } =
+            decision.unwrap_or(Decision { reason: UNPROVEN, authorization: None });
+        // Without the lookup key, the queried identifier cannot be checked against its tag. If the
+        // authorization publishes an identifier for that tag, compare the two identifiers instead.
         if let (
             None,
             Some(queried_operator),
-            Some(StandingAuthorization { authorization: deciding, .. }),
+            Some(StandingAuthorization { authorization: deciding_authorization, .. }),
         ) = (lookup_key, queried_operator, &authorization)
-            && deciding.operator == queried_operator.tag
-            && deciding
+            && deciding_authorization.operator == queried_operator.tag
+            && deciding_authorization
                 .terms
                 .identifier
                 .as_ref()
                 .is_some_and(|it| *it != queried_operator.identifier)
         {
-            return Err(OTHER_IDENTIFIER.into());
+            return Err(IDENTIFIER_MISMATCH.into());
         }
         answer.tie = authorization.as_ref().and_then(
-            |StandingAuthorization { authorization: deciding, .. }| {
+            |StandingAuthorization { authorization: deciding_authorization, .. }| {
                 let Some(Named { tag, identifier }) = queried_operator else {
                     return Some(Tie::Number);
                 };
-                let is_published = deciding.operator == *tag
-                    && deciding.terms.identifier.as_ref() == Some(identifier);
+                let is_published = deciding_authorization.operator == *tag
+                    && deciding_authorization.terms.identifier.as_ref() == Some(identifier);
                 let disclosed_identifier = answer
                     .details
-                    .matching_identifier(deciding, &identifier.value)
+                    .matching_identifier(deciding_authorization, &identifier.value)
                     .filter(|it| it.scheme == identifier.scheme);
-                let by_key = lookup_key.map(|_| Tie::LookupKey);
-                by_key
+                let lookup_key_tie = lookup_key.map(|_| Tie::LookupKey);
+                lookup_key_tie
                     .or(is_published.then_some(Tie::Published))
                     .or(disclosed_identifier.map(|_| Tie::IssuerRecord))
             },
@@ -144,23 +151,30 @@ impl ProofFile {
         removals: Removals,
     ) -> Option<Decision> {
         let operators = ProvenOperators::read(&self.bundle, contract).with_removals(removals);
-        let status = |it: &StandingAuthorization| operators.removals().authorization(it, as_of).0;
-        let to_decision = |it: Option<_>| (it.as_ref().map_or(NO_AUTHORIZATION, status), it);
-        let listing = |kind: &[u8], name: &[u8]| {
+        let status_of = |authorization: &StandingAuthorization| {
+            let (status, _since_ms) = operators.removals().authorization(authorization, as_of);
+            status
+        };
+        let to_decision = |authorization: Option<StandingAuthorization>| Decision {
+            reason: authorization.as_ref().map_or(NO_AUTHORIZATION, status_of),
+            authorization,
+        };
+        let find_listing = |kind: &[u8], name: &[u8]| {
             let prefix = StateKey::new(contract).component(kind).ok()?.component(name).ok()?;
             self.bundle.listings().find(|it| it.prefix == prefix)
         };
         match subject {
             Subject::Operator { operator, party } => {
-                let histories = listing(HISTORY, operator.tag.as_bytes())?.records();
+                let histories = find_listing(HISTORY, operator.tag.as_bytes())?.records();
                 let mut histories = histories.iter().filter(|it| !concerns_withholding(it));
+                // The answer is unproven if any history cannot be decoded.
                 histories.try_for_each(|it| read_history(&it.value).map(drop))?;
                 let authorizations =
                     operators.authorizations(operator.tag, Some(party), as_of).into_iter();
-                Some(to_decision(authorizations.max_by_key(|found| {
-                    let authorization = &found.authorization;
+                Some(to_decision(authorizations.max_by_key(|candidate| {
+                    let authorization = &candidate.authorization;
                     (
-                        status(found) == Standing::Valid.name(),
+                        status_of(candidate) == Standing::Valid.name(),
                         authorization.valid_from,
                         authorization.member.clone(),
                         authorization.number.clone(),
@@ -180,21 +194,27 @@ impl ProofFile {
                 Some(to_decision(aeo::standing(&read_history(&record.value)?, as_of)))
             }
             Subject::Benefit { operator, party, issuer, mra, aeo_type, role } => {
-                let mra: Option<Mra> =
-                    match listing(MRA, mra.as_bytes())?.records().first().map(|it| &it.value) {
-                        Some(RecordValue::Plain(value)) => Some(cbor::decode(value).ok()?),
-                        Some(RecordValue::Log(_)) => return None,
-                        None => None,
-                    };
+                let mra: Option<Mra> = match find_listing(MRA, mra.as_bytes())?
+                    .records()
+                    .first()
+                    .map(|it| &it.value)
+                {
+                    Some(RecordValue::Plain(value)) => Some(cbor::decode(value).ok()?),
+                    Some(RecordValue::Log(_)) => return None,
+                    None => None,
+                };
                 let mut question = eligibility::Question::new(operator.tag, as_of);
                 question.party = Some(party.clone());
                 question.issuer = Some(issuer.clone());
                 question.aeo_type = Some(*aeo_type);
                 question.role = Some(*role);
                 let decision = operators.decide(mra.as_ref(), &question);
-                let deciding = decision.closest().and_then(|it| it.authorization.clone());
-                (decision.complete || decision.reason == BenefitReason::Due)
-                    .then(|| (decision.reason_name(), deciding))
+                let deciding_authorization =
+                    decision.closest().and_then(|it| it.authorization.clone());
+                (decision.complete || decision.reason == BenefitReason::Due).then(|| Decision {
+                    reason: decision.reason_name(),
+                    authorization: deciding_authorization,
+                })
             }
             Subject::Document(_) | Subject::Table { .. } => None,
         }
