@@ -112,7 +112,8 @@ class Register:
 
     def watch(self, add: Iterable[str] = (), *, remove: Iterable[str] = ()) -> Sequence[str]:
         """Changes the account's watch list by lookup tags (`AuthorizationRow.operator`), and returns it."""
-        return tuple(self._post("watch", {"add": _texts(add), "remove": _texts(remove)})["operators"])
+        body = {"add": _require_strings(add), "remove": _require_strings(remove)}
+        return tuple(self._post("watch", body)["operators"])
 
     def _get(self, name: str, query: dict[str, Any]) -> Any:
         return self._when_indexed(lambda: self._transport.get(*_AEO, name, query=query))
@@ -126,14 +127,15 @@ class Register:
 
 def _check_body(entries: Iterable[Entry], question: CheckQuestion) -> dict[str, object]:
     form: dict[str, object] = {name: str(it) for name, it in to_form(question).items()}
-    items = _texts(entries) if isinstance(entries, str) else list(entries)
+    # A single string is iterable too. Pass it to `_require_strings`, which raises a `TypeError`.
+    items = _require_strings(entries) if isinstance(entries, str) else list(entries)
     if not any(isinstance(it, Mapping) for it in items):
-        return {"entries": _texts(items), **form}
+        return {"entries": _require_strings(items), **form}
     rows = (it if isinstance(it, Mapping) else {"identifier": it} for it in items)
-    return {"rows": [dict(zip(it, _texts(it.values()), strict=True)) for it in rows], **form}
+    return {"rows": [dict(zip(it, _require_strings(it.values()), strict=True)) for it in rows], **form}
 
 
-def _texts(texts: Iterable[Any]) -> list[str]:
+def _require_strings(texts: Iterable[Any]) -> list[str]:
     items = list(texts)
     if isinstance(texts, str) or not all(isinstance(it, str) for it in items):
         message = "expected a list of strings: a number may have lost its leading zeros or its last digits"

@@ -106,6 +106,7 @@ class ArrangementResult:
 
     mra: str
     due: bool
+    """Whether the operator is eligible for the benefits."""
     reason: str
     since: datetime | None
     types: tuple[AeoType, ...]
@@ -136,6 +137,7 @@ class CheckedEntry:
     """
     arrangements: tuple[ArrangementResult, ...]
     read_as: Identifier | None
+    """The identifier that the entry was parsed as."""
     authorization: AuthorizationRow | None
     """The deciding authorization, if the entry matches exactly one operator."""
     others: tuple[AuthorizationRow, ...]
@@ -159,6 +161,7 @@ class CheckedList(AsOf):
     rows: tuple[CheckedRow, ...]
     """One row for each entry, in their order."""
     eligible: int
+    """Number of eligible rows."""
     names: bool
     """Whether the account may read names. If not, no entry matches by name."""
     unnamed: int
@@ -235,6 +238,7 @@ class StatusChange:
 
     authorization: AuthorizationRow
     lost: bool
+    """Whether the change is a loss, and not a gain."""
     changed: datetime
     watched: bool
     cause: str | None = None
@@ -291,5 +295,6 @@ class SearchResult:
     blocks: tuple[int, ...]
     documents: tuple[str, ...]
     more: bool
+    """Whether there are more matches than the result lists."""
     indexing: bool
     """Whether matches may be missing because the node is still building an index."""

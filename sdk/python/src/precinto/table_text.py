@@ -1,4 +1,7 @@
-"""Reads a published CSV table locally, as a fallback for the node. Add new rules only to the node."""
+"""Parses a published CSV table locally, if the node cannot parse it.
+
+This parser is only a fallback, so add new parsing rules to the node and not here.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,7 @@ from typing import NamedTuple
 from precinto.errors import PrecintoError
 
 _SAMPLE_ROWS = 100
-_MAX_NAMED = 10
+_MAX_LISTED_LINES = 10
 _UNREADABLE_HINT = "Upgrade the node and omit `encoding`, or get the file with `tables.read`."
 _OTHER_FORMATS = {
     r"PK\x03\x04": "an XLSX or ODS workbook",
@@ -44,9 +47,13 @@ def fold(heading: str) -> str:
 
 
 def name_lines(numbers: list[int]) -> str:
-    """Formats up to `_MAX_NAMED` line numbers for a message, such as "line 2" or "lines 2, 3"."""
-    more = " and others" if len(numbers) > _MAX_NAMED else ""
-    return ("lines " if len(numbers) > 1 else "line ") + ", ".join(map(str, numbers[:_MAX_NAMED])) + more
+    """Formats up to `_MAX_LISTED_LINES` line numbers for a message, such as "line 2" or "lines 2, 3"."""
+    more = " and others" if len(numbers) > _MAX_LISTED_LINES else ""
+    return (
+        ("lines " if len(numbers) > 1 else "line ")
+        + ", ".join(map(str, numbers[:_MAX_LISTED_LINES]))
+        + more
+    )
 
 
 def read_lines(
@@ -59,10 +66,11 @@ def read_lines(
     """
     lines = list(io.StringIO(_decode(content, encoding), newline=""))
     layouts = []
-    declared = re.match(r'"?sep=([^\w\r\n"])', "".join(lines[:1]), re.IGNORECASE)
-    if declared:
+    # Excel lets a file declare its separator in a first line such as `sep=;`.
+    separator_hint = re.match(r'"?sep=([^\w\r\n"])', "".join(lines[:1]), re.IGNORECASE)
+    if separator_hint:
         lines[0] = "\n"
-    for separator in declared[1] if declared else ",;\t|":
+    for separator in separator_hint[1] if separator_hint else ",;\t|":
         sample = list(islice(_split(lines, separator), _SAMPLE_ROWS))
         if not sample:
             raise PrecintoError("bad-file", "the table is empty", _UNREADABLE_HINT)
@@ -70,17 +78,21 @@ def read_lines(
             (it for index, it in enumerate(sample) if is_heading(it, sample[:index])), None
         )
         median = median_high(it.width for it in sample)
-        head = recognized_heading or next(it for it in sample if it.width * 2 > median)
-        same_width_count = sum(head.width > 1 and len(it.cells) == len(head.cells) for it in sample)
-        layouts.append(((recognized_heading is not None, same_width_count, head.width), separator, head))
-    _, separator, head = max(layouts, key=lambda it: it[0])
-    rows = [it for it in _split(lines, separator) if it.number >= head.number]
+        heading = recognized_heading or next(it for it in sample if it.width * 2 > median)
+        same_width_count = sum(heading.width > 1 and len(it.cells) == len(heading.cells) for it in sample)
+        layouts.append(
+            ((recognized_heading is not None, same_width_count, heading.width), separator, heading)
+        )
+    # Prefer the separator that gives a recognized heading, then the most rows of the heading's width, then
+    # the widest heading.
+    _, separator, heading = max(layouts, key=lambda it: it[0])
+    rows = [it for it in _split(lines, separator) if it.number >= heading.number]
     for row in rows:
         if row.last > row.number:
             # Parse a multi-line row again strictly, because a stray quote would swallow the following
             # lines.
             list(_split(lines[row.number - 1 : row.last], separator, first=row.number, strict=True))
-    return head, [it for it in rows if it.cells != head.cells]
+    return heading, [it for it in rows if it.cells != heading.cells]
 
 
 def _decode(content: bytes, encoding: str) -> str:

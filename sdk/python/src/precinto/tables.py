@@ -41,7 +41,7 @@ COMMON = "common"
 """The owner of tables that all members share."""
 
 _TABLES = ("v1", "tables")
-_MAX_TITLES = 10
+_MAX_TITLE_ROWS = 10
 _CODES_PER_REQUEST = 1000
 _FALLBACK_CODES = ("unknown-path", "bad-file", "bad-rows", "too-many-items")
 """Error codes after which this client parses the CSV file itself: the node is too old to read tables, or
@@ -243,8 +243,10 @@ class Tables:
                 response = self._transport.post(*path, form=form, repeatable=True)
             except PrecintoError as error:
                 with _fallback(version, error):
-                    local = Correlation(self.read_version(owner, name, version), backwards=since != older)
-                return {code: local.of(code) for code in unique_codes}
+                    correlation = Correlation(
+                        self.read_version(owner, name, version), backwards=since != older
+                    )
+                return {code: correlation.of(code) for code in unique_codes}
             successors += (tuple(it.get("became", [it["code"]])) for it in response["codes"])
             if start == 0 and (unread := response["unread_lines"]):
                 _log.warning(
@@ -284,8 +286,9 @@ class Tables:
         not checked and must be UTF-8 CSV.
 
         The node detects the file's layout, and records it for partners. `columns` (the headings of the
-        codes) and the arguments after it override the detection. With `skip_bad`, bad rows are published,
-        and admit no code. `accept_rows`, which lists their lines, is deprecated.
+        codes) and the arguments after it override the detection. With `skip_bad`, the file is published
+        despite invalid rows, but the codes in these rows do not count as part of the table. The deprecated
+        `accept_rows` does the same for the listed line numbers only.
         """
         content = file.read_bytes()
         options = {"sheet": sheet, "heading_row": heading_row, "encoding": encoding, "separator": separator}
@@ -297,11 +300,12 @@ class Tables:
             choices["accept_rows"] = list(accept_rows)
         if skip_bad:
             choices["skip_bad"] = True
-        preview = self._check(content, table=table | choices, mapping=mapping)
+        preview = self._validate_at_node(content, table=table | choices, mapping=mapping)
         if preview is None and (columns or mapping or accept_rows or skip_bad):
             hint = "Use `precinto table publish`, which reads larger files and works with older nodes."
             raise PrecintoError("bad-file", "the node cannot read this file with a layout", hint)
-        if preview := preview or self._check(content, table=table):
+        # An older node refuses the layout options, so try again without them.
+        if preview := preview or self._validate_at_node(content, table=table):
             rows = preview.total_rows
             source = source if preview.source is None else preview.source
         else:
@@ -339,7 +343,7 @@ class Tables:
         response = self._transport.write(*_TABLES, "withdraw", form=form, query=wait_query(wait))
         return read(Transaction, response)
 
-    def _check(self, content: bytes, **fields: object) -> Preview | None:
+    def _validate_at_node(self, content: bytes, **fields: object) -> Preview | None:
         """Validates a file at the node. Returns `None` if the file is too large, or the node is too old."""
         if len(content) > MAX_FILE_BYTES:
             return None
@@ -363,6 +367,7 @@ class Tables:
         return preview
 
     def _attach(self, content: bytes) -> str:
+        """Uploads the chunks of a file that the node lacks, and returns the digest of the file."""
         digest = hashlib.sha256(content).hexdigest()
         path = ("v1", "files", digest)
         try:
@@ -412,8 +417,8 @@ def _fallback(version: TableVersion, error: PrecintoError) -> Iterator[None]:
         raise error
     try:
         yield
-    except PrecintoError as local:
-        raise (local if is_old_node else error) from None
+    except PrecintoError as local_error:
+        raise (local_error if is_old_node else error) from None
 
 
 def _csv_rows(content: bytes, encoding: str) -> TableRows:
@@ -433,6 +438,6 @@ def _is_heading(row: Line, above: list[Line]) -> bool:
     It must contain the heading of a code column. The rows above it must be narrower, or be separated from
     it by a blank line.
     """
-    is_apart = bool(above) and above[-1].last + 1 < row.number and len(above) <= _MAX_TITLES
+    is_apart = bool(above) and above[-1].last + 1 < row.number and len(above) <= _MAX_TITLE_ROWS
     has_codes = any(fold(it) in ("code", "codigo", "from") for it in row.cells)
     return has_codes and (is_apart or all(it.width < row.width for it in above))

@@ -87,7 +87,8 @@ class Transport:
             headers={"authorization": f"Bearer {token}", "user-agent": "precinto-python"},
             timeout=httpx.Timeout(READ_SECONDS, connect=CONNECT_SECONDS),
             transport=http,
-            # Loading the default authorities is slow, so a client without TLS trusts none.
+            # Loading the default certificate authorities is slow. A client without TLS does not need them,
+            # so it gets an empty context.
             verify=_authorities(ca_file) if uses_tls else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT),
             # Ignore HTTP_PROXY and similar variables, which could send the account's token to another host.
             trust_env=False,
@@ -155,21 +156,34 @@ class Transport:
             PrecintoError: the node's refusal, or the first failure if no repetition determines the outcome.
 
         """
-        key = secrets.token_hex(16)
-        started = time.monotonic()
+        idempotency_key = secrets.token_hex(16)
+        started_at = time.monotonic()
         try:
             response = self._send(
-                method, path, query=query, form=form, body=body, repeatable=False, key=key
+                method,
+                path,
+                query=query,
+                form=form,
+                body=body,
+                repeatable=False,
+                idempotency_key=idempotency_key,
             )
         except PrecintoError as error:
             repeat = partial(
-                self._send_once, method, path, query, form, body, seconds=READ_SECONDS, key=key
+                self._send_once,
+                method,
+                path,
+                query,
+                form,
+                body,
+                seconds=READ_SECONDS,
+                idempotency_key=idempotency_key,
             )
-            response = self._repeat_write(repeat, error, started)
+            response = self._repeat_write(repeat, error, started_at)
         return _json(response)
 
     def _repeat_write(
-        self, repeat: Callable[[], httpx.Response], first_error: PrecintoError, started: float
+        self, repeat: Callable[[], httpx.Response], first_error: PrecintoError, started_at: float
     ) -> httpx.Response:
         if not first_error.maybe_done or first_error.retry is Retry.NEVER:
             raise first_error
@@ -182,7 +196,7 @@ class Transport:
                 response = self._send_once(
                     "GET", ("v1", "idempotency"), None, None, None, seconds=CONNECT_SECONDS
                 )
-                if _json(response).get("remembered_ms", 0) <= (time.monotonic() - started) * 1000:
+                if _json(response).get("remembered_ms", 0) <= (time.monotonic() - started_at) * 1000:
                     break
                 is_repeated = True
                 return repeat()
@@ -229,12 +243,14 @@ class Transport:
         body: tuple[str, bytes] | None = None,
         repeatable: bool,
         seconds: float = READ_SECONDS,
-        key: str | None = None,
+        idempotency_key: str | None = None,
     ) -> httpx.Response:
         failures = 0
         while True:
             try:
-                return self._send_once(method, path, query, form, body, seconds=seconds, key=key)
+                return self._send_once(
+                    method, path, query, form, body, seconds=seconds, idempotency_key=idempotency_key
+                )
             except PrecintoError as error:
                 failures += 1
                 can_retry = error.retry is not Retry.NEVER and failures < self.retries.attempts
@@ -252,9 +268,9 @@ class Transport:
         body: tuple[str, bytes] | None,
         *,
         seconds: float,
-        key: str | None = None,
+        idempotency_key: str | None = None,
     ) -> httpx.Response:
-        headers = {"content-type": body and body[0], "idempotency-key": key}
+        headers = {"content-type": body and body[0], "idempotency-key": idempotency_key}
         with _transport_errors(self._proxy_description):
             response = self._http.request(
                 method,
@@ -267,7 +283,7 @@ class Transport:
             )
         _warn_of_outage(response)
         if not response.is_success:
-            raise _refusal(response)
+            raise _response_error(response)
         return response
 
     @contextmanager
@@ -285,7 +301,7 @@ class Transport:
         ):
             if not response.is_success:
                 response.read()
-                raise _refusal(response)
+                raise _response_error(response)
             _warn_of_outage(response)
             yield response.iter_raw()
 
@@ -376,7 +392,7 @@ def _json(response: httpx.Response) -> Any:
         raise unexpected(reason, response.status_code) from error
 
 
-def _refusal(response: httpx.Response) -> PrecintoError:
+def _response_error(response: httpx.Response) -> PrecintoError:
     """Converts an unsuccessful response to an error."""
     status = response.status_code
     try:

@@ -17,7 +17,7 @@ class Consistency(StrEnum):
     LOCAL = "local"
     """The node's applied state, however old."""
     LINEARIZABLE = "linearizable"
-    """Not older than the request: confirmed with a quorum."""
+    """A state with every write that was committed before the request, as confirmed by a quorum."""
 
 
 class Status(StrEnum):
@@ -85,7 +85,7 @@ class Transaction:
     time: datetime | None
     """Ledger time of the transaction's block."""
     leaf: int | None
-    """Index of the transaction's outcome leaf in the log."""
+    """Index of the transaction's outcome leaf in the ledger's Merkle log."""
     result: bytes | None
     """The contract's result (CBOR)."""
     author: str | None
@@ -136,7 +136,7 @@ class NodeStatus(Answer):
     leader: int | None
     """Id of the leader, where known."""
     log_size: int
-    """Leaves in the log."""
+    """Number of leaves in the ledger's Merkle log."""
     log_root: str
     state_root: str
     protocol_version: int
@@ -156,7 +156,7 @@ class Readiness:
     leader_settled: bool
     """Whether the leader has committed in its term; until then linearizable reads wait."""
     lag: int
-    """Committed Raft entries not executed yet."""
+    """Number of committed Raft entries that the node has not executed yet."""
     halted: str | None
     disk_full: bool
     """Whether the disk is full. The node then serves reads and refuses writes."""

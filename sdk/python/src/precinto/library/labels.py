@@ -75,8 +75,10 @@ def find_labels(
             f"failed to read the labels of {owner}/{name} {table_version.label}: {error}"
         ) from None
     classes = {it: n for n, it in enumerate(labels)}
-    held = find_held(client, owner, name, table_version.label)
-    return LabelTable(owner=owner, name=name, version=table_version, classes=classes, held=held)
+    table_with_meanings = find_held(client, owner, name, table_version.label)
+    return LabelTable(
+        owner=owner, name=name, version=table_version, classes=classes, held=table_with_meanings
+    )
 
 
 def _choose_table(client: Client, member: str, table: str | None, *, prefer_common: bool) -> str:

@@ -19,7 +19,7 @@ OUTLIERS = 0.01
 
 _TOO_LARGE = f"has more than {MAX_PIXELS // 1_000_000} megapixels, which is the limit"
 _PNG_DEPTH_OFFSET = 24
-_DARK = 64
+_MIN_BRIGHT_VALUE = 64
 _SATURATED = 65535
 
 
@@ -60,6 +60,7 @@ class Picture:
     inverted: bool
     """Whether zero is white in `image`."""
     planar: bool
+    """Whether the TIFF file stores each colour channel in a separate plane."""
 
     @property
     def is_deep_grey(self) -> bool:
@@ -87,7 +88,7 @@ class Picture:
             if self.planar:
                 raise ImageError("has 16-bit colour in separate planes, which is not supported")
             counts = colour.histogram()
-            bright_count = sum(it for value, it in enumerate(counts) if value % 256 >= _DARK)
+            bright_count = sum(it for value, it in enumerate(counts) if value % 256 >= _MIN_BRIGHT_VALUE)
             if bright_count <= OUTLIERS * sum(counts):
                 raise ImageError("has 16-bit colour that uses at most 14 bits, which is not supported")
         return colour

@@ -1,4 +1,8 @@
-"""Checks each file against its records, and assigns the file to one record and one split."""
+"""Checks each file against its records, and assigns the file to one record and one split.
+
+An `Entry` is a record of the training set, and a `View` is one of the record's images. The splits are
+`train` and `val`.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +23,7 @@ _SIGNATURES = {
     "tiff": (b"II*\0", b"MM\0*", b"II+\0", b"MM\0+"),
     "jpeg": (b"\xff\xd8\xff",),
 }
-_UNAMBIGUOUS = {"png": (1,), "tiff": (1, 2, 3, 4), "jpeg": (1,)}
+_UNAMBIGUOUS_ORIENTATIONS = {"png": (1,), "tiff": (1, 2, 3, 4), "jpeg": (1,)}
 """Orientations that Pillow and OpenCV show alike. Only OpenCV applies the orientation of a PNG or JPEG
 file, and Pillow scrambles an uncompressed TIFF file whose orientation swaps the sides."""
 
@@ -36,19 +40,20 @@ def place(
     A file that several records list is assigned to the earliest record, so a later duplicate changes
     nothing. With `convert`, files that image loaders misread are replaced by converted copies.
     """
-    owners: dict[str, Entry] = {}
+    entry_by_digest: dict[str, Entry] = {}
     ordered = sorted(entries, key=lambda it: (it.recorded, it.member, it.id))
     for entry in shown("checked records", ordered, len(ordered)):
         views = entry.views
         entry.views = []
-        earlier_owners = (owners[it.sha256] for it in views if it.sha256 in owners)
+        earlier_entries = (entry_by_digest[it.sha256] for it in views if it.sha256 in entry_by_digest)
         # If one view is already in the other split, omit all views, because they show the same cargo.
-        other_split_owner = next((it for it in earlier_owners if it.split != entry.split), None)
+        entry_in_other_split = next((it for it in earlier_entries if it.split != entry.split), None)
         for view in views:
             file = files[view.sha256]
-            if owner := owners.get(view.sha256, other_split_owner):
-                subject = "the file" if view.sha256 in owners else "another view of the scan"
-                detail = f"{subject} is in the set as part of {owner.member} {owner.reference or owner.id}"
+            if earlier := entry_by_digest.get(view.sha256, entry_in_other_split):
+                subject = "the file" if view.sha256 in entry_by_digest else "another view of the scan"
+                record_name = f"{earlier.member} {earlier.reference or earlier.id}"
+                detail = f"{subject} is in the set as part of {record_name}"
                 entry.leave_out(LeftOutError(Reason.DUPLICATE, detail), view.position)
             elif isinstance(file, LeftOutError):
                 entry.leave_out(file, view.position)
@@ -59,14 +64,14 @@ def place(
                 except LeftOutError as error:
                     entry.leave_out(error, view.position)
                     continue
-                owners[view.sha256] = entry
+                entry_by_digest[view.sha256] = entry
                 entry.views.append(view)
 
 
 def _move_to_split(path: Path, root: Path, split: str, view: View, *, convert: bool) -> None:
     """Moves a file to its split, or writes an 8-bit copy without an orientation tag there."""
     folder = root / "images" / split
-    is_ambiguous = view.orientation not in _UNAMBIGUOUS[view.format]
+    is_ambiguous = view.orientation not in _UNAMBIGUOUS_ORIENTATIONS[view.format]
     if not (convert and (view.is_deep or is_ambiguous)):
         path.replace(folder / view.original)
         return
@@ -100,7 +105,9 @@ def _check_file(path: Path, view: View, *, convert: bool) -> None:
     if (image.width, image.height) != (view.width, view.height):
         sizes = f"{image.width} x {image.height} pixels, the record says {view.width} x {view.height}"
         raise LeftOutError(Reason.FILE_MISMATCH, f"the image has {sizes}")
-    if image.orientation not in _UNAMBIGUOUS[view.format] and not (convert and view.format != "tiff"):
+    if image.orientation not in _UNAMBIGUOUS_ORIENTATIONS[view.format] and not (
+        convert and view.format != "tiff"
+    ):
         detail = f"the file has orientation {image.orientation}, which image loaders treat differently"
         raise LeftOutError(Reason.AMBIGUOUS_ORIENTATION, detail)
     view.orientation = image.orientation

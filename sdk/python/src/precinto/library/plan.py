@@ -113,7 +113,10 @@ class Entry:
     omissions: list[Omission] = field(default_factory=list)
 
     def leave_out(self, error: LeftOutError, position: int | None = None, images: int = 1) -> None:
-        """Records the omission of the image at `position`, or of the whole record with its `images`."""
+        """Records the omission of the image at `position`.
+
+        Without a position, the whole record is omitted, and `images` is the number of its images.
+        """
         self.omissions.append(Omission(error.reason, error.detail, position, images))
 
 
@@ -128,6 +131,9 @@ class Omission:
 
 
 def split_of(member: str, id: str, validation: Decimal) -> str:
-    """Returns the split of a record, which depends on neither its version nor the other records."""
+    """Returns the split of a record, which depends on neither its version nor the other records.
+
+    `validation` is the fraction of all records, from 0 to 1, that goes into the split `val`.
+    """
     digest = hashlib.sha256(f"{member}/{id}".encode()).digest()
     return "val" if int.from_bytes(digest[:8]) < validation * 2**64 else "train"

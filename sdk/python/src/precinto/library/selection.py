@@ -20,7 +20,7 @@ from precinto.library.types import AgreedShare, AgreedTerms, ReviewState, Scan, 
 from precinto.records import AnnotationState, Licence, Modality, Purpose, ReferenceData
 
 _IMAGE_FIELDS = ("sha256", "bytes", "format", "width", "height")
-_DISPENSABLE = ("author", "method", "tool", "confidence")
+_OPTIONAL_ANNOTATION_FIELDS = ("author", "method", "tool", "confidence")
 """Fields of an annotation that training does not need, so an agreement may withhold them."""
 
 
@@ -30,9 +30,13 @@ class Selection:
 
     table: LabelTable
     validation: Decimal
+    """Fraction of the records that goes into the validation split."""
     research: bool
+    """Whether to include scans that are licensed only for research."""
     unreviewed: bool
+    """Whether to include annotations that no second person has reviewed."""
     unannotated: bool
+    """Whether to include unexamined scans whose record states that they have no irregularity."""
     terms: Callable[[str], AgreedTerms]
     """Returns the terms of an agreement."""
     spool: Spool
@@ -50,7 +54,7 @@ class Selection:
             commitment=record.commitment,
             recorded=record.recorded,
             reference=document.get("reference"),
-            agreement=self._agreement(record),
+            agreement=self._training_agreement(record),
             nature=record.nature,
             licence=record.licence,
             unreviewed=self.unreviewed and scan.review.state is ReviewState.PROPOSED,
@@ -90,10 +94,10 @@ class Selection:
             if it.type == "reference-data"
         ]
 
-    def _withheld(self, record: ReferenceData) -> list[str]:
+    def _withheld_fields(self, record: ReferenceData) -> list[str]:
         return [it for _, share in self._agreed_shares(record) for it in share.withheld]
 
-    def _agreement(self, record: ReferenceData) -> str | None:
+    def _training_agreement(self, record: ReferenceData) -> str | None:
         """Returns the agreement that allows training. If there are several, the node applies the widest."""
         candidates = (
             (bool(share.categories), len(share.withheld), name)
@@ -108,7 +112,7 @@ class Selection:
             raise LeftOutError(Reason.SPECTRUM, "the record has spectra, not images")
         if record.licence is Licence.RESEARCH and not self.research:
             raise LeftOutError(Reason.RESEARCH_LICENCE, "the licence allows only research; see --research")
-        if _hides_annotations(self._withheld(record)) or not _has_annotations_of(record, document):
+        if _hides_annotations(self._withheld_fields(record)) or not _has_annotations_of(record, document):
             raise LeftOutError(Reason.ANNOTATIONS_WITHHELD, "the agreement withholds annotations")
         if not document.get("annotations"):
             return
@@ -121,17 +125,17 @@ class Selection:
         """Refuses a scan unless the labels that the set would use are classes of the set's table."""
         if not codes:
             return
-        held_table = self.table.held
+        table_with_meanings = self.table.held
         labels = scan.labels
-        if held_table is None or labels is None:
+        if table_with_meanings is None or labels is None:
             detail = "the node does not report what labels mean; upgrade the node"
             raise LeftOutError(Reason.OTHER_TAXONOMY, detail)
         if self.completed:
             labels = self.completed(labels)
-        if held_table.is_table(labels.table):
+        if table_with_meanings.is_table(labels.table):
             # If this version lacks a label, only that image is left out later, as `unknown-label`.
             codes = codes & self.table.classes.keys()
-        if cause := held_table.difference(labels, codes):
+        if cause := table_with_meanings.difference(labels, codes):
             raise LeftOutError(Reason.OTHER_TAXONOMY, cause + remedy(labels.table))
 
     def _check_negative(self, scan: Scan, document: dict[str, Any], *, has_objects: bool) -> None:
@@ -215,9 +219,13 @@ def _unsettled_images(scan: Scan) -> set[int]:
 
 
 def _hides_annotations(withheld: Iterable[str]) -> bool:
+    """Whether one of the withheld JSON pointers covers annotation data that training needs."""
     for pointer in withheld:
+        # In a pointer such as `/annotations/*/author`, `rest[1]` is the field of the annotation.
         first, *rest = pointer.removeprefix("/").split("/")
-        if first == "consensus" or (first in ("annotations", "*") and not {*rest[1:2]} & {*_DISPENSABLE}):
+        if first == "consensus" or (
+            first in ("annotations", "*") and not {*rest[1:2]} & {*_OPTIONAL_ANNOTATION_FIELDS}
+        ):
             return True
     return False
 

@@ -39,9 +39,9 @@ _EXPLANATIONS = {
     Reason.DUPLICATE: "the scan is in the set under an earlier record",
     Reason.NOT_CONVERTED: "the file cannot be decoded for --convert",
 }
-_MAX_NAMED = 20
+_MAX_LISTED_LABELS = 20
 _MAX_CAUSES = 5
-_POOLING = (
+_OTHER_TAXONOMY_ADVICE = (
     "To include them: if the node lacks their table, share `reference-table` under an agreement. Otherwise"
     " build a set of their table with --table and --table-version. Moving them helps only if the set's"
     " table has the same objects: their owner then runs `file --table OWNER/NAME --correct`, with"
@@ -51,7 +51,7 @@ _POOLING = (
 
 @dataclass(slots=True, kw_only=True)
 class Summary:
-    """Counts of one build. All counters count images."""
+    """Counts of one build. Each `Counter` counts images, not records."""
 
     directory: str
     output: str
@@ -64,6 +64,7 @@ class Summary:
     classes: Counter[tuple[str, str]] = field(default_factory=Counter)
     """Number of images by label and split."""
     negatives: int = 0
+    """Number of images without objects."""
     converted: int = 0
     downloaded: int = 0
     removed: int = 0
@@ -87,7 +88,10 @@ class Summary:
         return bool(self.not_arrived or self.left_out[Reason.NOT_DELIVERED])
 
     def count(self, entries: Sequence[Entry], foreign: Sequence[Path]) -> None:
-        """Counts the final entries, and derives the warnings."""
+        """Counts the final entries, and derives the warnings.
+
+        `foreign` lists the files in the directory that are not part of the set.
+        """
         for entry in entries:
             self.records += bool(entry.views)
             for view in entry.views:
@@ -102,8 +106,14 @@ class Summary:
                     self._other_meanings[it.detail.partition(REMEDY)[0]] += it.images
         for split in SPLITS if self.images else ():
             if absent := [it for it in self.table.classes if not self.classes[it, split]]:
-                more = f" and {len(absent) - _MAX_NAMED} more" if len(absent) > _MAX_NAMED else ""
-                self.warnings.append(f"{split} has no image of {', '.join(absent[:_MAX_NAMED])}{more}")
+                more = (
+                    f" and {len(absent) - _MAX_LISTED_LABELS} more"
+                    if len(absent) > _MAX_LISTED_LABELS
+                    else ""
+                )
+                self.warnings.append(
+                    f"{split} has no image of {', '.join(absent[:_MAX_LISTED_LABELS])}{more}"
+                )
         self.warnings += _cautions(entries)
         if foreign:
             self.warnings.append(f"{len(foreign)} files are not part of the set, such as {foreign[0]}")
@@ -165,7 +175,7 @@ class Summary:
                 if reason is Reason.OTHER_TAXONOMY:
                     causes = self._other_meanings.most_common(_MAX_CAUSES)
                     yield from (f"{'':10}{count} images: {cause}" for cause, count in causes)
-                    yield f"{'':10}{_POOLING}"
+                    yield f"{'':10}{_OTHER_TAXONOMY_ADVICE}"
         if self.not_shared:
             yield f"Not shared for training: {self.not_shared} records"
         if self.not_arrived:
@@ -186,8 +196,8 @@ def _cautions(entries: Sequence[Entry]) -> Iterator[str]:
             f"{unlocated_count} images have a label on the whole image,"
             " which teaches a detector no position"
         )
-    largest = max(
+    max_group_size = max(
         Counter(it.consignment for it in entries if it.consignment for _ in it.views).values(), default=0
     )
-    if largest > 1 and 2 * largest > len(views):
-        yield f"{largest} of {len(views)} images are in one split, because they share consignments"
+    if max_group_size > 1 and 2 * max_group_size > len(views):
+        yield f"{max_group_size} of {len(views)} images are in one split, because they share consignments"

@@ -231,6 +231,7 @@ class LibraryReport:
     """Whether the node is still building its index, so that the counts are too low."""
     member: str
     few: int
+    """Threshold for `LabelCount.gap`: a label can be a gap only if the member has fewer images of it."""
     scans: int
     images: int
     threats: tuple[LibraryCount, ...]

@@ -37,6 +37,7 @@ class LabelWriter:
         outline = self._has_outlines()
         for split in SPLITS:
             images = [Image(it.name, it.width, it.height) for it in self._views(split)]
+            # Leave the JSON object open, so that the annotations can be appended one at a time.
             head = json.dumps(coco_head(images, self.classes)).removesuffix("}")
             annotations = (
                 replace(it, image=position)

@@ -20,6 +20,7 @@ from precinto.verify import ProofError, Trust
 from precinto.verify.report import epoch_lines, replacement_lines
 
 AGAIN = "Run the same import again: rows that are already filed stay unchanged."
+"""Advice for an import that stopped after it may have filed some rows."""
 
 
 def main(arguments: list[str]) -> int:
@@ -57,7 +58,8 @@ def _verify(args: Namespace) -> int:
         signers = ", ".join(it.member for it in oldest.signed_by)
         print(f"Signed by {signers}, as of {oldest.time:%Y-%m-%d %H:%M:%S} UTC")
     epoch = max((it.epoch for it in comparison.proofs), default=0)
-    for line in (*epoch_lines(epoch), *replacement_lines(*comparison.proofs), *scope(comparison)):
+    limitation_lines = scope(comparison)
+    for line in (*epoch_lines(epoch), *replacement_lines(*comparison.proofs), *limitation_lines):
         print(line)
     return 1 if comparison.problems else 0
 

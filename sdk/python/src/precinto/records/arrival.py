@@ -46,7 +46,8 @@ def wait_for_arrival(count_missing: Callable[[], dict[str, int]], seconds: float
     """
     started_at = time.monotonic()
     missing = count_missing()
-    # A count scans the ledger, so a node that counts slowly is asked less often.
+    # To count the missing records, the node scans its ledger. Limit that load by pausing at least as long
+    # as the first count took.
     pause = max(PAUSE, time.monotonic() - started_at)
     if missing and seconds > 0 and not sys.stderr.isatty():
         print(f"Waiting up to {seconds:g} s; {still_to_come(missing)}", file=sys.stderr)

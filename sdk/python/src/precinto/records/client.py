@@ -110,8 +110,8 @@ class Records(Generic[R]):
             IncompleteError: records are still missing, and `allow_incomplete` is not set.
 
         """
-        seconds = wait if wait is not None else 0.0 if allow_incomplete else ARRIVAL_WAIT
-        incremental = question.get("changed_since") is not None
+        wait_seconds = wait if wait is not None else 0.0 if allow_incomplete else ARRIVAL_WAIT
+        is_incremental = question.get("changed_since") is not None
         lost: dict[str, int] = {}
 
         def count_missing() -> dict[str, int]:
@@ -122,26 +122,26 @@ class Records(Generic[R]):
             return coverage.missing(member)
 
         def await_records() -> dict[str, int]:
-            missing = wait_for_arrival(count_missing, seconds)
+            missing = wait_for_arrival(count_missing, wait_seconds)
             if missing and not allow_incomplete:
                 raise IncompleteError(missing)
             return missing
 
         missing = await_records()
         by_key: dict[tuple[str, str], R] = {}
-        pages = 0
+        page_count = 0
         excluded = 0
         # Send `withdrawn` only where it has an effect. Older nodes and searches by purpose refuse it.
         filters_findings = any(question.get(item) for item in _FINDING_FILTERS)
         include_withdrawn = (
-            withdrawn and filters_findings and not incremental and not question.get("purpose")
+            withdrawn and filters_findings and not is_incremental and not question.get("purpose")
         )
-        for pages, page in enumerate(self._pages(question, withdrawn=include_withdrawn or None), 1):
-            if pages == 1:
+        for page_count, page in enumerate(self._pages(question, withdrawn=include_withdrawn or None), 1):
+            if page_count == 1:
                 resume = read(str, page.get("resume"))
             excluded += page.get("excluded", 0)
             by_key |= {(item.member, item.id): item for item in map(self._read, page["records"])}
-        if pages > 1 and not incremental:
+        if page_count > 1 and not is_incremental:
             # Fetch the changes since the first page. A corrected record can move to a page that was already
             # read, and is not listed until its new version arrives.
             missing = await_records()
@@ -151,13 +151,15 @@ class Records(Generic[R]):
                     by_key.pop((item.member, item.id), None)
                 else:
                     by_key[item.member, item.id] = item
-        records = tuple(item for item in by_key.values() if withdrawn or incremental or not item.withdrawn)
-        left_out = len(by_key) - len(records)
+        records = tuple(
+            item for item in by_key.values() if withdrawn or is_incremental or not item.withdrawn
+        )
+        withdrawn_count = len(by_key) - len(records)
         return Listing(
             records=records,
             resume=resume,
             excluded=excluded,
-            withdrawn=left_out,
+            withdrawn=withdrawn_count,
             missing=missing,
             lost=lost,
         )
@@ -284,8 +286,10 @@ class Records(Generic[R]):
             return [read(Filing, it) for it in response["results"]]
 
         def results() -> Iterator[Filing]:
-            sent = without_rivals(self._path[-1], documents, rivals)
-            pairs = ((it, None) for it in sent) if follows is None else zip(sent, follows, strict=True)
+            to_send = without_rivals(self._path[-1], documents, conflict_errors)
+            pairs = (
+                ((it, None) for it in to_send) if follows is None else zip(to_send, follows, strict=True)
+            )
             in_flight: deque[Future[list[Filing]]] = deque()
             with ThreadPoolExecutor(REQUESTS) as senders:
                 for batch, versions in _batches(pairs):
@@ -295,9 +299,15 @@ class Records(Generic[R]):
                 for request in in_flight:
                     yield from request.result()
 
-        rivals: dict[int, Fault] = {}
+        # Different documents with the same reference conflict. `without_rivals` replaces each with an empty
+        # document, which the node refuses, and stores the real error here by position.
+        conflict_errors: dict[int, Fault] = {}
         for number, filing in enumerate(results(), 1):
-            yield replace(filing, faults=(rivals.pop(number),)) if number in rivals else filing
+            yield (
+                replace(filing, faults=(conflict_errors.pop(number),))
+                if number in conflict_errors
+                else filing
+            )
 
     def withdraw(
         self, id: str, reason: str, *, wait: float | None = WAIT, follows: int | None = None

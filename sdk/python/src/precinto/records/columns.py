@@ -58,7 +58,7 @@ _CHECKED_FIELDS = (
 
 
 @dataclass(frozen=True, slots=True)
-class _Source:
+class _RowData:
     """The data of one row. Any field may be absent, because an agreement can withhold it."""
 
     result: ControlResult
@@ -66,8 +66,8 @@ class _Source:
     line: Mapping[str, Any] | None = None
 
 
-_Value = Callable[[_Source], object]
-_Columns = dict[str, tuple[Kind, _Value]]
+_CellFunction = Callable[[_RowData], object]
+_Columns = dict[str, tuple[Kind, _CellFunction]]
 """Type and value of each column, by name."""
 
 
@@ -77,7 +77,7 @@ def _value_at(fields: Any, path: str) -> Any:
     return fields
 
 
-def _entries(row: _Source, path: str, **required: object) -> list[Any]:
+def _entries(row: _RowData, path: str, **required: object) -> list[Any]:
     """Returns the entries of a list in the document whose fields have the specified values."""
     entries: list[Any] = _value_at(row.document, path) or []
     for name, value in required.items():
@@ -85,7 +85,7 @@ def _entries(row: _Source, path: str, **required: object) -> list[Any]:
     return entries
 
 
-def _values_for_line(row: _Source, path: str, field: str) -> list[Any]:
+def _values_for_line(row: _RowData, path: str, field: str) -> list[Any]:
     """Returns `field` of each entry at `path` that refers to the row's declaration line."""
     number = _value_at(row.line, "line")
     return [_value_at(it, field) for it in _entries(row, path, line=number)] if number else []
@@ -95,7 +95,7 @@ def _join_with_commas(words: Iterable[str | None]) -> str | None:
     return ",".join(word for word in words if word) or None
 
 
-def _distinct(words: Iterable[str | None]) -> str | None:
+def _join_distinct(words: Iterable[str | None]) -> str | None:
     return _join_with_commas(dict.fromkeys(words))
 
 
@@ -103,19 +103,19 @@ def _highest(severities: Iterable[str | None]) -> str | None:
     return max(filter(None, severities), key=_SEVERITIES.index, default=None)
 
 
-def _field(path: str, kind: Kind = TEXT) -> tuple[Kind, _Value]:
+def _field(path: str, kind: Kind = TEXT) -> tuple[Kind, _CellFunction]:
     return kind, lambda row: _value_at(row.document, path)
 
 
-def _line_field(path: str, kind: Kind = TEXT) -> tuple[Kind, _Value]:
+def _line_field(path: str, kind: Kind = TEXT) -> tuple[Kind, _CellFunction]:
     return kind, lambda row: _value_at(row.line, path)
 
 
-def _codes(path: str) -> tuple[Kind, _Value]:
+def _codes(path: str) -> tuple[Kind, _CellFunction]:
     return TEXT, lambda row: _join_with_commas(_entries(row, path))
 
 
-def _time(path: str) -> tuple[Kind, _Value]:
+def _time(path: str) -> tuple[Kind, _CellFunction]:
     return TIME, lambda row: (it := _value_at(row.document, path)) and _parse_time(it).astimezone(UTC)
 
 
@@ -124,16 +124,16 @@ def _parse_time(text: str) -> datetime:
     return datetime.fromisoformat(text.upper())
 
 
-def _identifiers(scheme: str) -> tuple[Kind, _Value]:
-    return TEXT, lambda row: _distinct(
+def _identifiers(scheme: str) -> tuple[Kind, _CellFunction]:
+    return TEXT, lambda row: _join_distinct(
         it.get("value") for it in _entries(row, "identifiers", scheme=scheme)
     )
 
 
-def _list_column(path: str, field: str, **required: object) -> tuple[Kind, _Value]:
+def _list_column(path: str, field: str, **required: object) -> tuple[Kind, _CellFunction]:
     """A column with one item per list entry, so that the columns of a list match by position."""
 
-    def value(row: _Source) -> str | None:
+    def value(row: _RowData) -> str | None:
         items = [str(_value_at(it, field) or "") for it in _entries(row, path, **required)]
         if not any(items):
             return None
@@ -142,20 +142,21 @@ def _list_column(path: str, field: str, **required: object) -> tuple[Kind, _Valu
     return TEXT, value
 
 
-def _verdict(field: str) -> tuple[Kind, _Value]:
+def _verdict(field: str) -> tuple[Kind, _CellFunction]:
     path = f"checked/{field}/verdict"
     return _VERDICT, lambda row: None if (it := _value_at(row.line, path)) == "not-checked" else it
 
 
-def _is_labelled(row: _Source) -> bool:
+def _is_labelled(row: _RowData) -> bool:
+    """Whether the result has a usable finding: it is not withdrawn, and the goods were inspected."""
     return row.result.finding is not Finding.NOT_VERIFIED and row.result.withdrawn is None
 
 
-def _category(category: Category) -> tuple[Kind, _Value]:
+def _category(category: Category) -> tuple[Kind, _CellFunction]:
     return "boolean", lambda row: category in row.result.categories if _is_labelled(row) else None
 
 
-_RESULT: _Columns = {
+_RESULT_COLUMNS: _Columns = {
     "member": (TEXT, lambda row: row.result.member),
     "id": (TEXT, lambda row: row.result.id),
     "version": ("int64", lambda row: row.result.version),
@@ -174,7 +175,7 @@ _RESULT: _Columns = {
     **{f"category_{it.value}": _category(it) for it in Category},
     "irregularities": (
         TEXT,
-        lambda row: _distinct(_value_at(it, "type") for it in _entries(row, "irregularities")),
+        lambda row: _join_distinct(_value_at(it, "type") for it in _entries(row, "irregularities")),
     ),
     **{it: _identifiers(it) for it in ("container", "mrn", "ucr", "parcel")},
     "reference": _field("reference"),
@@ -199,7 +200,7 @@ _RESULT: _Columns = {
     "confidence": _field("author/confidence", Choice(["low", "medium", "high"], ordered=True)),
 }
 
-_LINE: _Columns = {
+_LINE_COLUMNS: _Columns = {
     "line": _line_field("line", "Int64"),
     "hs": _line_field("hs"),
     "national_code": _line_field("national_code"),
@@ -212,7 +213,10 @@ _LINE: _Columns = {
     "currency": _line_field("value/currency"),
     **{f"{it}_verdict": _verdict(it) for it in _CHECKED_FIELDS},
     **{f"{it}_found": _line_field(f"checked/{it}/found") for it in _CHECKED_FIELDS},
-    "line_irregularities": (TEXT, lambda row: _distinct(_values_for_line(row, "irregularities", "type"))),
+    "line_irregularities": (
+        TEXT,
+        lambda row: _join_distinct(_values_for_line(row, "irregularities", "type")),
+    ),
 }
 
 _RESULT_DETAILS: _Columns = {
@@ -255,11 +259,14 @@ _RESULT_DETAILS: _Columns = {
     "measures": _codes("measures"),
     "author": _field("author/pseudonym"),
 }
-"""Per-result columns that come after the columns of `_LINE`."""
+"""Per-result columns that come after the columns of `_LINE_COLUMNS`."""
 
 _LINE_DETAILS: _Columns = {
     "line_severity": (_SEVERITY, lambda row: _highest(_values_for_line(row, "irregularities", "severity"))),
-    "line_suspicions": (TEXT, lambda row: _distinct(_values_for_line(row, "selection/suspicions", "type"))),
+    "line_suspicions": (
+        TEXT,
+        lambda row: _join_distinct(_values_for_line(row, "selection/suspicions", "type")),
+    ),
 }
 
 
@@ -288,7 +295,11 @@ CAUSE = "cause"
 
 def kinds(*, lines: bool) -> dict[str, Kind]:
     """Returns the type of each column, in the order of the table."""
-    groups = (_RESULT, _LINE, _RESULT_DETAILS, _LINE_DETAILS) if lines else (_RESULT, _RESULT_DETAILS)
+    groups = (
+        (_RESULT_COLUMNS, _LINE_COLUMNS, _RESULT_DETAILS, _LINE_DETAILS)
+        if lines
+        else (_RESULT_COLUMNS, _RESULT_DETAILS)
+    )
     return {name: kind for group in groups for name, (kind, _) in group.items()}
 
 
@@ -302,7 +313,7 @@ def dtype(kind: Kind) -> Any:
 def rows(result: ControlResult, *, lines: bool, cell: Cell | None = None) -> Iterator[tuple[object, ...]]:
     """Yields the rows of a result, at least one, in the order of `kinds`."""
 
-    def values(columns: _Columns, row: _Source) -> list[object]:
+    def values(columns: _Columns, row: _RowData) -> list[object]:
         if cell is None:
             return [value(row) for _, value in columns.values()]
         return [cell(partial(value, row)) for _, value in columns.values()]
@@ -311,12 +322,12 @@ def rows(result: ControlResult, *, lines: bool, cell: Cell | None = None) -> Ite
     if result.withdrawn:
         # Keep only the reference, so that no present or future column can show withdrawn data.
         document = {"reference": document.get("reference")}
-    result_source = _Source(result, document)
-    leading_cells = values(_RESULT, result_source)
+    result_source = _RowData(result, document)
+    leading_cells = values(_RESULT_COLUMNS, result_source)
     details = values(_RESULT_DETAILS, result_source)
     if not lines:
         yield (*leading_cells, *details)
         return
     for line in document.get("lines") or [None]:
-        row = _Source(result, document, line)
-        yield (*leading_cells, *values(_LINE, row), *details, *values(_LINE_DETAILS, row))
+        row = _RowData(result, document, line)
+        yield (*leading_cells, *values(_LINE_COLUMNS, row), *details, *values(_LINE_DETAILS, row))

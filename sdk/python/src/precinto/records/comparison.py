@@ -28,18 +28,19 @@ from precinto.verify.report import CONTRACT_HINT
 COMPARED = ("commitment", "transaction", "finding")
 """Columns that a table must have, besides those that identify its rows."""
 
-_KEY = ("member", "id", "version")
+_KEY_COLUMNS = ("member", "id", "version")
 _CONTRACT = "control-results"
 _MAX_TEXT = 80
 """Maximum number of characters of a value in a message."""
 _MAX_RANGES = 50
 """Maximum number of row ranges in a message."""
 
-_ADDED = "not a column of the export"
-_CAUSE = "the exporting node's explanation"
-_FORMAT_1 = f"proofs of format 1, without {MANIFEST}, cover only the ledger entries"
-_UNDISCLOSED = "the proofs have only the ledger entry: a partner's result, or one without a document"
-_ABSENCE = "no value was added or changed, but the proofs cannot show that none was removed"
+# Reasons why a cell is not checked.
+_REASON_ADDED_COLUMN = "not a column of the export"
+_REASON_CAUSE_COLUMN = "the exporting node's explanation"
+_REASON_FORMAT_1 = f"proofs of format 1, without {MANIFEST}, cover only the ledger entries"
+_REASON_UNDISCLOSED = "the proofs have only the ledger entry: a partner's result, or one without a document"
+_REASON_UNPROVEN_ABSENCE = "no value was added or changed, but the proofs cannot show that none was removed"
 
 _Key = tuple[str, str]
 """Member and id of a record."""
@@ -99,10 +100,10 @@ def compare(table: Path, trust: Trust) -> Compared:
         raise ProofError(
             f"the trust file does not name the contract {_CONTRACT}: use --genesis, or, {CONTRACT_HINT}"
         )
-    proofs = tuple(_verified(it, trust) for it in files)
+    proofs = tuple(_verify_bundle(it, trust) for it in files)
     names, rows = exported_cells(table)
     check = _Check(names, manifest)
-    for name in (*_KEY, *COMPARED, *(["line"] if check.lines else [])):
+    for name in (*_KEY_COLUMNS, *COMPARED, *(["line"] if check.has_line_rows else [])):
         if name not in names:
             raise TableError(f"{table}: the column {name} is missing, and verification needs it")
     by_record: dict[_Key, list[tuple[int, Sequence[object]]]] = defaultdict(list)
@@ -113,7 +114,7 @@ def compare(table: Path, trust: Trust) -> Compared:
     history = _history(proofs)
     for key in dict.fromkeys((*by_record, *history, *check.exported)):
         numbered = [(n, dict(zip(names, it, strict=True))) for n, it in by_record.get(key, ())]
-        check.record(key, history.get(key, {}), numbered)
+        check.compare_record(key, history.get(key, {}), numbered)
     return Compared(
         rows=sum(map(len, by_record.values())),
         problems=(*(f"row {n}: {it}" for n, it in sorted(check.problems.items())), *check.missing),
@@ -131,16 +132,16 @@ def compare(table: Path, trust: Trust) -> Compared:
 def scope(found: Compared) -> Iterator[str]:
     """Yields the lines of text that state the limits of a comparison."""
     if found.superseded:
-        yield f"Corrected or withdrawn by a later version in the proofs: {_ranges(found.superseded)}"
+        yield f"Corrected or withdrawn by a later version in the proofs: {_format_rows(found.superseded)}"
     if found.removed:
         yield f"Exported columns that the table does not have: {_names(found.removed)}"
     yield "Not checked: that the export had every result that matched its filters"
     for unchecked in found.unchecked:
-        rows = "all rows" if len(unchecked.rows) == found.rows else _ranges(unchecked.rows)
-        others = [name for name in found.columns if name not in unchecked.columns]
+        rows = "all rows" if len(unchecked.rows) == found.rows else _format_rows(unchecked.rows)
+        other_columns = [name for name in found.columns if name not in unchecked.columns]
         column_text = (
-            f"all columns except {_names(others)}"
-            if len(others) < len(unchecked.columns)
+            f"all columns except {_names(other_columns)}"
+            if len(other_columns) < len(unchecked.columns)
             else _names(unchecked.columns)
         )
         yield f"Not checked in {rows} ({unchecked.reason}): {column_text}"
@@ -148,7 +149,7 @@ def scope(found: Compared) -> Iterator[str]:
         yield "Every column was checked in every row"
 
 
-def _verified(file: Path, trust: Trust) -> Proof:
+def _verify_bundle(file: Path, trust: Trust) -> Proof:
     with file.open("rb") as bundle:
         try:
             return verify(bundle.read(MAX_BYTES + 1), trust)
@@ -198,15 +199,16 @@ class _Check:
 
     def __init__(self, names: Sequence[str], manifest: Manifest | None) -> None:
         self.manifest = manifest
-        self.lines = manifest.lines if manifest else "line" in names
-        self.kinds = columns.kinds(lines=self.lines)
+        self.has_line_rows = manifest.lines if manifest else "line" in names
+        self.kinds = columns.kinds(lines=self.has_line_rows)
         self.exported = {(it.member, it.id): it for it in manifest.results} if manifest else {}
         self.problems: dict[int, str] = {}
         self.missing: list[str] = []
         self.superseded: list[int] = []
         self.unchecked: dict[str, tuple[set[str], set[int]]] = defaultdict(lambda: (set(), set()))
+        """Column names and row numbers of the unchecked cells, by reason."""
 
-    def record(
+    def compare_record(
         self, key: _Key, history: Mapping[int, ControlResult], rows: Sequence[tuple[int, _Cells]]
     ) -> None:
         """Compares the rows of one record, and reports the rows that are missing or repeated."""
@@ -228,36 +230,38 @@ class _Check:
             expected = self._expected(result, exported)
         except ProofError as error:
             raise ProofError(f"{MANIFEST}, {name}: {error}") from None
-        seen: dict[object, int] = {}
-        matched = 0
+        first_row_by_line: dict[object, int] = {}
+        matched_count = 0
         for number, cells in rows:
-            line = _parse_cell(cells["line"], "Int64") if self.lines else None
+            line = _parse_cell(cells["line"], "Int64") if self.has_line_rows else None
             # An agreement can withhold the line numbers; then only the count shows a repeated row.
-            is_identifiable = line is not None or not self.lines or expected.common is None
+            is_identifiable = line is not None or not self.has_line_rows or expected.common is None
             proven = expected.common or expected.by_line.get(line)
-            if is_identifiable and seen.setdefault(line, number) != number:
-                self.problems[number] = f"repeats row {seen[line]}"
+            if is_identifiable and first_row_by_line.setdefault(line, number) != number:
+                self.problems[number] = f"repeats row {first_row_by_line[line]}"
             elif proven is None:
                 self.problems[number] = f"line {_text(cells['line'])} does not exist in {name}"
-            elif matched == expected.count:
+            elif matched_count == expected.count:
                 self.problems[number] = f"the export had only {expected.count} rows of {name}"
             else:
-                matched += 1
+                matched_count += 1
                 self._compare_row(number, cells, proven)
             if result.version < max(history):
                 self.superseded.append(number)
-        if lines := [_text(it) for it in expected.by_line if it is not None and it not in seen]:
+        if lines := [
+            _text(it) for it in expected.by_line if it is not None and it not in first_row_by_line
+        ]:
             self.missing.append(f"{name}: the table has no row for line {', '.join(lines)}")
-        elif matched < (expected.count or 0):
-            self.missing.append(f"{name}: the table has {matched} of its {expected.count} rows")
+        elif matched_count < (expected.count or 0):
+            self.missing.append(f"{name}: the table has {matched_count} of its {expected.count} rows")
 
     def _expected(self, result: ControlResult, exported: Exported | None) -> _ExpectedRows:
         if exported and exported.disclosure is not None:
             disclosure = verify_disclosure(exported.disclosure, result.commitment)
-            row_values = disclosed_rows(result, disclosure, lines=self.lines)
+            row_values = disclosed_rows(result, disclosure, lines=self.has_line_rows)
             rows = [dict(zip(self.kinds, it, strict=True)) for it in row_values]
-            return _ExpectedRows(len(rows), by_line={_plain(it.get("line")): it for it in rows})
-        cells = dict(zip(self.kinds, next(columns.rows(result, lines=self.lines)), strict=True))
+            return _ExpectedRows(len(rows), by_line={_as_stored(it.get("line")): it for it in rows})
+        cells = dict(zip(self.kinds, next(columns.rows(result, lines=self.has_line_rows)), strict=True))
         if exported and result.withdrawn:
             # The row of a withdrawn result is empty whatever the document says. Format 1 had no such rule.
             unknown = {"reference", *columns.TERMS} - {"usable"}
@@ -270,17 +274,23 @@ class _Check:
         differences = []
         for name, cell in cells.items():
             if name not in proven:
-                reason = _ADDED if name not in self.kinds else _UNDISCLOSED if self.manifest else _FORMAT_1
-                self._skip(_CAUSE if name == columns.CAUSE else reason, name, number)
-            elif _parse_cell(cell, self.kinds[name]) != (value := _plain(proven[name])):
+                self._mark_unchecked(self._unchecked_reason(name), name, number)
+            elif _parse_cell(cell, self.kinds[name]) != (value := _as_stored(proven[name])):
                 source = "the ledger has" if name in columns.LEDGER else "the proofs have"
                 differences.append(f"{name} is {_text(cell)}, but {source} {_text(value)}")
             elif isinstance(proven[name], Unproven):
-                self._skip(_ABSENCE, name, number)
+                self._mark_unchecked(_REASON_UNPROVEN_ABSENCE, name, number)
         if differences:
             self.problems[number] = "; ".join(differences)
 
-    def _skip(self, reason: str, name: str, number: int) -> None:
+    def _unchecked_reason(self, column: str) -> str:
+        if column == columns.CAUSE:
+            return _REASON_CAUSE_COLUMN
+        if column not in self.kinds:
+            return _REASON_ADDED_COLUMN
+        return _REASON_UNDISCLOSED if self.manifest else _REASON_FORMAT_1
+
+    def _mark_unchecked(self, reason: str, name: str, number: int) -> None:
         names, numbers = self.unchecked[reason]
         names.add(name)
         numbers.add(number)
@@ -302,7 +312,7 @@ def _parse_cell(cell: object, kind: columns.Kind) -> object:
         return object()
 
 
-def _plain(value: object) -> object:
+def _as_stored(value: object) -> object:
     """Returns a computed cell as a table stores it."""
     if isinstance(value, Unproven):
         value = value.value
@@ -322,7 +332,7 @@ def _names(names: Iterable[str]) -> str:
     return ", ".join(map(_text, names))
 
 
-def _ranges(numbers: Sequence[int]) -> str:
+def _format_rows(numbers: Sequence[int]) -> str:
     """Returns ascending row numbers as `rows 2-5, 9`."""
     runs = [[n for _, n in run] for _, run in groupby(enumerate(numbers), lambda it: it[1] - it[0])]
     range_text = ", ".join(f"{it[0]}-{it[-1]}" if len(it) > 1 else str(it[0]) for it in runs[:_MAX_RANGES])

@@ -27,19 +27,20 @@ _AFTER_ALL = "0"
 class _Reads:
     """The pointers that column functions have read."""
 
-    found: set[str] = field(default_factory=set)
+    present: set[str] = field(default_factory=set)
     absent: list[str] = field(default_factory=list)
 
-    def value(self, pointer: str, value: Any) -> Any:
+    def track(self, pointer: str, value: Any) -> Any:
+        """Records the read of a leaf value. Wraps an object or a list, to record the reads inside it."""
         if value and isinstance(value, dict):
-            return _Object(self, pointer, value)
+            return _TrackedObject(self, pointer, value)
         if value and isinstance(value, list):
-            return _List(self, pointer, value)
-        self.found.add(pointer)
+            return _TrackedList(self, pointer, value)
+        self.present.add(pointer)
         return value
 
 
-class _Object(dict[str, Any]):
+class _TrackedObject(dict[str, Any]):
     """An object of a document. Column functions read objects with `get` only."""
 
     def __init__(self, reads: _Reads, pointer: str, members: dict[str, Any]) -> None:
@@ -50,12 +51,12 @@ class _Object(dict[str, Any]):
     def get(self, name: str, default: Any = None) -> Any:
         pointer = f"{self._pointer}/{name}"
         if name in self:
-            return self._reads.value(pointer, self[name])
+            return self._reads.track(pointer, self[name])
         self._reads.absent.append(pointer)
         return default
 
 
-class _List(list[Any]):
+class _TrackedList(list[Any]):
     """A list of a document. Column functions read lists by iteration only."""
 
     def __init__(self, reads: _Reads, pointer: str, entries: list[Any]) -> None:
@@ -65,7 +66,7 @@ class _List(list[Any]):
 
     def __iter__(self) -> Iterator[Any]:
         for index, entry in enumerate(super().__iter__()):
-            yield self._reads.value(f"{self._pointer}/{index}", entry)
+            yield self._reads.track(f"{self._pointer}/{index}", entry)
         self._reads.absent.append(f"{self._pointer}/{len(self)}")
 
 
@@ -73,9 +74,11 @@ def exported_fields(result: ControlResult, *, lines: bool) -> set[str]:
     """Returns the pointers of the fields from which the rows of a result are computed."""
     reads = _Reads()
     if result.document:
-        for _ in columns.rows(replace(result, document=_Object(reads, "", result.document)), lines=lines):
+        for _ in columns.rows(
+            replace(result, document=_TrackedObject(reads, "", result.document)), lines=lines
+        ):
             reads.absent.clear()
-    return reads.found
+    return reads.present
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,40 +92,40 @@ def disclosed_rows(result: ControlResult, shown: Disclosure, *, lines: bool) -> 
     """Returns the rows of a result whose document is a disclosure; some cells can be `Unproven`.
 
     Raises:
-        ProofError: no export has such a disclosure.
+        ProofError: the disclosure `shown` is malformed, or omits a field that every export discloses.
 
     """
     reads = _Reads()
     gaps = _Gaps(shown)
 
-    def check_outside_cells() -> None:
+    def require_proven_absences() -> None:
         if hidden := next(filter(gaps.may_hide, reads.absent), None):
             raise ProofError(f"the disclosure omits {hidden}")
         reads.absent.clear()
 
     def cell(compute: Callable[[], object]) -> object:
         # Fields that are read outside a cell determine the number of rows, so they must be proven.
-        check_outside_cells()
+        require_proven_absences()
         value = compute()
         unproven = any(map(gaps.may_hide, reads.absent))
         reads.absent.clear()
         return Unproven(value) if unproven else value
 
     try:
-        result = replace(result, document=_Object(reads, "", _document(shown)))
+        result = replace(result, document=_TrackedObject(reads, "", _document(shown)))
         rows = list(columns.rows(result, lines=lines, cell=cell))
     except (AttributeError, TypeError, ValueError, OverflowError) as error:
         raise ProofError(f"the disclosed fields are not a valid control result: {error}") from None
-    check_outside_cells()
+    require_proven_absences()
     return rows
 
 
 class _Gaps:
     """The ranges of pointers in which a record has undisclosed fields, or padding."""
 
-    def __init__(self, shown: Disclosure) -> None:
-        self._pointers = ("", *shown.fields, _AFTER_ALL)
-        self._indexes = (-1, *shown.indexes, shown.most_fields)
+    def __init__(self, disclosure: Disclosure) -> None:
+        self._pointers = ("", *disclosure.fields, _AFTER_ALL)
+        self._indexes = (-1, *disclosure.indexes, disclosure.most_fields)
 
     def may_hide(self, pointer: str) -> bool:
         """Whether an undisclosed field may exist at or below `pointer`, which is not in the disclosure."""

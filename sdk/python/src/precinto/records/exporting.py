@@ -33,29 +33,32 @@ CHANGES_ONLY = (
 
 
 def export(client: Client, asked: Namespace) -> int:
-    """Writes the table and its proofs, then the state file. No file changes until all data is fetched."""
+    """Writes the table and its proofs, then the state file. No file changes until all data is fetched.
+
+    The parameter `asked` holds the parsed command-line arguments.
+    """
     _check_output(asked)
     results = client.control_results
-    question = {name: value for name in FILTERS if (value := getattr(asked, name)) is not None}
+    filters = {name: value for name in FILTERS if (value := getattr(asked, name)) is not None}
     notes: list[str] = []
     if asked.changed_since is not None:
         notes.append(CHANGES_ONLY)
     if asked.records:
         # Export only the member's results, because importing the table would store a partner's results as
         # the member's.
-        question["member"] = client.status().member
+        filters["member"] = client.status().member
     if asked.state:
         status = client.status()
-        scope_values = {"channel": status.channel, "node": status.node, **question}
+        scope_values = {"channel": status.channel, "node": status.node, **filters}
         scope = {name: str(value) for name, value in scope_values.items()}
         previous_state = load_state(asked.state, scope)
         if previous_state and previous_state.delivered is None:
             notes.append(UPGRADE_NOTE)
     options = {"withdrawn": asked.withdrawn, "wait": asked.wait, "allow_incomplete": asked.allow_incomplete}
     with watching() as outage:
-        pulled = pull(client, question, previous_state, **options) if asked.state else None
-        listing = pulled.listing if pulled else results.collect(**options, **question)
-    frame = _table(asked, listing, pulled, notes)
+        increment = pull(client, filters, previous_state, **options) if asked.state else None
+        listing = increment.listing if increment else results.collect(**options, **filters)
+    frame = _table(asked, listing, increment, notes)
     if asked.proofs and listing.records:
         newest = max(listing.records, key=lambda it: it.recorded)
         wait_until_signed(results, (newest.member, newest.id), newest.recorded)
@@ -64,26 +67,27 @@ def export(client: Client, asked: Namespace) -> int:
         own_member = client.status().member
         manifest = fetch_manifest(results, listing.records, member=own_member, lines=asked.lines)
         notes += _proof_notes(manifest, own_member, folder_of(asked.file))
-    # Files are replaced in reverse order: the state advances only after the table is in place.
+    # When the block ends, the staged files replace their targets in reverse order. The state file therefore
+    # advances only after the table is in place.
     with ExitStack() as files:
-        if pulled:
-            state = PullState(scope=scope, resume=listing.resume, delivered=pulled.delivered)
+        if increment:
+            state = PullState(scope=scope, resume=listing.resume, delivered=increment.delivered)
             files.enter_context(staged(asked.state)).write_text(state.to_json(), encoding="utf-8")
         table = files.enter_context(staged(asked.file))
         write_export(outage.mark(frame), table)
         if manifest:
             ids = ((it.member, it.id) for it in listing.records)
-            count = write_proofs(results, ids, asked.file, manifest=manifest, mode_of=table)
+            proof_count = write_proofs(results, ids, asked.file, manifest=manifest, mode_of=table)
     print(f"{asked.file}: {len(frame)} rows")
     if asked.proofs:
-        print(f"{folder_of(asked.file)}: {count} proofs")
+        print(f"{folder_of(asked.file)}: {proof_count} proofs")
     for note in (*notes, *_caveats(listing, asked.purpose)):
         print(note, file=sys.stderr)
     return 0
 
 
 def _table(
-    args: Namespace, listing: Listing[ControlResult], pulled: Pull | None, notes: list[str]
+    args: Namespace, listing: Listing[ControlResult], increment: Pull | None, notes: list[str]
 ) -> pd.DataFrame:
     """Returns the table of a listing, and adds a note on omitted results."""
     from precinto.frames import control_results_frame  # noqa: PLC0415, pandas is optional
@@ -94,8 +98,8 @@ def _table(
             notes.append(f"Omitted: {omitted} results that are withdrawn or have no document at this node.")
         return records_frame(documents)
     frame = control_results_frame(listing.records, lines=args.lines)
-    if pulled:
-        frame[CAUSE] = (frame["member"] + "/" + frame["id"]).map(pulled.causes).astype("string")
+    if increment:
+        frame[CAUSE] = (frame["member"] + "/" + frame["id"]).map(increment.causes).astype("string")
     return frame
 
 

@@ -39,6 +39,7 @@ def write_export(frame: pd.DataFrame, path: str | Path) -> None:
         line_end = None
         for name, column in frame.items():
             if column.dtype.kind == "O":
+                # `harmless` escapes text that a spreadsheet would run as a formula.
                 cells[name] = column.astype(object).map(harmless)
                 # Switch to CRLF if a cell contains a carriage return. Otherwise older Python versions do
                 # not quote that cell.

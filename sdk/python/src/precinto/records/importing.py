@@ -33,16 +33,18 @@ DIFFERING = {
 @dataclass(frozen=True, slots=True)
 class _Record:
     row: str
+    """The row's name in messages, such as `row 2`."""
     document: dict[str, Any]
     column: Callable[[str], str] = lambda pointer: pointer[1:]
+    """Maps a JSON pointer in the document to the name of its column."""
     comparison: Comparison | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class _ValidationResult:
-    good: list[_Record]
-    rows: int
-    bad: int
+    valid_records: list[_Record]
+    row_count: int
+    invalid_count: int
     complete: bool = False
     """Whether the node fills in the fields that the documents omit."""
 
@@ -52,7 +54,10 @@ class _NoPreviewError(Exception):
 
 
 def run_import(client: Client, asked: Namespace) -> int:
-    """Runs the command, and returns its exit status."""
+    """Runs the command, and returns its exit status.
+
+    The parameter `asked` holds the parsed command-line arguments.
+    """
     records = TYPES[asked.type](client)
     mapping = _mapping(asked)
     try:
@@ -66,25 +71,28 @@ def run_import(client: Client, asked: Namespace) -> int:
         print(f"{asked.file}: {reason}; reading it locally, with exact names and values", file=sys.stderr)
         checked = _check_locally(records, asked.file)
     if asked.dry_run:
-        for record in checked.good[:SHOWN_RECORDS]:
+        for record in checked.valid_records[:SHOWN_RECORDS]:
             print(f"{record.row}: {json.dumps(record.document, ensure_ascii=False)}")
-        if len(checked.good) > SHOWN_RECORDS:
-            print(f"... and {len(checked.good) - SHOWN_RECORDS} more records")
-    verdicts = _show_comparisons(checked.good, in_full=asked.check or asked.dry_run)
-    if asked.check or asked.dry_run or (checked.bad and not asked.skip_bad):
-        print(f"{asked.file}: {checked.rows} rows, {checked.bad} invalid; nothing was filed")
+        if len(checked.valid_records) > SHOWN_RECORDS:
+            print(f"... and {len(checked.valid_records) - SHOWN_RECORDS} more records")
+    verdicts = _show_comparisons(checked.valid_records, in_full=asked.check or asked.dry_run)
+    if asked.check or asked.dry_run or (checked.invalid_count and not asked.skip_bad):
+        print(f"{asked.file}: {checked.row_count} rows, {checked.invalid_count} invalid; nothing was filed")
         return (
-            1 if checked.bad or verdicts["withdrawn"] or (verdicts["earlier"] and not asked.restore) else 0
+            1
+            if checked.invalid_count or verdicts["withdrawn"] or (verdicts["earlier"] and not asked.restore)
+            else 0
         )
-    documents = [it.document for it in checked.good]
+    documents = [it.document for it in checked.valid_records]
     follows = (
-        it.comparison.follows(restore=asked.restore) if it.comparison else None for it in checked.good
+        it.comparison.follows(restore=asked.restore) if it.comparison else None
+        for it in checked.valid_records
     )
     filing_stream = records.file_each(
         documents, mode=BatchMode.SKIP_BAD, complete=checked.complete, follows=follows
     )
-    filings = list(shown("Filing", filing_stream, len(checked.good)))
-    refused = checked.bad + _show_refused(checked.good, filings)
+    filings = list(shown("Filing", filing_stream, len(checked.valid_records)))
+    refused = checked.invalid_count + _show_refused(checked.valid_records, filings)
     # Check the transaction too, because a node of release 0.4 reports `filed` while it is still pending.
     completed = [it for it in filings if not it.transaction or it.transaction.status == "committed"]
     outcomes = Counter(it.outcome for it in completed)
@@ -101,7 +109,8 @@ def run_import(client: Client, asked: Namespace) -> int:
 
 def _show_comparisons(records: Sequence[_Record], *, in_full: bool) -> Counter[str]:
     """Prints the node's warnings, and with `in_full` the differences. Returns the count of each verdict."""
-    compared = [(comparison.row, comparison.comparison) for comparison in records if comparison.comparison]
+    compared = [(record.row, record.comparison) for record in records if record.comparison]
+    # Show each warning once. The reversed order leaves the first row that has the warning.
     warnings = {
         warning.hint: row for row, comparison in reversed(compared) for warning in comparison.warnings
     }
@@ -145,6 +154,7 @@ def _mapping(args: Namespace) -> dict[str, Any]:
 
 
 def _preview(records: Records[Any], file: Path, mapping: dict[str, Any]) -> Preview:
+    # `upload` only prepares the content. It sends nothing.
     content = upload(file)
     if content is None:
         raise _NoPreviewError(f"a node reads at most {MAX_FILE_BYTES >> 20} MiB")

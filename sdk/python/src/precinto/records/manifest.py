@@ -21,7 +21,7 @@ from precinto.verify import MAX_BYTES
 MANIFEST = "manifest.jsonl"
 FORMAT = "precinto/table-proofs/2"
 
-_MAX_LINE = 2 * MAX_BYTES + 1024
+_MAX_LINE_BYTES = 2 * MAX_BYTES + 1024
 """Maximum length of a line in bytes. A disclosure is no larger than a bundle, and hex doubles its size."""
 
 
@@ -88,7 +88,7 @@ def read_manifest(folder: Path) -> Manifest | None:
 
 def _json_lines(path: Path) -> Iterator[Any]:
     with path.open("rb") as file:
-        for number, line in enumerate(iter(lambda: file.readline(_MAX_LINE), b""), 1):
+        for number, line in enumerate(iter(lambda: file.readline(_MAX_LINE_BYTES), b""), 1):
             try:
                 yield json.loads(line)
             except (ValueError, RecursionError):

@@ -49,8 +49,8 @@ class RowProblem:
 
     def __str__(self) -> str:
         cell = place(self.line, self.position) + (f", {self.field}" if self.field else "")
-        # Show the value only with a hint. A validation error has none, and its reason already describes the
-        # value.
+        # Show the value only if there is a hint. A validation error has no hint, and its reason already
+        # describes the value.
         value = json.dumps(self.value, ensure_ascii=False) + " " if self.value and self.hint else ""
         hint = f"; {self.hint}" if self.hint else ""
         return f"{cell}: {value}{self.reason}{hint}" + (f" [{self.code}]" if self.code else "")
@@ -135,8 +135,8 @@ def _send(transport: Transport, kind: str, form: object) -> Any:
     except PrecintoError as error:
         if not error.maybe_done:
             raise
-        # Clear `maybe_done`: a preview writes nothing, even if the error of a proxy or an older node
-        # suggests so.
+        # Raise the error again without `maybe_done`. A proxy or an older node can report that the request
+        # may have taken effect, but a preview never writes anything.
         hint = "Nothing was changed. Try again, split the file, or use the command line `precinto`."
         raise PrecintoError(
             error.code, error.detail, hint, retry=error.retry, status=error.status

@@ -17,7 +17,7 @@ MAX_SHOWN = 50
 
 
 def shown(what: str, items: Iterable[T], total: int) -> Iterator[T]:
-    """Yields the items, and shows a progress line if standard error is a terminal."""
+    """Yields the items, and shows a progress line with the title `what` if standard error is a terminal."""
     if not sys.stderr.isatty():
         yield from items
         return

@@ -47,6 +47,8 @@ PAUSE = 0.2
 def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: datetime) -> None:
     """Waits until proofs cover the version that was recorded at `recorded`, and thus all earlier data.
 
+    `named` is the member and the id of the record.
+
     Raises:
         PrecintoError: `not-attested`, after `SIGNED_WITHIN` seconds.
 
@@ -84,8 +86,8 @@ def fetch_manifest(
     def entry(result: ControlResult) -> Exported:
         disclosure = None
         if result.member == member and (fields := exported_fields(result, lines=lines)):
-            # A URL cannot hold the pointers of all fields. Request their parents, and narrow the
-            # disclosure.
+            # The pointers of all exported fields would not fit into a URL. Request the top-level fields
+            # that contain them, then reduce the disclosure to the exported fields.
             parents = sorted({"/" + it.split("/")[1] for it in fields})
             bundle = records.prove(result.id, *parents, version=result.version)
             disclosure = narrow_disclosure(claimed_disclosure(bundle), fields)

@@ -3,6 +3,9 @@
 The node lists only the records that have changed. But agreements, retention periods and memberships can
 change the content of a full export without changing any record. The state file therefore has a fingerprint
 of each delivered result, and each pull compares the fingerprints with the current outlines.
+
+A pull is one incremental export, and the consumer is the system that loads the exported tables. An outline
+is a record without its document.
 """
 
 from __future__ import annotations
@@ -29,7 +32,7 @@ UPGRADE_NOTE = (
     " It cannot name results whose retention period has already ended: delete those by keep_until."
 )
 
-_UNKNOWN = ""
+_UNKNOWN_FINGERPRINT = ""
 """The fingerprint of a result that the next pull must deliver again, or retract."""
 
 
@@ -111,18 +114,21 @@ def pull(
     results = client.control_results
     member = question.get("member")
     purpose = question.get("purpose")
-    seconds = wait if wait is not None else 0.0 if allow_incomplete else ARRIVAL_WAIT
-    missing = wait_for_arrival(lambda: results.coverage(purpose=purpose).missing(member), seconds)
+    wait_seconds = wait if wait is not None else 0.0 if allow_incomplete else ARRIVAL_WAIT
+    missing = wait_for_arrival(lambda: results.coverage(purpose=purpose).missing(member), wait_seconds)
     if missing and not allow_incomplete:
         raise IncompleteError(missing)
 
     # Fingerprints are taken before any document is read, so the next pull notices a change in between.
     stored_results = _stored_results(client, member, purpose)
     outlines = (it for it in results.find(outline=True, **question) if not it.withdrawn)
-    matching = {_key(it): _fingerprint(it, stored_results.get(_key(it))) for it in outlines}
-    changes = {**question, "changed_since": before.resume} if before else question
+    current_fingerprints = {_key(it): _fingerprint(it, stored_results.get(_key(it))) for it in outlines}
+    change_filters = {**question, "changed_since": before.resume} if before else question
     listing = results.collect(
-        withdrawn=withdrawn, wait=0 if missing else seconds, allow_incomplete=allow_incomplete, **changes
+        withdrawn=withdrawn,
+        wait=0 if missing else wait_seconds,
+        allow_incomplete=allow_incomplete,
+        **change_filters,
     )
     rows = {_key(it): it for it in listing.records}
 
@@ -131,13 +137,19 @@ def pull(
         # An earlier release stored no fingerprints, so any partner's result may have been delivered. The
         # member's own results do not depend on agreements, so the node's list of changes covers them.
         own_member = client.status().member
-        delivered = matching | {
-            key: _UNKNOWN for key, it in stored_results.items() if it.outline.member != own_member
+        delivered = current_fingerprints | {
+            key: _UNKNOWN_FINGERPRINT
+            for key, it in stored_results.items()
+            if it.outline.member != own_member
         }
-    to_redeliver = {key for key, it in matching.items() if key not in rows and delivered.get(key) != it}
+    to_redeliver = {
+        key for key, it in current_fingerprints.items() if key not in rows and delivered.get(key) != it
+    }
     rows |= {_key(it): it for it in _documents(client, question, to_redeliver, stored_results)}
     to_retract = [
-        key for key in delivered if key not in rows and (key in to_redeliver or key not in matching)
+        key
+        for key in delivered
+        if key not in rows and (key in to_redeliver or key not in current_fingerprints)
     ]
     with ThreadPoolExecutor(REQUESTS) as pool:
         rows |= zip(
@@ -146,8 +158,10 @@ def pull(
             strict=True,
         )
 
-    causes = {key: cause for key, it in rows.items() if (cause := _cause(it, stored_results.get(key)))}
-    delivered = delivered | {key: matching.get(key, _UNKNOWN) for key in rows}
+    causes = {
+        key: cause for key, it in rows.items() if (cause := _unusable_cause(it, stored_results.get(key)))
+    }
+    delivered = delivered | {key: current_fingerprints.get(key, _UNKNOWN_FINGERPRINT) for key in rows}
     return Pull(
         replace(listing, records=tuple(rows.values())),
         causes,
@@ -172,7 +186,10 @@ def _fingerprint(outline: ControlResult, stored: _StoredResult | None) -> str:
 
 
 def _stored_results(client: Client, member: str | None, purpose: str | None) -> dict[str, _StoredResult]:
-    """Returns the results that the node has, whatever the other filters. No read is reported."""
+    """Returns all results that the node has, or only those of `member`.
+
+    No document is read, so nothing appears in the owners' access reports.
+    """
     try:
         return {
             key: it
@@ -252,7 +269,7 @@ def _retraction(client: Client, key: str, stored_results: dict[str, _StoredResul
     return replace(result, document=None, sharing=None, partial=False)
 
 
-def _cause(result: ControlResult, stored: _StoredResult | None) -> str | None:
+def _unusable_cause(result: ControlResult, stored: _StoredResult | None) -> str | None:
     """Returns the cell of the column `cause`; `None` for a usable result."""
     if result.withdrawn is WithdrawalReason.RIGHTS or result.state is CopyState.ERASED:
         return "erased"

@@ -12,11 +12,15 @@ from typing import Any
 
 from precinto.records.types import Fault
 
-_KEYS = {"aeo": ("number",), "document": ("file", "sha256"), "reference-table": ("file", "sha256")}
+_REFERENCE_PATHS = {
+    "aeo": ("number",),
+    "document": ("file", "sha256"),
+    "reference-table": ("file", "sha256"),
+}
 
 
 def _reference(record_type: str, document: object) -> str | None:
-    for key in _KEYS.get(record_type, ("reference",)):
+    for key in _REFERENCE_PATHS.get(record_type, ("reference",)):
         document = document.get(key) if isinstance(document, Mapping) else None
     return document if isinstance(document, str) else None
 
@@ -30,13 +34,14 @@ def without_rivals(
 
     In a collection, all rivals are refused. An iterator is read only once, so its first rival is sent.
     """
-    versions: dict[str, dict[bytes, int]] = {}
+    positions_by_reference: dict[str, dict[bytes, int]] = {}
 
     def register(number: int, document: Mapping[str, Any]) -> int | None:
+        """Remembers a document's position, and returns the position of a known rival, if any."""
         if (reference := _reference(record_type, document)) is None:
             return None
         digest = hashlib.sha256(json.dumps(document, sort_keys=True, default=str).encode()).digest()
-        positions = versions.setdefault(reference, {})
+        positions = positions_by_reference.setdefault(reference, {})
         positions.setdefault(digest, number)
         return next((rival_position for it, rival_position in positions.items() if it != digest), None)
 

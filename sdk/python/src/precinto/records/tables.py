@@ -38,9 +38,9 @@ _DECIMALS = re.compile(
     r"|annotations/\d+/(confidence|shape/box/(x|y|width|height)|shape/polygon/\d+/[xy])"
 )
 """Fields whose text is a decimal number."""
-_THOUSANDS = re.compile(r"[1-9][0-9]{0,2}\.[0-9]{3}")
+_AMBIGUOUS_NUMBER = re.compile(r"[1-9][0-9]{0,2}\.[0-9]{3}")
 """An ambiguous number such as `24.000`, whose point could be a thousands separator."""
-_REFERENCES = ("reference", "file/sha256", "number")
+_REFERENCE_COLUMNS = ("reference", "file/sha256", "number")
 """Columns that can identify a record. The first one that the table contains is used."""
 
 _MAX_PATH_DEPTH = 16
@@ -83,17 +83,17 @@ class Row:
     @property
     def document(self) -> dict[str, Any]:
         """The record's document. List entries whose cells are all empty are omitted."""
-        return {name: _value(it) for name, it in self.fields.items()}
+        return {name: _with_lists(it) for name, it in self.fields.items()}
 
     def column(self, pointer: str) -> str:
         """Returns the name of the column that supplies the document's value at a JSON pointer."""
-        node: Any = self.fields
+        subtree: Any = self.fields
         names = []
         for name in pointer.split("/")[1:]:
-            entries = _list_keys(node)
+            entries = _list_keys(subtree)
             is_list_index = entries is not None and name.isdecimal() and int(name) < len(entries)
             names.append(entries[int(name)] if entries and is_list_index else name)
-            node = node.get(names[-1]) if isinstance(node, dict) else None
+            subtree = subtree.get(names[-1]) if isinstance(subtree, dict) else None
         return "/".join(names)
 
 
@@ -113,8 +113,8 @@ def read_table(path: Path) -> Iterator[Row]:
     if EXPORT_COLUMN in columns:
         raise TableError(f"{path}: is an export of records; import it with `precinto record import`")
     may_group_thousands = not is_parquet(path) and _separator(path) != ","
-    reference = next((it for it in _REFERENCES if it in columns), None)
-    seen: dict[object, int] = {}
+    reference_column = next((it for it in _REFERENCE_COLUMNS if it in columns), None)
+    row_by_reference: dict[object, int] = {}
     for number, values in rows:
         fields: Tree = {}
         for column, value in zip(columns, values, strict=True):
@@ -122,23 +122,26 @@ def read_table(path: Path) -> Iterator[Row]:
             if field_value is not None:
                 if (
                     may_group_thousands
-                    and _THOUSANDS.fullmatch(str(field_value))
+                    and _AMBIGUOUS_NUMBER.fullmatch(str(field_value))
                     and _DECIMALS.fullmatch(column)
                 ):
                     raise TableError(
                         f"{path}: row {number}, {column}: {field_value} is ambiguous, because the point can"
                         f" separate thousands; write {str(field_value).replace('.', '')} or {field_value}0"
                     )
-                if column == reference and (first := seen.setdefault(field_value, number)) != number:
+                if (
+                    column == reference_column
+                    and (first := row_by_reference.setdefault(field_value, number)) != number
+                ):
                     raise TableError(
                         f"{path}: rows {first} and {number} have the same {column} {field_value!r};"
                         " write each record in one row"
                     )
                 *parents, last = column.split("/")
-                node = fields
+                subtree = fields
                 for name in parents:
-                    node = node.setdefault(name, {})
-                node[last] = field_value
+                    subtree = subtree.setdefault(name, {})
+                subtree[last] = field_value
         if fields.get("kind") == "dismissal":
             # A dismissal requires an empty list of controls, which a cell cannot express.
             fields.setdefault("controls", {})
@@ -309,10 +312,11 @@ def _list_keys(fields: object) -> list[str] | None:
     return sorted(fields, key=int)
 
 
-def _value(fields: Any) -> Any:
+def _with_lists(fields: Any) -> Any:
+    """Converts each nested dictionary whose keys are all numbers into a list."""
     if not isinstance(fields, dict):
         return fields
     entries = _list_keys(fields)
     if entries is None:
-        return {name: _value(it) for name, it in fields.items()}
-    return [_value(fields[it]) for it in entries]
+        return {name: _with_lists(it) for name, it in fields.items()}
+    return [_with_lists(fields[it]) for it in entries]

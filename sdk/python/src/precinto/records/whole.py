@@ -44,6 +44,7 @@ def _rows(document: Mapping[str, Any]) -> list[dict[str, str]]:
 
 def _row(fields: Mapping[str, Any]) -> dict[str, str]:
     values = dict(_leaf_values("", dict(fields)))
+    # A cell cannot express an empty list or object, so `EXPORT_COLUMN` lists these fields as JSON.
     empty = {name: it for name, it in sorted(values.items()) if it in ([], {})}
     cells = {name: _cell(str(it)) for name, it in values.items() if name not in empty}
     return cells | {EXPORT_COLUMN: json.dumps(empty, separators=(",", ":"))}
@@ -60,6 +61,7 @@ def _leaf_values(pointer: str, value: Any) -> Iterator[tuple[str, Any]]:
 def _cell(text: str) -> str:
     """Quotes the text as a JSON string if a spreadsheet or the importer could otherwise alter it."""
     has_visible_ends = all(it.isalnum() or "!" <= it <= "~" for it in (text[:1], text[-1:]))
+    # In XLSX, `_x` starts an escape sequence such as `_x000D_`.
     if has_visible_ends and not re.search(r'[\t\r]|_x|\A".*"\Z', text, re.DOTALL):
         return text
     return json.dumps(text, ensure_ascii=False).replace("_x", "\\u005fx")

@@ -55,11 +55,14 @@ def write_workbook(frame: pd.DataFrame, path: Path, amounts: Collection[str]) ->
     try:
         # Keep XlsxWriter's temporary files beside the output, because private rows must not reach a shared
         # temporary directory.
-        with TemporaryDirectory(prefix=".precinto-", dir=path.parent) as spool:
-            book = xlsxwriter.Workbook(path, {"constant_memory": True, "tmpdir": spool, "use_zip64": True})
+        with TemporaryDirectory(prefix=".precinto-", dir=path.parent) as temporary_dir:
+            book = xlsxwriter.Workbook(
+                path, {"constant_memory": True, "tmpdir": temporary_dir, "use_zip64": True}
+            )
             sheet = book.add_worksheet()
+            # The number format `@` marks a cell as text.
             bold = book.add_format({"bold": True, "num_format": "@"})
-            style = cache(lambda code: book.add_format({"num_format": code}))
+            style = cache(lambda number_format: book.add_format({"num_format": number_format}))
             sheet.freeze_panes(1, 0)
             for index, name in enumerate(map(str, frame.columns)):
                 sheet.set_column(
@@ -69,9 +72,9 @@ def write_workbook(frame: pd.DataFrame, path: Path, amounts: Collection[str]) ->
             for row, cells in enumerate(zip(*(_texts(it) for _, it in frame.items()), strict=True), 1):
                 for index, text in enumerate(cells):
                     if text and is_numeric[index]:
-                        code = ("0." + "0" * len(text.partition(".")[2])).rstrip(".")
+                        number_format = ("0." + "0" * len(text.partition(".")[2])).rstrip(".")
                         sheet.write_number(
-                            row, index, float(text), None if is_float[index] else style(code)
+                            row, index, float(text), None if is_float[index] else style(number_format)
                         )
                     elif text:
                         sheet.write_string(row, index, text, style("@"))

@@ -44,22 +44,22 @@ def stored_features(
     from precinto.training.backbone import ENGINE  # noqa: PLC0415 - slow to import
 
     cache_key = json.dumps([ENGINE, backbone.sha256, backbone.settings, pixels], sort_keys=True)
-    rows = _read_cache(file, cache_key)
-    missing = {content: it for content, it in images if content not in rows}
+    features_by_digest = _read_cache(file, cache_key)
+    missing = {digest: it for digest, it in images if digest not in features_by_digest}
     say(f"Computing the features of {len(missing)} images, and reusing {len(images) - len(missing)}")
-    for content, it in shown("images", missing.items(), len(missing)):
-        rows[content] = backbone.features(read_image(it.path, pixels, it.bit_depth).pixels)
-    contents = [content for content, _ in images]
-    features = np.stack([rows[it] for it in contents])
+    for digest, it in shown("images", missing.items(), len(missing)):
+        features_by_digest[digest] = backbone.features(read_image(it.path, pixels, it.bit_depth).pixels)
+    digests = [digest for digest, _ in images]
+    features = np.stack([features_by_digest[it] for it in digests])
     with staged(file) as path:
-        np.savez(path, method=cache_key, contents=contents, features=features)
+        np.savez(path, method=cache_key, contents=digests, features=features)
     return features
 
 
-def _read_cache(file: Path, method: str) -> dict[str, Floats]:
+def _read_cache(file: Path, cache_key: str) -> dict[str, Floats]:
     try:
         with file.open("rb") as opened, np.load(opened) as stored:
-            if stored["method"] == method:
+            if stored["method"] == cache_key:
                 return dict(zip(stored["contents"].tolist(), stored["features"], strict=True))
     except FileNotFoundError:
         pass

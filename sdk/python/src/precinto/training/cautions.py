@@ -1,4 +1,9 @@
-"""Derives the warnings of a model card. Each function yields pairs of a code and a message."""
+"""Derives the warnings of a model card.
+
+Each function named `of_...` yields the warnings on one subject, as pairs of a code and a message. Pooling
+means training on the partners' images together with the member's own. The parameter `found` is the training
+set, and a `Case` is one of its images.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +30,7 @@ def of_baseline(comparisons: Sequence[Comparison]) -> Cautions:
     """Warns unless the classifier beats the histogram: on each label, on average, and on real images."""
     overall = [it for it in comparisons if (it.owner, it.nature) == ("all", "all")]
     candidates = [(it.label or "the mean", it) for it in overall]
-    if (real := _mean(comparisons, "all", "real")) and real.cases < overall[0].cases:
+    if (real := _mean_comparison(comparisons, "all", "real")) and real.cases < overall[0].cases:
         candidates.insert(1, ("the mean on real images", real))
     weak_results = [
         f"{name} ({_describe_aucs(it, 'histogram')})"
@@ -55,7 +60,7 @@ def of_pooling(
     if not local:
         yield "no-local-model", "Your own training images teach no label, so no local model was compared."
         return
-    own_comparison = _mean(comparisons, "own", "all")
+    own_comparison = _mean_comparison(comparisons, "own", "all")
     if own_comparison is None:
         yield "pooling-no-gain", "Your own validation images are too few to show a gain from pooling."
     elif not own_comparison.is_better_than("local"):
@@ -133,7 +138,7 @@ def unlearnt(found: TrainingSet, train: Sequence[Case]) -> str:
     return "; ".join(f"{cause} {listed(labels)}" for cause, labels in causes.items() if labels)
 
 
-def _mean(comparisons: Sequence[Comparison], owner: str, nature: str) -> Comparison | None:
+def _mean_comparison(comparisons: Sequence[Comparison], owner: str, nature: str) -> Comparison | None:
     return next(
         (it for it in comparisons if (it.owner, it.nature, it.label) == (owner, nature, None)), None
     )

@@ -62,7 +62,9 @@ class TrainingSet:
     taxonomy: dict[str, str]
     classes: list[str]
     unreviewed: bool
+    """Whether the set includes annotations that no second person reviewed."""
     research: bool
+    """Whether the set includes images that are licensed only for research."""
     cases: list[Case]
     table_sha256: str = ""
     """SHA-256 of the label table's file; empty if the set does not state it."""

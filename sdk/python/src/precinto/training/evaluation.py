@@ -1,4 +1,8 @@
-"""Measures the area under the ROC curve (AUC) of all methods on the same labels, images and resamples."""
+"""Measures the area under the ROC curve (AUC) of all methods on the same labels, images and resamples.
+
+The methods are `pooled` (the classifier, trained on the images of all members), `local` (trained on the
+member's own images) and `histogram` (a baseline that sees only grey values).
+"""
 
 from __future__ import annotations
 
@@ -86,11 +90,11 @@ def compare(
                 if nature in ("all", it.scan.nature) and (owner == "all" or it.scan.member == member)
             ]
             subset_scores = {method: it[rows] for method, it in scores.items()}
-            comparisons += _compare_part(owner, nature, [cases[n] for n in rows], labels, subset_scores)
+            comparisons += _compare_subset(owner, nature, [cases[n] for n in rows], labels, subset_scores)
     return comparisons
 
 
-def _compare_part(
+def _compare_subset(
     owner: str, nature: str, cases: Sequence[Case], labels: Sequence[str], scores: Mapping[str, Floats]
 ) -> list[Comparison]:
     truth = truth_of(cases, labels)
@@ -100,6 +104,7 @@ def _compare_part(
         return []
     # A Bayesian bootstrap weights the scans instead of drawing them, so no resample loses a rare label.
     weights = np.random.default_rng(0).exponential(size=(RESAMPLES + 1, scans.max() + 1))[:, scans]
+    # The first row weights all images equally, and so gives the observed AUC.
     weights[0] = 1
     per_label = []
     for column in measurable.tolist():

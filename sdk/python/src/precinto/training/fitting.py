@@ -1,4 +1,8 @@
-"""Fits the linear head and the histogram baseline. Both see training images only."""
+"""Fits the linear head and the histogram baseline. Both see training images only.
+
+In this module, `truth` says whether each image shows a label. `scans` has the scan index of each image, so
+that cross-validation keeps the images of one scan in the same fold.
+"""
 
 from __future__ import annotations
 
@@ -105,12 +109,14 @@ def _best_learner(
         return _forest
     folds = [np.isin(scans, [*positive[n::_FOLDS], *negative[n::_FOLDS]]) for n in range(_FOLDS)]
 
-    def quality(learner: Callable[[Floats, Flags, Floats], Floats]) -> float:
+    def total_auc(learner: Callable[[Floats, Flags, Floats], Floats]) -> float:
         return float(
             sum(
-                roc_auc_score(truth[it], learner(training_features[~it], truth[~it], training_features[it]))
-                for it in folds
+                roc_auc_score(
+                    truth[fold], learner(training_features[~fold], truth[~fold], training_features[fold])
+                )
+                for fold in folds
             )
         )
 
-    return max((_forest, _linear), key=quality)
+    return max((_forest, _linear), key=total_auc)

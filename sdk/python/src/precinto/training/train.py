@@ -26,8 +26,9 @@ if TYPE_CHECKING:
     from precinto.training.backbone import Backbone
 
 MAX_LABELS = 500
+"""Maximum number of labels that the schema of a model card allows."""
 MAX_RESULTS = 2000
-"""Limits of the card's schema."""
+"""Maximum number of results that the schema of a model card allows."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,10 +40,9 @@ class CheckedImages:
 
     def split(self) -> tuple[list[Case], list[Case]]:
         """Returns the training images and the validation images."""
-        cases = self.histograms
-        return [it for it in cases if not it.scan.is_validation], [
-            it for it in cases if it.scan.is_validation
-        ]
+        training = [case for case in self.histograms if not case.scan.is_validation]
+        validation = [case for case in self.histograms if case.scan.is_validation]
+        return training, validation
 
     def baseline(self, labels: Sequence[str]) -> Floats:
         """Scores the validation images with the histogram baseline. All `labels` must be learnable."""
@@ -159,7 +159,7 @@ def check_images(cases: Sequence[Case], pixels: int) -> CheckedImages:
     say(f"Checking {len(cases)} images")
     histograms = {}
     unreadable = []
-    doubtful = []
+    depth_mismatches = []
     for case in shown("images", cases, len(cases)):
         case.check_digest()
         try:
@@ -171,13 +171,13 @@ def check_images(cases: Sequence[Case], pixels: int) -> CheckedImages:
         histograms[case] = image.histogram
         if case.bit_depth and image.depth and (image.depth != case.bit_depth or image.is_dark):
             depths = f"recorded {case.bit_depth}, values of {image.estimate}, read as {image.depth} bits"
-            doubtful.append(f"record {case.scan.id} of {case.scan.member} ({depths})")
+            depth_mismatches.append(f"record {case.scan.id} of {case.scan.member} ({depths})")
     warnings = []
     if unreadable:
         warnings.append(("unreadable-images", f"Images left out: {cautions.listed(unreadable, '; ', 10)}."))
-    if doubtful:
-        message = f"The values of {len(doubtful)} images do not match the recorded bit depth"
-        warnings.append(("doubtful-bit-depth", f"{message}: {cautions.listed(doubtful, '; ', 5)}."))
+    if depth_mismatches:
+        message = f"The values of {len(depth_mismatches)} images do not match the recorded bit depth"
+        warnings.append(("doubtful-bit-depth", f"{message}: {cautions.listed(depth_mismatches, '; ', 5)}."))
     return CheckedImages(histograms, warnings)
 
 
@@ -219,6 +219,7 @@ def _results(comparisons: Sequence[Comparison]) -> tuple[list[dict[str, Any]], i
     """Returns the results that fit into the card, the means first, and the number of omitted results."""
     ordered = sorted(comparisons, key=lambda it: it.label is not None)
     results = [result for it in ordered for result in it.results()]
+    # Round down to a multiple of the number of methods, so that no comparison is included in part.
     capacity = MAX_RESULTS - MAX_RESULTS % len(ordered[0].auc) if ordered else 0
     return results[:capacity], len(results[capacity:])
 

@@ -30,7 +30,7 @@ def main(arguments: list[str]) -> int:
         trust = _load_trust(args)
         with args.file.open("rb") as file:
             bundle = file.read(MAX_LIST_BYTES + 1)
-        key = read_secret(args.lookup_key) if args.lookup_key else None
+        lookup_key = read_secret(args.lookup_key) if args.lookup_key else None
     except (OSError, ValueError, ProofError) as error:
         parser.error(str(error))
     question = BenefitQuestion(
@@ -46,19 +46,19 @@ def main(arguments: list[str]) -> int:
     report: Report | ListReport | None = None
     try:
         if is_list(bundle):
-            report = ListReport(verify_list(bundle, trust, key))
+            report = ListReport(verify_list(bundle, trust, lookup_key))
         else:
-            proof = verify(bundle, trust, key)
-            if key and not proof.question:
+            proof = verify(bundle, trust, lookup_key)
+            if lookup_key and not proof.question:
                 parser.error("--lookup-key applies only to the proof of a list, or a proof with a question")
             for name in given_parts(question):
                 if proof.question and getattr(proof.question, name) is None:
                     parser.error(
                         f"--{name} is not a part of the stored question ({proof.question.subject})"
                     )
-            report = Report.of(proof, args.effective, args.known, question, key)
+            report = Report.of(proof, args.effective, args.known, question, lookup_key)
         output = json.dumps(report.json(), indent=2) + "\n" if args.json else report.text()
-        exit_status = 5 if args.check and not _passes(report, args, question, key) else 0
+        exit_status = 5 if args.check and not _passes(report, args, question, lookup_key) else 0
     except UnsupportedError as error:
         if args.json:
             partial_report = report.json() if report else {"verified": False}
@@ -67,15 +67,21 @@ def main(arguments: list[str]) -> int:
             print(f"{report.text() if report else ''}NOT CHECKED: {error} [{error.code}]")
         return 6
     except ProofError as error:
-        print(json.dumps({"verified": False, "reason": str(error)}) if args.json else _refusal(error))
+        print(
+            json.dumps({"verified": False, "reason": str(error)}) if args.json else _refusal_message(error)
+        )
         return 1
     print(output, end="")
     return exit_status
 
 
 def _passes(
-    report: Report | ListReport, args: argparse.Namespace, question: BenefitQuestion, key: bytes | None
+    report: Report | ListReport,
+    args: argparse.Namespace,
+    question: BenefitQuestion,
+    lookup_key: bytes | None,
 ) -> bool:
+    """Whether the report satisfies `--check`."""
     if not report.is_yes():
         return False
     if isinstance(report, ListReport) or args.known or not (args.effective or given_parts(question)):
@@ -83,10 +89,10 @@ def _passes(
     # The stored times are not signed, so the file's holder can choose them. A question from the command
     # line must therefore also pass with all data up to the time of the proof.
     effective = report.effective if args.effective else report.proof.time
-    return Report.of(report.proof, effective, report.proof.time, question, key).is_yes()
+    return Report.of(report.proof, effective, report.proof.time, question, lookup_key).is_yes()
 
 
-def _refusal(error: ProofError) -> str:
+def _refusal_message(error: ProofError) -> str:
     if isinstance(error, OtherChannelError):
         return (
             f"FILE OF ANOTHER NETWORK: {error}\n"

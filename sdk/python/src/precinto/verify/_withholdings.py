@@ -1,4 +1,8 @@
-"""Decodes the parties' decisions to withhold an operator's benefits at their own borders."""
+"""Decodes the parties' decisions to withhold an operator's benefits at their own borders.
+
+The contract `aeo` stores one party's decisions under the key (`h`, operator's lookup tag, party,
+`withheld`).
+"""
 
 from __future__ import annotations
 
@@ -41,8 +45,9 @@ def has_release(log: Iterable[Withholding]) -> bool:
 
     `log` has one party's decisions on one operator.
     """
-    kinds = ((it.action, it.reference.startswith(_AUTOMATIC_PREFIX)) for it in log)
-    return (("withhold", True), ("lift", False)) in pairwise(kinds)
+    # Look for an automatic withholding that is directly followed by a manual decision to lift it.
+    decisions = ((it.action, it.reference.startswith(_AUTOMATIC_PREFIX)) for it in log)
+    return (("withhold", True), ("lift", False)) in pairwise(decisions)
 
 
 def is_withholding(record: Record) -> bool:

@@ -27,7 +27,7 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
     """
     if lookup_key is not None and question.identifier:
         check_tag(lookup_key, question.identifier, question.tag)
-    if (derive := _DERIVATIONS.get(question.subject)) is None:
+    if (derive := _ANSWER_FUNCTIONS.get(question.subject)) is None:
         return None
     result = derive(proof, question)
     if (authorization := result.authorization) is None:
@@ -44,7 +44,9 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
         None,
     )
     return replace(
-        result, holder=holder, tie=_tie(question, authorization, holder, has_key=lookup_key is not None)
+        result,
+        holder=holder,
+        tie=_identity_evidence(question, authorization, holder, has_key=lookup_key is not None),
     )
 
 
@@ -59,6 +61,7 @@ def _answer_operator(proof: Proof, question: Question) -> Answer:
     inputs = Inputs.of(proof, BenefitQuestion(), question.effective, question.known)
     if question.tag is None or question.tag not in inputs.histories:
         return _UNPROVEN
+    # Take the authorizations that the lookup tag resolves to, directly or through an alias.
     authorizations = inputs.reached(question.tag, question.party)
     return _status_answer(
         max(authorizations, key=lambda it: (it.in_force, it.valid_from, it.member, it.number), default=None)
@@ -66,9 +69,8 @@ def _answer_operator(proof: Proof, question: Question) -> Answer:
 
 
 def _answer_authorization(proof: Proof, question: Question) -> Answer:
-    for authorization in (
-        authorization for listing in proof.listings for authorization in listing.authorizations or ()
-    ):
+    authorizations = (it for listing in proof.listings for it in listing.authorizations or ())
+    for authorization in authorizations:
         if (authorization.member, authorization.number) == (question.issuer, question.number):
             return _status_answer(authorization.standing(question.effective, question.known))
     return _UNPROVEN
@@ -80,24 +82,29 @@ def _answer_benefit(proof: Proof, question: Question) -> Answer:
         return _UNPROVEN
     inputs = Inputs.of(proof, benefit_question(question), question.effective, question.known)
     benefit = inputs.decide(question.mra, mras[question.mra], question.tag)
+    # An incomplete proof can show that a benefit is due, but not that none is due.
     if not benefit.complete and not benefit.due:
         return _UNPROVEN
     authorizations = {(it.member, it.number): it for it in inputs.reached(question.tag, question.party)}
     deciding_result = next((it for it in reversed(benefit.results) if it.reason == benefit.reason), None)
-    deciding = (
+    authorization = (
         authorizations[deciding_result.issuer, deciding_result.number]
         if deciding_result and deciding_result.number is not None
         else None
     )
-    result = Answer(yes=benefit.due, reason=benefit.reason, authorization=deciding)
-    if deciding_result and deciding and result.reason == "withheld":
-        issued = [it for it in authorizations.values() if it.member == deciding_result.issuer]
-        tags = inputs.governing(deciding, deciding_result.party, [question.tag], issued)
-        return replace(result, withheld=inputs.deciding(deciding, deciding_result.party, tags))
+    result = Answer(yes=benefit.due, reason=benefit.reason, authorization=authorization)
+    if deciding_result and authorization and result.reason == "withheld":
+        issuer_authorizations = [
+            it for it in authorizations.values() if it.member == deciding_result.issuer
+        ]
+        # Find the lookup tags under which a withholding stops this authorization's benefits. Then report
+        # the party's decision under these tags.
+        tags = inputs.governing(authorization, deciding_result.party, [question.tag], issuer_authorizations)
+        return replace(result, withheld=inputs.deciding(authorization, deciding_result.party, tags))
     return result
 
 
-_DERIVATIONS = {
+_ANSWER_FUNCTIONS = {
     Subject.OPERATOR: _answer_operator,
     Subject.AUTHORIZATION: _answer_authorization,
     Subject.BENEFIT: _answer_benefit,
@@ -111,9 +118,10 @@ def _status_answer(authorization: StandingAuthorization | None) -> Answer:
     return Answer(yes=yes, reason=authorization.standing.value, authorization=authorization)
 
 
-def _tie(
+def _identity_evidence(
     question: Question, authorization: StandingAuthorization, holder: Holder | None, *, has_key: bool
 ) -> str | None:
+    """Returns the kind of evidence that the question refers to `authorization` (`Answer.tie`)."""
     if question.subject is Subject.AUTHORIZATION:
         return "number"
     if (identifier := question.identifier) is None:

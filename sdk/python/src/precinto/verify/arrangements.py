@@ -40,15 +40,18 @@ def _read_plain_value(record: Record, description: str, read: Callable[[Reader],
 
 
 def _array_of(count: int, read: Callable[[Reader], T]) -> Callable[[Reader], T]:
-    def structure(reader: Reader) -> T:
+    """Returns a decoder that expects an array of `count` fields, and reads the fields with `read`."""
+
+    def read_array(reader: Reader) -> T:
         reader.array(count)
         return read(reader)
 
-    return structure
+    return read_array
 
 
 def _read_arrangement(reader: Reader) -> Mra:
     name = reader.text()
+    # The terms are a nested array of 7 fields. An optional eighth field is the digest of the legal text.
     term_count = reader.array(7, 8)
     return Mra(
         id=name,

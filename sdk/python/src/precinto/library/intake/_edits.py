@@ -1,6 +1,7 @@
 """Reads the history of a stored scan, to find the facts that were corrected after filing.
 
-A version does not name the client that wrote it, so every correction is treated as an edit at the node.
+An import must not overwrite what a person corrected at the node. A version does not name the client that
+wrote it, so every correction is treated as such a manual edit.
 """
 
 from __future__ import annotations
@@ -42,28 +43,30 @@ def identifiers_of(scan: Document, scheme: str) -> set[str]:
     return {it["value"] for it in scan.get("identifiers", ()) if it["scheme"] == scheme}
 
 
-def changed_schemes(old: Document, stated: Document) -> list[str]:
+def changed_schemes(stored_scan: Document, input_scan: Document) -> list[str]:
     """Returns the schemes for which the input's identifiers differ from those of the stored scan."""
-    schemes = sorted({it["scheme"] for it in stated.get("identifiers", ())})
-    return [it for it in schemes if identifiers_of(old, it) != identifiers_of(stated, it)]
+    schemes = sorted({it["scheme"] for it in input_scan.get("identifiers", ())})
+    return [it for it in schemes if identifiers_of(stored_scan, it) != identifiers_of(input_scan, it)]
 
 
-def had_other_identifiers(old: Document, earlier: Versions, scheme: str) -> bool:
+def had_other_identifiers(stored_scan: Document, earlier: Versions, scheme: str) -> bool:
     """Whether the identifiers of a scheme may have been corrected."""
-    return any(it is None or identifiers_of(it, scheme) != identifiers_of(old, scheme) for it in earlier)
+    return any(
+        it is None or identifiers_of(it, scheme) != identifiers_of(stored_scan, scheme) for it in earlier
+    )
 
 
-def repeats_identifiers(stated: Document, earlier: Versions, scheme: str) -> bool:
+def repeats_identifiers(input_scan: Document, earlier: Versions, scheme: str) -> bool:
     """Whether the input has the identifiers of a replaced version."""
-    return any(it and identifiers_of(it, scheme) == identifiers_of(stated, scheme) for it in earlier)
+    return any(it and identifiers_of(it, scheme) == identifiers_of(input_scan, scheme) for it in earlier)
 
 
-def had_other_threats(old: Document, earlier: Versions) -> bool:
+def had_other_threats(stored_scan: Document, earlier: Versions) -> bool:
     """Whether the threats of a scan without annotations may have been corrected.
 
     An annotated scan does not need this check, because its annotation ids reveal such a correction.
     """
-    threats = old["goods"].get("irregularities")
+    threats = stored_scan["goods"].get("irregularities")
     return any(
         it is None or ("annotations" not in it and it["goods"].get("irregularities") != threats)
         for it in earlier

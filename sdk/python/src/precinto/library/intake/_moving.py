@@ -1,4 +1,8 @@
-"""Moves a stored scan to another label table. This happens only if the user specifies that table."""
+"""Moves a stored scan to another label table. This happens only if the user specifies that table.
+
+A scan names its table in the field `taxonomy`. The meanings of a table's labels are in `LabelTable.held`,
+which is `None` if the node is too old to report them.
+"""
 
 from __future__ import annotations
 
@@ -46,11 +50,11 @@ def is_in(table: LabelTable, scan: Document, labels: ScanLabels | None) -> bool:
 
 def changed_meaning(table: LabelTable, scan: Document, labels: ScanLabels | None) -> str | None:
     """Returns how a move to a table would change the meaning of a scan's labels."""
-    return _difference(table, _codes(scan), labels)
+    return _describe_changed_meaning(table, _codes(scan), labels)
 
 
 def unstated_meanings(
-    table: LabelTable, old: Document, new: Document, labels: ScanLabels | None, asked: Namespace
+    table: LabelTable, old: Document, new: Document, labels: ScanLabels | None, args: Namespace
 ) -> str | None:
     """Describes each code whose meaning would change without the user's confirmation, with the remedies.
 
@@ -61,10 +65,10 @@ def unstated_meanings(
     shared_codes = stored_codes & _codes(new) & table.classes.keys()
     problems = []
     for code in sorted(
-        shared_codes - set(getattr(asked, "redefine", ())) - _reassigned(stored_codes, asked.rename)
+        shared_codes - set(getattr(args, "redefine", ())) - _reassigned_codes(stored_codes, args.rename)
     ):
-        if cause := _difference(table, {code}, labels):
-            source = next((label for label, it in asked.rename if it == code), code)
+        if cause := _describe_changed_meaning(table, {code}, labels):
+            source = next((label for label, it in args.rename if it == code), code)
             problems.append(
                 f"{cause}: use --rename {shlex.quote(f'{source}=OTHER')} if {table} has that object under"
                 f" another code, or --redefine {shlex.quote(code)} if the label means what that table says"
@@ -76,14 +80,14 @@ def _codes(scan: Document) -> set[str]:
     return {it["label"] for it in scan["annotations"]}
 
 
-def _reassigned(stored_codes: set[str], renames: list[tuple[str, str]]) -> set[str]:
+def _reassigned_codes(stored_codes: set[str], renames: list[tuple[str, str]]) -> set[str]:
     """Returns the stored codes that `--rename` takes from one label and gives to another, as in a swap."""
     renamed = {label_form(label): it for label, it in renames}
     moves = {code: new for code in stored_codes if (new := renamed.get(label_form(code), code)) != code}
     return moves.keys() & moves.values()
 
 
-def _difference(table: LabelTable, codes: set[str], labels: ScanLabels | None) -> str | None:
+def _describe_changed_meaning(table: LabelTable, codes: set[str], labels: ScanLabels | None) -> str | None:
     if table.held is None or labels is None:
         return "the node does not report the meanings of labels, and needs an upgrade"
     # The labels of a table that nobody published have no meaning that could change.

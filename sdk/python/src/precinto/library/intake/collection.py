@@ -25,9 +25,33 @@ MAX_IMAGES = 100_000
 """Maximum number of images in one run, because all annotations are held in memory."""
 WORKERS = 4
 
-_SUPPORTED = (".png", ".tif", ".tiff", ".jpg", ".jpeg", ".jpe", ".jfif")
-_OTHER_IMAGES = (".bmp", ".dcm", ".dcs", ".gif", ".img", ".jp2", ".pgm", ".ppm", ".raw", ".uff", ".webp")
-_COMPANIONS = (".cache", ".csv", ".db", ".ini", ".json", ".jsonl", ".md", ".names", ".txt", ".yaml", ".yml")
+_SUPPORTED_SUFFIXES = (".png", ".tif", ".tiff", ".jpg", ".jpeg", ".jpe", ".jfif")
+_UNSUPPORTED_SUFFIXES = (
+    ".bmp",
+    ".dcm",
+    ".dcs",
+    ".gif",
+    ".img",
+    ".jp2",
+    ".pgm",
+    ".ppm",
+    ".raw",
+    ".uff",
+    ".webp",
+)
+_METADATA_SUFFIXES = (
+    ".cache",
+    ".csv",
+    ".db",
+    ".ini",
+    ".json",
+    ".jsonl",
+    ".md",
+    ".names",
+    ".txt",
+    ".yaml",
+    ".yml",
+)
 
 
 class Result(StrEnum):
@@ -104,13 +128,13 @@ class Collection:
         ignored = []
         for path in walk(root):
             suffix = path.suffix.lower()
-            if suffix in _SUPPORTED + _OTHER_IMAGES:
+            if suffix in _SUPPORTED_SUFFIXES + _UNSUPPORTED_SUFFIXES:
                 item = Item(path=path, name=path.relative_to(root).as_posix())
                 self.items.append(item)
                 self._by_file_name[folded(path.name)].append(item)
-                if suffix in _OTHER_IMAGES:
+                if suffix in _UNSUPPORTED_SUFFIXES:
                     item.refuse("is not PNG, TIFF or JPEG; convert it, or use `precinto record file`")
-            elif suffix not in _COMPANIONS:
+            elif suffix not in _METADATA_SUFFIXES:
                 ignored.append(path)
             if len(self.items) > MAX_IMAGES:
                 raise BuildError(
@@ -146,6 +170,7 @@ class Collection:
             # By COCO's convention, the images of instances_val2017.json are in the directory val2017.
             lambda it: f"_{folded(source.stem)}".endswith(f"_{folded(it.path.parent.name)}"),
         )
+        # Narrow the candidates by each preference in turn. Skip a preference that no candidate meets.
         for prefers in preferences:
             candidates = (len(candidates) > 1 and list(filter(prefers, candidates))) or candidates
         if len(candidates) == 1:
@@ -184,7 +209,7 @@ def walk(root: Path) -> Iterator[Path]:
 
 
 def for_each(what: str, items: Sequence[Item], work: Callable[[Item], None]) -> None:
-    """Works on several items at a time, and shows the progress."""
+    """Runs `work` on several items concurrently, and shows a progress line with the title `what`."""
     for _ in shown(what, in_parallel(items, work), len(items)):
         pass
 
@@ -196,6 +221,7 @@ def in_parallel(items: Sequence[Item], work: Callable[[Item], None]) -> Iterator
     try:
         for position, item in enumerate(items, 1):
             queue.append((item, pool.submit(work, item)))
+            # Limit the number of queued items. After the last item, wait for all of them.
             while len(queue) > (2 * WORKERS if position < len(items) else 0):
                 oldest, future = queue.popleft()
                 future.result()
@@ -205,7 +231,10 @@ def in_parallel(items: Sequence[Item], work: Callable[[Item], None]) -> Iterator
 
 
 def read_images(collection: Collection, bit_depth: int | None, on_record: Container[str]) -> None:
-    """Measures each image. A file that the node does not know yet is also decoded, to detect damage."""
+    """Measures each image. A file that the node does not know yet is also decoded, to detect damage.
+
+    `on_record` has the SHA-256 digests of the files that the node knows.
+    """
 
     def read(item: Item) -> None:
         try:
@@ -221,7 +250,7 @@ def read_images(collection: Collection, bit_depth: int | None, on_record: Contai
             item.image = image
             item.file = {"sha256": digest, "bytes": size, "format": picture.format}
             item.file |= {"width": image.width, "height": image.height}
-            item.file["bit_depth"] = _depth(item, picture, bit_depth, is_decoded=is_new)
+            item.file["bit_depth"] = _bit_depth(item, picture, bit_depth, is_decoded=is_new)
         except (ImageError, OSError) as error:
             item.refuse(getattr(error, "strerror", None) or str(error))
 
@@ -231,7 +260,7 @@ def read_images(collection: Collection, bit_depth: int | None, on_record: Contai
         for_each("images read", collection.having(Result.NEW), read)
 
 
-def _depth(item: Item, picture: Picture, stated: int | None, *, is_decoded: bool) -> int:
+def _bit_depth(item: Item, picture: Picture, stated_depth: int | None, *, is_decoded: bool) -> int:
     """Returns an image's bit depth.
 
     For a 16-bit file the user must state it, because scanners may use fewer bits.
@@ -241,12 +270,12 @@ def _depth(item: Item, picture: Picture, stated: int | None, *, is_decoded: bool
         return BYTE_BITS if picture.image.mode == "P" else picture.bits
     levels = picture.levels() if is_decoded and picture.is_deep_grey else None
     hint = f"; its values fit {levels.estimate()} bits" if levels else ""
-    if stated is None:
+    if stated_depth is None:
         raise ImageError(
             f"has {picture.bits}-bit samples: state the scanner's depth with --bit-depth{hint}"
         )
-    if stated > picture.bits or (levels and not levels.fits(stated)):
-        raise ImageError(f"contradicts --bit-depth {stated}{hint}")
-    if levels and levels.estimate() + 1 < stated:
-        LOG.warning("%s: is very dark with --bit-depth %d%s", item.name, stated, hint)
-    return stated
+    if stated_depth > picture.bits or (levels and not levels.fits(stated_depth)):
+        raise ImageError(f"contradicts --bit-depth {stated_depth}{hint}")
+    if levels and levels.estimate() + 1 < stated_depth:
+        LOG.warning("%s: is very dark with --bit-depth %d%s", item.name, stated_depth, hint)
+    return stated_depth

@@ -25,24 +25,29 @@ class _Warnings(logging.Handler):
 
     def __init__(self) -> None:
         super().__init__()
-        self.kinds: Counter[str] = Counter()
-        self.first: list[str] = []
+        self.count_by_kind: Counter[str] = Counter()
+        self.messages: list[str] = []
 
     def emit(self, record: logging.LogRecord) -> None:
-        self.kinds[record.msg] += 1
-        if self.kinds[record.msg] <= _MAX_WARNINGS_PER_KIND:
-            self.first.append(": ".join(filter(None, (getattr(record, "item", ""), record.getMessage()))))
+        self.count_by_kind[record.msg] += 1
+        if self.count_by_kind[record.msg] <= _MAX_WARNINGS_PER_KIND:
+            self.messages.append(
+                ": ".join(filter(None, (getattr(record, "item", ""), record.getMessage())))
+            )
 
     def lines(self) -> list[str]:
-        omitted_count = self.kinds.total() - len(self.first)
+        omitted_count = self.count_by_kind.total() - len(self.messages)
         return [
-            *self.first,
+            *self.messages,
             *([f"{omitted_count} more warnings of the same kinds"] if omitted_count else []),
         ]
 
 
 def run(client: Client, asked: Namespace) -> int:
-    """Imports a directory of images, and returns the exit status."""
+    """Imports a directory of images, and returns the exit status.
+
+    The parameter `asked` holds the parsed command-line arguments.
+    """
     warnings = _Warnings()
     with ExitStack() as stack:
         LOG.addHandler(warnings)

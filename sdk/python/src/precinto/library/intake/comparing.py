@@ -1,4 +1,7 @@
-"""Compares the documents of a collection with the scans that the member already has."""
+"""Compares the documents of a collection with the scans that the member already has.
+
+The parameter `asked` holds the parsed command-line arguments.
+"""
 
 from __future__ import annotations
 
@@ -27,6 +30,7 @@ class Stored:
     endorsed_by: tuple[str, ...] = ()
     """The partners that agree with this version's annotations."""
     past: Past = field(default_factory=Past)
+    """Reader of the scan's earlier versions."""
 
 
 class OnRecord:
@@ -42,6 +46,7 @@ class OnRecord:
                 it.document for it in client.reference_data.pending() if it.document and not it.withdrawal
             ]
             records = client.reference_data.collect(member=member, withdrawn=True).records
+        # Add the withdrawn scans first, so that an active scan with the same file replaces them.
         for record in sorted(records, key=lambda it: not it.withdrawn):
             if record.document:
                 result = Result.WITHDRAWN if record.withdrawn else Result.PRESENT
@@ -106,11 +111,11 @@ def compare(
     table of the input's labels if the user named none.
     """
     old = stored.document
-    is_foreign = old["reference"] != item.reference or len(old["images"]) > 1
+    was_filed_another_way = old["reference"] != item.reference or len(old["images"]) > 1
     item.reference = old["reference"]
     if stored.result is Result.WITHDRAWN:
         return item.end(stored.result)
-    if is_foreign:
+    if was_filed_another_way:
         item.note("is part of a scan that was filed in another way; this input was not applied to it")
         return item.end(stored.result)
     merge = Merge(item, stored.document, stored.past, asked, is_endorsed=bool(stored.endorsed_by))
@@ -123,6 +128,7 @@ def compare(
         obstacle = "it awaits approval"
     changed = merge.changed_fields()
     if not changed or obstacle or not correct:
+        # A difference only in the fields that a newer schema added (`ADDITIONS`) is not reported.
         if differing := [it for it in changed if it not in ADDITIONS]:
             remedy = obstacle or "see --correct"
             return item.end(Result.DIFFERS, f"the record differs in {', '.join(differing)}; {remedy}")

@@ -1,4 +1,7 @@
-"""Turns the items of a collection into reference-data documents."""
+"""Turns the items of a collection into reference-data documents.
+
+The parameter `asked` holds the parsed command-line arguments.
+"""
 
 from __future__ import annotations
 
@@ -26,22 +29,25 @@ def derived_reference(item: Item) -> str:
 
 
 def settle_empty(collection: Collection, asked: Namespace) -> None:
-    """Applies `--clean-label` and `--without-annotations`."""
-    clean = {label_form(it) for it in asked.clean_label}
-    has_source = asked.coco or asked.yolo or asked.label_directories
-    has_source = has_source or any(it.annotations is not None for it in collection.items)
+    """Decides whether each image without objects is filed as clean or unexamined, skipped, or refused.
+
+    The options `--clean-label` and `--without-annotations` control the decision.
+    """
+    clean_labels = {label_form(it) for it in asked.clean_label}
+    has_label_source = asked.coco or asked.yolo or asked.label_directories
+    has_label_source = has_label_source or any(it.annotations is not None for it in collection.items)
     for item in collection.having(Result.NEW):
-        is_clean = {label_form(it.label) in clean for it in item.annotations or ()}
-        if is_clean == {True}:
+        clean_flags = {label_form(it.label) in clean_labels for it in item.annotations or ()}
+        if clean_flags == {True}:
             item.annotations = []
             item.is_clean = True
-        elif True in is_clean:
+        elif True in clean_flags:
             item.refuse("has a label of --clean-label beside other labels")
         elif item.annotations or asked.without_annotations == "unknown":
             continue
         elif asked.without_annotations == "skip":
             item.end(Result.SKIPPED)
-        elif item.annotations is None and has_source:
+        elif item.annotations is None and has_label_source:
             item.refuse("is not covered by the labels; see --without-annotations unknown or skip")
         elif asked.without_annotations == "clean":
             item.is_clean = True
@@ -131,7 +137,7 @@ def write_documents(
             item.document["taxonomy"] = taxonomy_of(table)
             item.document["annotations"] = _annotations(item.annotations, person, reviewed=asked.reviewed)
             item.document = with_import_ids(with_answers(item.document))
-    _find_repetitions(collection)
+    _mark_duplicates(collection)
 
 
 def _goods(item: Item, irregularities: list[tuple[str, str]]) -> Document:
@@ -154,7 +160,7 @@ def _without_file_name(item: Item) -> Document:
     return {name: it for name, it in item.document.items() if name != "file_name"}
 
 
-def _find_repetitions(collection: Collection) -> None:
+def _mark_duplicates(collection: Collection) -> None:
     by_digest: dict[str, list[Item]] = defaultdict(list)
     for item in collection.having(Result.NEW):
         by_digest[item.file["sha256"]].append(item)

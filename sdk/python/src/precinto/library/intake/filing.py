@@ -27,40 +27,44 @@ _CONFLICT_SECONDS = 10
 
 
 def file_directory(client: Client, asked: Namespace) -> Summary:
-    """Imports a collection. Nothing changes before all of it is validated."""
+    """Imports a collection. Nothing changes before all of it is validated.
+
+    The parameter `asked` holds the parsed command-line arguments.
+    """
     collection = Collection(asked.directory)
     member = client.status().member
     pseudonym = client.library.pseudonym()
-    on_record = OnRecord(client, member)
+    stored_scans = OnRecord(client, member)
     # With `--correct`, decode the stored images too, to check a new bit depth against the pixels.
-    read_images(collection, asked.bit_depth, () if asked.correct else on_record.by_digest)
+    read_images(collection, asked.bit_depth, () if asked.correct else stored_scans.by_digest)
     read_annotations(collection, asked)
     documents.settle_empty(collection, asked)
     summary = Summary(collection, dry_run=asked.dry_run)
     is_table_named = bool(asked.table or asked.table_version)
-    recorded = _recorded_codes(collection.having(Result.NEW), on_record)
+    stored_codes = _recorded_codes(collection.having(Result.NEW), stored_scans)
     table = None
-    if any(it.annotations for it in collection.having(Result.NEW)) or (is_table_named and recorded):
+    if any(it.annotations for it in collection.having(Result.NEW)) or (is_table_named and stored_codes):
         table = find_labels(client, member, asked.table, asked.table_version)
-        retained_codes = None if is_table_named else recorded
+        retained_codes = None if is_table_named else stored_codes
         summary.unknown_labels = documents.translate_labels(
             collection, table, asked, recorded=retained_codes
         )
     documents.write_documents(collection, table, asked, pseudonym)
+    # If the node uses an older schema, remove the fields that the schema lacks.
     omit_if_refused(client, collection.having(Result.NEW))
-    compared = collection.having(Result.NEW)
-    for item in shown("scans compared", compared, len(compared)):
-        on_record.compare(item, asked, table=table if is_table_named else None, default=table)
-    _check(client, collection.having(Result.NEW))
+    items_to_compare = collection.having(Result.NEW)
+    for item in shown("scans compared", items_to_compare, len(items_to_compare)):
+        stored_scans.compare(item, asked, table=table if is_table_named else None, default=table)
+    _validate_at_node(client, collection.having(Result.NEW))
     summary.is_refused = bool(collection.having(Result.INVALID)) and not asked.skip_invalid
     if not summary.is_refused:
-        _warn(collection.having(Result.NEW))
+        _warn_of_missing_facts(collection.having(Result.NEW))
     if not summary.is_refused and not asked.dry_run:
         # Upload the images of existing records too, because a record created by hand can lack its image.
-        present = collection.having(Result.PRESENT, Result.PROPOSED)
-        for_each("files checked", present, lambda it: _attach(client, it))
-        new = collection.having(Result.NEW)
-        for _ in shown("scans filed", _file_each(client, member, new, asked), len(new)):
+        existing_items = collection.having(Result.PRESENT, Result.PROPOSED)
+        for_each("files checked", existing_items, lambda it: _upload_image(client, it))
+        new_items = collection.having(Result.NEW)
+        for _ in shown("scans filed", _file_each(client, member, new_items, asked), len(new_items)):
             pass
     return summary
 
@@ -76,7 +80,7 @@ def _recorded_codes(items: Sequence[Item], on_record: OnRecord) -> dict[str, set
     }
 
 
-def _check(client: Client, items: Sequence[Item]) -> None:
+def _validate_at_node(client: Client, items: Sequence[Item]) -> None:
     to_submit = (it.correction or it.document for it in items)
     checked = client.reference_data.file_each(to_submit, mode=BatchMode.CHECK)
     for item, filing in shown("records validated", zip(items, checked, strict=True), len(items)):
@@ -95,7 +99,7 @@ def _problems(filing: Filing) -> Iterator[str]:
         yield str(filing.error)
 
 
-def _warn(items: Sequence[Item]) -> None:
+def _warn_of_missing_facts(items: Sequence[Item]) -> None:
     to_submit = [it.correction or it.document for it in items]
     if count := sum("annotations" in it and not it["goods"] for it in to_submit):
         LOG.warning("%d annotated scans state no threat; --irregularity assigns one to a label", count)
@@ -103,7 +107,7 @@ def _warn(items: Sequence[Item]) -> None:
         LOG.warning("%d scans name no consignment, so views of one cargo can fall into both splits", count)
 
 
-def _attach(client: Client, item: Item) -> None:
+def _upload_image(client: Client, item: Item) -> None:
     try:
         client.library.attach(item.path, item.file["sha256"])
     except PrecintoError as error:
@@ -121,7 +125,7 @@ def _file_each(client: Client, member: str, items: Sequence[Item], args: Namespa
     """
     remaining = iter(items)
     while batch := list(islice(remaining, BATCH)):
-        yield from in_parallel(batch, lambda it: _attach(client, it))
+        yield from in_parallel(batch, lambda it: _upload_image(client, it))
         batch = [it for it in batch if it.result is Result.NEW]
         filings = client.reference_data.file(
             [it.correction or it.document for it in batch],

@@ -1,4 +1,8 @@
-"""Merges the input into a stored scan, without losing the work that was done at the node."""
+"""Merges the input into a stored scan, without losing the work that was done at the node.
+
+Throughout this module, `old` is the stored scan, and `stated` is the scan as the input files describe it.
+`asked` holds the command-line arguments. A scan's field `answers` lists the people who examined the scan.
+"""
 
 from __future__ import annotations
 

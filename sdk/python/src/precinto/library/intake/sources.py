@@ -38,7 +38,10 @@ _NOT_LABELS = ("train", "val", "valid", "test", "trainval", "readme", "license",
 
 
 def read_annotations(collection: Collection, asked: Namespace) -> None:
-    """Stores the annotations, and the facts of `--list`, in the items."""
+    """Stores the annotations, and the facts of `--list`, in the items.
+
+    The parameter `asked` holds the parsed command-line arguments.
+    """
     labels_by_item = read_list(asked.list, collection) if asked.list else None
     if labels_by_item is not None and (asked.coco or asked.yolo or asked.label_directories):
         raise BuildError(f"{asked.list}: has the column label, but another option supplies the labels")
@@ -87,7 +90,7 @@ def _read_coco(path: Path, collection: Collection, args: Namespace) -> None:
             continue
         if item.annotations is not None:
             item.refuse(f"is listed a second time in {path}")
-        with _converting(item, path):
+        with _capture_problems(item, path):
             # Give this image's annotations new ids from 0, matching the indexes in the converter's
             # messages.
             image_annotations = [{**it, "id": n} for n, it in enumerate(by_image[key])]
@@ -105,6 +108,10 @@ def _read_coco(path: Path, collection: Collection, args: Namespace) -> None:
 
 
 def _size_shows_orientation(source: Value, image: Image) -> bool:
+    """Whether the size in the COCO file reveals if the annotation tool applied the EXIF orientation.
+
+    The file must state a size, and the orientation must swap two sides of different length.
+    """
     is_sized = all(str(source[it].value or 0) not in ("0", "0.0") for it in ("width", "height"))
     return is_sized and turned(image) != image
 
@@ -141,7 +148,7 @@ def _read_yolo(collection: Collection, args: Namespace) -> None:
             if len(images[key]) > 1 or item.annotations is not None:
                 item.refuse(f"shares its name with another image or label file, so {path} is ambiguous")
             elif item.image:
-                with _converting(item, path.parent):
+                with _capture_problems(item, path.parent):
                     text = read_file(path, str)
                     image = _as_annotated(item.image, args.orientation) if text.strip() else item.image
                     converted = from_yolo(
@@ -168,7 +175,7 @@ def _yolo_key(name: str) -> tuple[str, ...]:
 
 
 @contextmanager
-def _converting(item: Item, source: Path) -> Iterator[None]:
+def _capture_problems(item: Item, source: Path) -> Iterator[None]:
     """Records a converter's errors in the item, and adds the item's name to the converter's warnings."""
 
     def name_item(record: logging.LogRecord) -> bool:
