@@ -91,6 +91,9 @@ impl Genesis {
         if !is_strictly_sorted_by(&self.parameters, |p| &p.name) {
             problems.push("parameters must be sorted by name and unique".into());
         }
+        if self.parameters.iter().any(|it| RegistryKey::parameter(&it.name).is_err()) {
+            problems.push("the name of a parameter is too long".into());
+        }
         problems
     }
 

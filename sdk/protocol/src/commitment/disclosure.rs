@@ -240,6 +240,7 @@ impl Disclosure {
             }
             level = parent_level;
         }
-        hashes.next().is_none().then_some(level[0].1)
+        let (_, root) = level.first()?;
+        hashes.next().is_none().then_some(*root)
     }
 }

@@ -93,3 +93,11 @@ fn a_replay_entry_is_keyed_by_expiry_and_id() {
     let key = SystemKey::replay(number(&vector["expires_ms"]), &id);
     assert_eq!(hex::encode(key.as_bytes()), vector["key"]);
 }
+
+#[test]
+fn a_parameter_whose_name_fits_no_state_key_is_a_problem() {
+    let mut genesis: Genesis = cbor::decode(&bytes(&vectors!("genesis")["encoded"])).unwrap();
+    let name = "z".repeat(10_000);
+    genesis.parameters.push(precinto_protocol::genesis::Parameter { name, value: 1 });
+    assert_eq!(genesis.problems(), ["the name of a parameter is too long"]);
+}

@@ -350,4 +350,7 @@ fn a_disclosure_narrows_to_any_of_its_fields() {
         let expected = (narrow > 0).then(|| record.show(&secret, among(narrow)));
         assert_eq!(record.show(&secret, among(wide)).narrowed(among(narrow)), expected);
     }
+    let mut empty = record.show(&secret, among(1));
+    empty.fields.clear();
+    assert_eq!(empty.narrowed(|_| true), None);
 }
