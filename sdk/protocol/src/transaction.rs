@@ -58,8 +58,8 @@ pub fn endorsement_digest(id: &TransactionId, contract_version: u32) -> Hash {
     tagged("precinto/endorsement", &[id.0.as_bytes(), &contract_version.to_be_bytes()])
 }
 
-/// SHA-256(tag "precinto/endorsements", encoded array of endorsements): binds them into the outcome
-/// leaf.
+/// Returns SHA-256(tag "precinto/endorsements", encoded array of endorsements). The ledger's log
+/// stores this digest in the leaf that records the transaction's outcome.
 pub fn endorsements_digest(endorsements: &[Endorsement]) -> Hash {
     tagged("precinto/endorsements", &[&cbor::encode(&endorsements)])
 }
@@ -75,7 +75,7 @@ pub struct Transaction {
 }
 
 #[derive(Encode, Decode)]
-struct Wire {
+struct WireTransaction {
     #[cbor(n(0), with = "minicbor::bytes")]
     statement: Vec<u8>,
     #[n(1)]
@@ -111,7 +111,7 @@ impl Transaction {
 
     /// The deterministic encoding.
     pub fn encode(&self) -> Vec<u8> {
-        cbor::encode(&Wire {
+        cbor::encode(&WireTransaction {
             statement: self.statement.encode(),
             endorsements: self.endorsements.clone(),
         })
@@ -123,7 +123,7 @@ impl Transaction {
     /// # Errors
     /// See [`TransactionError`].
     pub fn decode(bytes: &[u8]) -> Result<Transaction, TransactionError> {
-        let wire: Wire = cbor::decode(bytes)?;
+        let wire: WireTransaction = cbor::decode(bytes)?;
         let statement = Statement::decode(&wire.statement)?;
         let is_ordered = wire.endorsements.windows(2).all(|pair| pair[0].key_id < pair[1].key_id);
         let excludes_author = wire.endorsements.iter().all(|e| e.key_id != statement.key_id());

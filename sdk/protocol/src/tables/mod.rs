@@ -8,7 +8,8 @@
 //!
 //! # State
 //! The owner of a common table is the empty string ([`COMMON`]). In a version's key, the day and
-//! the number are big-endian complements, so that the version in force comes first.
+//! the number are stored big-endian with all bits inverted. The keys therefore sort from the latest
+//! day to the earliest, and within one day from the newest version to the oldest.
 //!
 //! The keys and their values:
 //! * ([`TABLE`], owner, name): [`Table`].
@@ -151,8 +152,9 @@ pub struct TableVersion {
 impl TableVersion {
     /// Whether the version was published, and not yet withdrawn, at the ledger time `known_ms`.
     pub fn counted_at(&self, known_ms: u64) -> bool {
-        let withdrawn = self.withdrawn.as_ref().is_some_and(|it| it.recorded_ms <= known_ms);
-        self.published_ms <= known_ms && !withdrawn
+        let was_withdrawn =
+            self.withdrawn.as_ref().is_some_and(|withdrawal| withdrawal.recorded_ms <= known_ms);
+        self.published_ms <= known_ms && !was_withdrawn
     }
 }
 

@@ -64,12 +64,12 @@ def watching() -> Iterator[Outage]:
         _CURRENT_OUTAGE.reset(token)
 
 
-def marks_outage(read: Callable[P, pd.DataFrame]) -> Callable[P, pd.DataFrame]:
+def marks_outage(read_frame: Callable[P, pd.DataFrame]) -> Callable[P, pd.DataFrame]:
     """Decorates a function that reads a frame from a node, so that the frame shows any outage."""
 
-    @wraps(read)
-    def marked(*args: P.args, **kwargs: P.kwargs) -> pd.DataFrame:
+    @wraps(read_frame)
+    def read_and_mark(*args: P.args, **kwargs: P.kwargs) -> pd.DataFrame:
         with watching() as outage:
-            return outage.mark(read(*args, **kwargs))
+            return outage.mark(read_frame(*args, **kwargs))
 
-    return marked
+    return read_and_mark

@@ -11,7 +11,7 @@ from precinto.transport import Query, Transport
 
 @contextmanager
 def needs_release(release: str, detail: str) -> Iterator[None]:
-    """Turns `unknown-path` into `node-outdated`."""
+    """Replaces the error `unknown-path` with `node-outdated`, which advises an upgrade to `release`."""
     try:
         yield
     except PrecintoError as error:

@@ -87,7 +87,7 @@ class Aeo:
         consistency: Consistency = Consistency.LOCAL,
     ) -> Found:
         """Looks up operators by an identifier and its aliases. Without a match, the result is empty."""
-        query = _as_of(effective, known, consistency)
+        query = _as_of_query(effective, known, consistency)
         return read(Found, self._transport.get(*_OPERATORS, scheme, identifier, query=query))
 
     def prove(
@@ -122,7 +122,7 @@ class Aeo:
         consistency: Consistency = Consistency.LOCAL,
     ) -> StandingAuthorization:
         """Returns a member's authorization by number; raises `unknown-authorization` if there is none."""
-        query = _as_of(effective, known, consistency)
+        query = _as_of_query(effective, known, consistency)
         response = self._transport.get(*_AEO, "numbers", member, number, query=query)
         return read(StandingAuthorization, response["authorization"])
 
@@ -131,13 +131,13 @@ class Aeo:
     ) -> Iterator[HistoryEntry]:
         """Yields an authorization's transitions with their authors and times, oldest first."""
         query = {"member": member, "number": number}
-        return self._entries((*_OPERATORS, scheme, identifier, "history"), query, known)
+        return self._history_entries((*_OPERATORS, scheme, identifier, "history"), query, known)
 
     def history_of_number(
         self, member: str, number: str, *, known: When | None = None
     ) -> Iterator[HistoryEntry]:
         """Yields an authorization's history by its number alone, without the operator's identifier."""
-        return self._entries((*_AEO, "numbers", member, number, "history"), {}, known)
+        return self._history_entries((*_AEO, "numbers", member, number, "history"), {}, known)
 
     def versions(
         self,
@@ -148,11 +148,13 @@ class Aeo:
         consistency: Consistency = Consistency.LOCAL,
     ) -> Sequence[AuthorizationVersion]:
         """Returns the versions of an authorization, oldest first, including its scheduled changes."""
-        query = _as_of(None, known, consistency)
+        query = _as_of_query(None, known, consistency)
         response = self._transport.get(*_AEO, "numbers", member, number, "versions", query=query)
         return [read(AuthorizationVersion, it) for it in response["versions"]]
 
-    def _entries(self, path: tuple[str, ...], query: Query, known: When | None) -> Iterator[HistoryEntry]:
+    def _history_entries(
+        self, path: tuple[str, ...], query: Query, known: When | None
+    ) -> Iterator[HistoryEntry]:
         start = 0
         known_at = to_parameter(known)
         while True:
@@ -261,43 +263,45 @@ class Aeo:
 
     def certify(self, form: Certification, *, wait: float | None = WAIT) -> Transaction:
         """Grants an authorization."""
-        return self._command(_AUTHORIZATIONS, form, wait)
+        return self._send_command(_AUTHORIZATIONS, form, wait)
 
     def amend(self, form: Amendment, *, wait: float | None = WAIT) -> Transaction:
         """Changes an authorization's terms, renews it, or corrects its first day."""
-        return self._command((*_AUTHORIZATIONS, "amend"), form, wait)
+        return self._send_command((*_AUTHORIZATIONS, "amend"), form, wait)
 
     def suspend(self, form: Change, *, wait: float | None = WAIT) -> Transaction:
         """Suspends an authorization."""
-        return self._command((*_AUTHORIZATIONS, "suspend"), form, wait)
+        return self._send_command((*_AUTHORIZATIONS, "suspend"), form, wait)
 
     def reinstate(self, form: Change, *, wait: float | None = WAIT) -> Transaction:
         """Reinstates a suspended authorization."""
-        return self._command((*_AUTHORIZATIONS, "reinstate"), form, wait)
+        return self._send_command((*_AUTHORIZATIONS, "reinstate"), form, wait)
 
     def cancel(self, number: str, version: int, *, wait: float | None = WAIT) -> Transaction:
         """Cancels a scheduled amendment, suspension or reinstatement, identified by its `version`."""
-        return self._command((*_AUTHORIZATIONS, "cancel"), {"number": number, "version": version}, wait)
+        return self._send_command(
+            (*_AUTHORIZATIONS, "cancel"), {"number": number, "version": version}, wait
+        )
 
     def withdraw(self, form: Change, *, wait: float | None = WAIT) -> Transaction:
         """Records that the holder gave an authorization up."""
-        return self._command((*_AUTHORIZATIONS, "withdraw"), form, wait)
+        return self._send_command((*_AUTHORIZATIONS, "withdraw"), form, wait)
 
     def revoke(self, form: Change, *, wait: float | None = WAIT) -> Transaction:
         """Proposes to revoke an authorization: a second person of the member must approve."""
-        return self._command((*_AUTHORIZATIONS, "revoke"), form, wait)
+        return self._send_command((*_AUTHORIZATIONS, "revoke"), form, wait)
 
     def annul(self, form: Change, *, wait: float | None = WAIT) -> Transaction:
         """Proposes to declare an authorization void from the beginning: needs a second person."""
-        return self._command((*_AUTHORIZATIONS, "annul"), form, wait)
+        return self._send_command((*_AUTHORIZATIONS, "annul"), form, wait)
 
     def approve(self, form: Decision, *, wait: float | None = WAIT) -> Transaction:
         """Approves a pending action that another person of the member proposed (role `supervisor`)."""
-        return self._command((*_AUTHORIZATIONS, "approve"), form, wait)
+        return self._send_command((*_AUTHORIZATIONS, "approve"), form, wait)
 
     def decline(self, form: Decision, *, wait: float | None = WAIT) -> Transaction:
         """Declines a proposal."""
-        return self._command((*_AUTHORIZATIONS, "decline"), form, wait)
+        return self._send_command((*_AUTHORIZATIONS, "decline"), form, wait)
 
     def import_rows(
         self,
@@ -314,7 +318,7 @@ class Aeo:
         """
         send = self._transport.check if mode is BatchMode.CHECK else self._transport.write
         remaining = iter(rows)
-        while batch := [_row(row) for row in islice(remaining, MAX_BATCH)]:
+        while batch := [_row_json(row) for row in islice(remaining, MAX_BATCH)]:
             response = send(
                 *_AUTHORIZATIONS,
                 "batch",
@@ -335,21 +339,21 @@ class Aeo:
     ) -> Transaction:
         """Declares `alias` as another identifier of `operator`. Both are pairs of scheme and identifier."""
         form = {**_alias_json(alias, operator), "mode": mode, "publish": publish}
-        return self._command((*_AEO, "aliases"), form, wait)
+        return self._send_command((*_AEO, "aliases"), form, wait)
 
     def retire_alias(
         self, alias: tuple[str, str], operator: tuple[str, str], *, wait: float | None = WAIT
     ) -> Transaction:
         """Retires an alias."""
-        return self._command((*_AEO, "aliases", "retire"), _alias_json(alias, operator), wait)
+        return self._send_command((*_AEO, "aliases", "retire"), _alias_json(alias, operator), wait)
 
     def propose_mra(self, terms: MraTerms, *, wait: float | None = WAIT) -> Transaction:
         """Proposes an arrangement to which the node's member is a party (role `supervisor`)."""
-        return self._command(_MRAS, terms, wait)
+        return self._send_command(_MRAS, terms, wait)
 
     def accept_mra(self, id: str, *, wait: float | None = WAIT) -> Transaction:
         """Accepts an arrangement for the node's member."""
-        return self._command((*_MRAS, id, "accept"), None, wait)
+        return self._send_command((*_MRAS, id, "accept"), None, wait)
 
     def leave_mra(
         self,
@@ -359,13 +363,13 @@ class Aeo:
         wait: float | None = WAIT,
     ) -> Transaction:
         """Leaves an arrangement permanently, from the time `effective` (default: now)."""
-        return self._command((*_MRAS, id, "leave"), to_form({"effective": effective}), wait)
+        return self._send_command((*_MRAS, id, "leave"), to_form({"effective": effective}), wait)
 
-    def _command(self, path: tuple[str, ...], form: object, wait: float | None) -> Transaction:
+    def _send_command(self, path: tuple[str, ...], form: object, wait: float | None) -> Transaction:
         return read(Transaction, self._transport.write(*path, form=to_form(form), query=wait_query(wait)))
 
 
-def _as_of(effective: When | None, known: When | None, consistency: Consistency) -> Query:
+def _as_of_query(effective: When | None, known: When | None, consistency: Consistency) -> Query:
     return {
         "effective": to_parameter(effective),
         "known": to_parameter(known),
@@ -373,7 +377,7 @@ def _as_of(effective: When | None, known: When | None, consistency: Consistency)
     }
 
 
-def _row(row: Row) -> dict[str, Any]:
+def _row_json(row: Row) -> dict[str, Any]:
     match row:
         case Certification():
             action = Action.CERTIFY

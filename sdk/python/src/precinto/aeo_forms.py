@@ -94,7 +94,9 @@ class Amendment:
     follows: int | None = None
     """The expected current version (see `Aeo.versions`). A mismatch raises `not-newest`."""
     overwrite: Sequence[str] | None = None
-    """The terms that may overwrite later amendments. A conflict in another term raises `later-amendment`.
+    """Names of the terms for which this amendment may overwrite amendments that take effect later.
+
+    If a term that is not listed conflicts with a later amendment, the node refuses with `later-amendment`.
     """
     renew_from: date | None = None
     """First day (UTC) of a new period under the same number. Earlier days keep their status."""

@@ -124,6 +124,7 @@ class Client:
 
     def readiness(self) -> Readiness:
         """Returns whether the node can serve requests; raises `PrecintoError` if it does not respond."""
+        # Read the body whatever the HTTP status, because a node that is not ready sends an error status.
         return read(Readiness, self._transport.get_whatever("readyz"))
 
     def members(self) -> Members:
@@ -222,13 +223,13 @@ class Client:
         target_status = "attested" if attested else "committed"
         deadline = time.monotonic() + timeout
         while True:
-            remaining = min(max(deadline - time.monotonic(), 0.0), LONGEST_WAIT)
+            remaining_seconds = min(max(deadline - time.monotonic(), 0.0), LONGEST_WAIT)
             response = self._transport.get(
-                "v1", "transactions", id, query=wait_query(remaining, target_status)
+                "v1", "transactions", id, query=wait_query(remaining_seconds, target_status)
             )
             transaction = read(Transaction, response)
-            done = transaction.status.is_final and (transaction.attested is not False or not attested)
-            if done or time.monotonic() >= deadline:
+            is_done = transaction.status.is_final and (transaction.attested is not False or not attested)
+            if is_done or time.monotonic() >= deadline:
                 return transaction
 
     def feed(

@@ -1,4 +1,7 @@
-"""Reads a CSV correlation table locally, as a fallback for the node. Add new rules only to the node."""
+"""Reads a CSV correlation table, which maps the HS codes of one edition to those of the next.
+
+Normally the node reads the table, and this module is only a fallback. Add new rules only to the node.
+"""
 
 from __future__ import annotations
 
@@ -8,9 +11,9 @@ from contextlib import suppress
 from precinto.errors import PrecintoError
 from precinto.table_text import fold, name_lines, read_lines
 
-_SUBHEADING = 6
+_SUBHEADING_DIGITS = 6
 _MAX_DIGITS = 12
-_REPUBLISH = "Publish a corrected version; `precinto table publish --dry-run` shows the errors."
+_REPUBLISH_HINT = "Publish a corrected version; `precinto table publish --dry-run` shows the errors."
 
 
 class Correlation:
@@ -36,9 +39,9 @@ class Correlation:
             elif old or new:
                 self._successors.setdefault(old, set()).update({new} - {""})
         if not self._successors and not self._invalid_lines:
-            raise PrecintoError("no-codes", "the correlation table has no codes", _REPUBLISH)
+            raise PrecintoError("no-codes", "the correlation table has no codes", _REPUBLISH_HINT)
         self._successors.pop("", None)
-        self._parents = {it[:end]: it for it in self._successors for end in range(2, len(it))}
+        self._code_by_prefix = {it[:end]: it for it in self._successors for end in range(2, len(it))}
 
     def of(self, text: str) -> tuple[str, ...]:
         """Returns a code's successors: none if it was discontinued, or the same code if unchanged."""
@@ -48,14 +51,14 @@ class Correlation:
             raise PrecintoError("bad-code", f"{text!r} is not an HS code, or has lost a zero", hint)
         if code in self._successors:
             return tuple(sorted(self._successors[code]))
-        shorter = (code[:end] for end in range(2, len(code)) if code[:end] in self._successors)
-        if related_code := self._parents.get(code) or next(shorter, None):
+        listed_prefixes = (code[:end] for end in range(2, len(code)) if code[:end] in self._successors)
+        if related_code := self._code_by_prefix.get(code) or next(listed_prefixes, None):
             detail = f"{code} is not listed, but the table lists {related_code} as changed"
             hint = f"Write codes with {len(related_code)} digits, as the table does."
             raise PrecintoError("bad-code", detail, hint)
         if self._invalid_lines:
             detail = f"{code} may have changed: cannot read {name_lines(self._invalid_lines)} of the table"
-            raise PrecintoError("bad-codes", detail, _REPUBLISH)
+            raise PrecintoError("bad-codes", detail, _REPUBLISH_HINT)
         return (code,)
 
 
@@ -64,7 +67,7 @@ def _column(headings: list[str], name: str) -> int:
     matches = matches or [index for index, it in enumerate(headings) if fold(it) == name]
     if len(matches) != 1:
         detail = f"the table needs exactly one column {name!r}; its headings start with {headings[:10]}"
-        raise PrecintoError("no-codes", detail, _REPUBLISH)
+        raise PrecintoError("no-codes", detail, _REPUBLISH_HINT)
     return matches[0]
 
 
@@ -76,7 +79,7 @@ def _digits(text: str) -> str | None:
     if not (code.isascii() and code.isdigit() and len(code) <= _MAX_DIGITS):
         return None
     # A hyphen may precede the national digits (0803.90-1000); elsewhere it marks a range.
-    is_range = "-" in text and sum(map(str.isdigit, text.partition("-")[0])) < _SUBHEADING
+    is_range = "-" in text and sum(map(str.isdigit, text.partition("-")[0])) < _SUBHEADING_DIGITS
     if is_range or (len(code) > 10 and any(len(it) >= 4 for it in groups[1:])):  # noqa: PLR2004
         return None
     # The first six digits come in pairs, so an odd length suggests a lost leading zero. The national digits
@@ -84,8 +87,8 @@ def _digits(text: str) -> str | None:
     start = 0
     for group in groups:
         end = start + len(group)
-        is_anchored = end > _SUBHEADING and (start > 0 or code.startswith("0"))
-        if start < _SUBHEADING and end % 2 and not is_anchored:
+        may_have_odd_length = end > _SUBHEADING_DIGITS and (start > 0 or code.startswith("0"))
+        if start < _SUBHEADING_DIGITS and end % 2 and not may_have_odd_length:
             return None
         start = end
     return code

@@ -45,7 +45,7 @@ def read(shape: type[T], data: object) -> T:
     """Reads `data` as the data class `shape`.
 
     Raises:
-        PrecintoError: `unexpected-answer`, if it has another shape.
+        PrecintoError: `unexpected-answer`, if `data` does not match the class.
 
     """
     try:
@@ -113,15 +113,17 @@ def _make_reader(shape: Any) -> Reader:
     if origin in (types.UnionType, typing.Union):
         choices = [it for it in arguments if it is not type(None)]
         # A union of several types is supported only if all of them are enumerations.
-        names = {it.value: it for choice in choices for it in choice} if len(choices) > 1 else None
-        inner = names.__getitem__ if names else _reader_of(choices[0])
-        return lambda data: None if data is None else inner(data)
+        variants_by_name = (
+            {it.value: it for choice in choices for it in choice} if len(choices) > 1 else None
+        )
+        read_value = variants_by_name.__getitem__ if variants_by_name else _reader_of(choices[0])
+        return lambda data: None if data is None else read_value(data)
     if origin is tuple:
-        item = _reader_of(arguments[0])
-        return lambda data: tuple(item(it) for it in data)
+        read_item = _reader_of(arguments[0])
+        return lambda data: tuple(read_item(it) for it in data)
     if origin is dict:
-        inner = _reader_of(arguments[1])
-        return lambda data: {name: inner(it) for name, it in data.items()}
+        read_value = _reader_of(arguments[1])
+        return lambda data: {name: read_value(it) for name, it in data.items()}
     if isinstance(shape, type) and issubclass(shape, Enum):
         return shape
     return _SCALAR_READERS[shape]
@@ -169,20 +171,22 @@ def _fields(shape: Any) -> list[tuple[dataclasses.Field[Any], Any, str]]:
 
 def _class_reader(shape: Any) -> Reader:
     field_readers = []
-    for field, hint, name in _fields(shape):
-        optional = type(None) in typing.get_args(hint)
-        required = field.default is dataclasses.MISSING and field.default_factory is dataclasses.MISSING
-        field_readers.append((field.name, name, _reader_of(hint), optional, required))
+    for field, hint, json_name in _fields(shape):
+        allows_none = type(None) in typing.get_args(hint)
+        has_no_default = (
+            field.default is dataclasses.MISSING and field.default_factory is dataclasses.MISSING
+        )
+        field_readers.append((field.name, json_name, _reader_of(hint), allows_none, has_no_default))
 
     def read_class(data: Any) -> Any:
         values = {}
-        for field, name, reader, optional, required in field_readers:
-            if name in data:
-                values[field] = reader(data[name])
-            elif optional:
+        for field, json_name, reader, allows_none, has_no_default in field_readers:
+            if json_name in data:
+                values[field] = reader(data[json_name])
+            elif allows_none:
                 values[field] = None
-            elif required:
-                raise KeyError(name)
+            elif has_no_default:
+                raise KeyError(json_name)
         return shape(**values)
 
     return read_class

@@ -71,13 +71,13 @@ def follow(
     give_up_at = 0.0
     while True:
         try:
-            query = {"contract": contract, "topic": topic, "from": position.begin}
+            query = {"contract": contract, "topic": topic, "from": position.start_from}
             with transport.stream("v1", "events", query=query, headers=position.headers()) as chunks:
                 parser = Parser()
                 for chunk in chunks:
                     failures = 0
                     for message in parser.push(chunk):
-                        event = position.take(message)
+                        event = position.advance(message)
                         if event is not None:
                             yield event
             detail = "the node ended the event stream"
@@ -88,9 +88,9 @@ def follow(
                 give_up_at = time.monotonic() + retry_seconds
             # `cut-off` means that the outage exceeds the client's `max_age`. Do not wait for the deadline
             # then, or the caller would mistake the outage for an idle ledger.
-            is_late = error.code == "cut-off" or time.monotonic() >= give_up_at
-            exhausted = failures >= transport.retries.attempts and is_late
-            if error.retry is Retry.NEVER or exhausted:
+            is_wait_over = error.code == "cut-off" or time.monotonic() >= give_up_at
+            should_give_up = failures >= transport.retries.attempts and is_wait_over
+            if error.retry is Retry.NEVER or should_give_up:
                 raise
             time.sleep(transport.retries.pause(failures, error))
 
@@ -99,22 +99,22 @@ class _StreamPosition:
     """The position of a stream."""
 
     def __init__(self, after: str | None, since: int | None) -> None:
-        self.last = after
-        """Id of the last message, which takes precedence over `begin`."""
-        self.begin = None if since is None else str(since)
+        self.last_message_id = after
+        """Id of the last message, which takes precedence over `start_from`."""
+        self.start_from = None if since is None else str(since)
 
     def headers(self) -> dict[str, str]:
-        return {"last-event-id": self.last} if self.last else {}
+        return {"last-event-id": self.last_message_id} if self.last_message_id else {}
 
-    def take(self, message: Message) -> Event | None:
-        """Returns a message's event; `None` if the message has only a position from which to resume."""
+    def advance(self, message: Message) -> Event | None:
+        """Moves past a message, and returns its event; `None` if the message has only a position."""
         data = "\n".join(message.data)
         try:
             if message.kind == "closed":
-                self.begin = json.loads(data)["resume"]
-                self.last = None
+                self.start_from = json.loads(data)["resume"]
+                self.last_message_id = None
                 return None
-            self.last = message.id or self.last
+            self.last_message_id = message.id or self.last_message_id
             return read(Event, json.loads(data)) if data else None
         except (ValueError, KeyError) as error:
             raise unexpected(f"event stream: {error!r}") from error

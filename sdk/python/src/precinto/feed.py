@@ -24,7 +24,7 @@ from precinto.transport import Transport
 from precinto.types import CutOff
 from precinto.waiting import LONGEST_WAIT
 
-_RECORDS: dict[str, type[Record]] = {
+_RECORD_CLASSES: dict[str, type[Record]] = {
     "control-result": ControlResult,
     "reference-data": ReferenceData,
     "aeo": OperatorRecord,
@@ -182,14 +182,14 @@ def pages(
         with needs_release("0.4.0", "the node has no feed"):
             response = transport.get("v1", "feed", query={**query, "after": after})
         page = read(FeedPage, response)
-        yield replace(page, items=tuple(it for it in map(_item, page.items) if it is not None))
+        yield replace(page, items=tuple(it for it in map(_read_item, page.items) if it is not None))
         if not page.more:
             return
         after = page.next
         query["wait_ms"] = 0
 
 
-_ITEMS: dict[str, type[FeedItem]] = {
+_ITEM_CLASSES: dict[str, type[FeedItem]] = {
     "reset": Reset,
     "synced": Synced,
     "authorization": AuthorizationItem,
@@ -199,11 +199,11 @@ _ITEMS: dict[str, type[FeedItem]] = {
 }
 
 
-def _item(data: Any) -> FeedItem | None:
+def _read_item(data: Any) -> FeedItem | None:
     if not isinstance(data, dict) or not isinstance(data.get("kind"), str):
         raise unexpected("an item of the feed has no kind")
-    shape = _ITEMS.get(data["kind"])
+    shape = _ITEM_CLASSES.get(data["kind"])
     item = None if shape is None else read(shape, data)
     if isinstance(item, RecordItem):
-        return replace(item, record=read_record(_RECORDS.get(item.type, Record), item.record))
+        return replace(item, record=read_record(_RECORD_CLASSES.get(item.type, Record), item.record))
     return item

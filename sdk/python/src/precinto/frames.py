@@ -32,7 +32,7 @@ _TIME = result_columns.TIME
 _DATE = result_columns.DATE
 _TEXT = result_columns.TEXT
 
-_AUTHORIZATION = {
+_AUTHORIZATION_COLUMNS = {
     "member": "category",
     "number": _TEXT,
     "operator": _TEXT,
@@ -46,8 +46,8 @@ _AUTHORIZATION = {
     "status": pd.CategoricalDtype([it.value for it in AeoStatus]),
 }
 
-_STANDING = {
-    **_AUTHORIZATION,
+_STANDING_COLUMNS = {
+    **_AUTHORIZATION_COLUMNS,
     "standing": pd.CategoricalDtype([it.value for it in Standing]),
     "in_force": "bool",
     "since": _TIME,
@@ -55,7 +55,7 @@ _STANDING = {
     "recorded": _TIME,
 }
 
-_HISTORY = {
+_HISTORY_COLUMNS = {
     "index": "int64",
     "recorded": _TIME,
     "effective": _TIME,
@@ -64,10 +64,10 @@ _HISTORY = {
     "reference": _TEXT,
     "recorded_height": "int64",
     "transaction": _TEXT,
-    **_AUTHORIZATION,
+    **_AUTHORIZATION_COLUMNS,
 }
 
-_CHECKED = {
+_CHECKED_LIST_COLUMNS = {
     "entry": _TEXT,
     "match": pd.CategoricalDtype([it.value for it in Match]),
     "eligible": "bool",
@@ -80,13 +80,13 @@ _CHECKED = {
     "number": _TEXT,
     "operator": _TEXT,
     "name": _TEXT,
-    "standing": _STANDING["standing"],
+    "standing": _STANDING_COLUMNS["standing"],
     "since": _TIME,
     "valid_until": _DATE,
     "effective": _TIME,
     "known": _TIME,
     "evidence": _TEXT,
-    "own_standing": _STANDING["standing"],
+    "own_standing": _STANDING_COLUMNS["standing"],
 }
 
 
@@ -119,7 +119,7 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
             authorization.own_standing.value if authorization and authorization.own_standing else None,
         )
 
-    frame = _frame(list(map(values, checked.rows)), _CHECKED)
+    frame = _frame(list(map(values, checked.rows)), _CHECKED_LIST_COLUMNS)
     return Outage(checked.cut_off.since if checked.cut_off else None).mark(frame)
 
 
@@ -127,7 +127,7 @@ def authorizations_frame(authorizations: Iterable[StandingAuthorization]) -> pd.
     """Returns one row per authorization, with a boolean column for each type and each role."""
     rows = [
         (
-            *_values(authorization),
+            *_authorization_cells(authorization),
             authorization.standing.value,
             authorization.in_force,
             authorization.since,
@@ -136,7 +136,7 @@ def authorizations_frame(authorizations: Iterable[StandingAuthorization]) -> pd.
         )
         for authorization in authorizations
     ]
-    return _frame(rows, _STANDING)
+    return _frame(rows, _STANDING_COLUMNS)
 
 
 def history_frame(entries: Iterable[HistoryEntry]) -> pd.DataFrame:
@@ -151,11 +151,11 @@ def history_frame(entries: Iterable[HistoryEntry]) -> pd.DataFrame:
             entry.reference,
             entry.recorded_height,
             entry.transaction,
-            *_values(entry.authorization),
+            *_authorization_cells(entry.authorization),
         )
         for entry in entries
     ]
-    return _frame(rows, _HISTORY)
+    return _frame(rows, _HISTORY_COLUMNS)
 
 
 def control_results_frame(results: Iterable[ControlResult], *, lines: bool = False) -> pd.DataFrame:
@@ -172,8 +172,8 @@ def control_results_frame(results: Iterable[ControlResult], *, lines: bool = Fal
     return _frame(rows, {name: result_columns.dtype(it) for name, it in kinds.items()})
 
 
-def _values(authorization: Authorization) -> tuple[object, ...]:
-    """Returns an authorization's cells in the order of `_AUTHORIZATION`."""
+def _authorization_cells(authorization: Authorization) -> tuple[object, ...]:
+    """Returns an authorization's cells in the order of `_AUTHORIZATION_COLUMNS`."""
     return (
         authorization.member,
         authorization.number,

@@ -13,8 +13,8 @@ from precinto.transport import Transport
 def when_loaded(transport: Transport, request: Callable[[], Any], code: str = "rates-loading") -> Any:
     """Repeats a request while the node responds with the error `code`.
 
-    Gives up after five minutes, which is enough for a node's restart. If the client has its own `Retries`,
-    only that policy applies.
+    Gives up after `transport.reconnect_for` seconds. The default is five minutes, which is enough for a
+    node's restart. For a client with its own `Retries` the value is 0, so this function adds no attempts.
     """
     deadline = time.monotonic() + transport.reconnect_for
     while True:

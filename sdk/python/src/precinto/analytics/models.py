@@ -49,12 +49,14 @@ class Models:
         The caller must have the role `supervisor` and must not be the model's author. `reason` is one line
         that only the member can read, in `records.history`. It cannot be changed or erased.
         """
-        return self._change(name, "activate", wait, None if reason is None else {"reason": reason})
+        return self._change_status(name, "activate", wait, None if reason is None else {"reason": reason})
 
     def retire(self, name: str, *, wait: float | None = WAIT) -> Transaction:
         """Takes a model out of use (role `supervisor`)."""
-        return self._change(name, "retire", wait)
+        return self._change_status(name, "retire", wait)
 
-    def _change(self, name: str, action: str, wait: float | None, form: object = None) -> Transaction:
+    def _change_status(
+        self, name: str, action: str, wait: float | None, form: object = None
+    ) -> Transaction:
         path = ("v1", "records", "model", self.get(name).id, action)
         return read(Transaction, self._transport.write(*path, form=form, query=wait_query(wait)))

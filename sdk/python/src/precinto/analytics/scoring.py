@@ -63,7 +63,7 @@ class Analytics:
 
     def score(self, declaration: Declaration, **options: Unpack[ScoreOptions]) -> Score:
         """Scores one declaration; raises `invalid-field` if the declaration is invalid."""
-        return read(Score, self._request(_encode(declaration, 1), options)[0])
+        return read(Score, self._request_scores(_encode(declaration, 1), options)[0])
 
     def score_many(
         self,
@@ -81,7 +81,7 @@ class Analytics:
             message = f"batch_size is {batch_size}; it must be 1 to {MAX_BATCH}"
             raise ValueError(message)
         for body in request_bodies(declarations, batch_size):
-            for entry in self._request(body, options):
+            for entry in self._request_scores(body, options):
                 options["model"] = entry["model"]
                 yield read(InvalidDeclaration, entry) if "faults" in entry else read(Score, entry)
 
@@ -97,16 +97,16 @@ class Analytics:
 
         The columns are `reference`, `score`, `line`, `random`, `model`, `reasons` (the sentences) and
         `faults`; then `score_revenue`, `score_restricted`, `score_narcotics`, `score_weapons` and
-        `score_serious` (NaN without that head), `at_stake`, `at_stake_currency`, `at_stake_basis`,
+        `score_serious` (NaN for an unscored threat), `at_stake`, `at_stake_currency`, `at_stake_basis`,
         `found_codes`, `absent`, `unchecked`, `later_results` and `warnings` (the codes). Spaces separate
         the items of a list. The row of an invalid declaration has only `faults`.
         """
         import pandas as pd  # noqa: PLC0415, pandas is optional
 
         scores = self.score_many(declarations, batch_size=batch_size, **options)
-        return pd.DataFrame(map(_row, scores), columns=list(_COLUMNS)).astype(_COLUMNS)
+        return pd.DataFrame(map(_frame_row, scores), columns=list(_COLUMNS)).astype(_COLUMNS)
 
-    def _request(self, body: bytes, options: ScoreOptions) -> list[dict[str, Any]]:
+    def _request_scores(self, body: bytes, options: ScoreOptions) -> list[dict[str, Any]]:
         request = partial(
             self._transport.request,
             "POST",
@@ -124,7 +124,7 @@ class Analytics:
             raise unexpected(f"the response has no scores: {error!r}") from error
 
 
-def _row(score: Score | InvalidDeclaration) -> dict[str, object]:
+def _frame_row(score: Score | InvalidDeclaration) -> dict[str, object]:
     if isinstance(score, InvalidDeclaration):
         return {"faults": "; ".join(f"{fault.pointer}: {fault.hint}" for fault in score.faults)}
     row: dict[str, object] = {
@@ -134,8 +134,10 @@ def _row(score: Score | InvalidDeclaration) -> dict[str, object]:
         "random": score.random,
         "model": score.model,
         "reasons": " ".join(reason.text for reason in score.reasons),
-        **{f"score_{head.threat}": head.score for head in score.threats},
-        "found_codes": " ".join(dict.fromkeys(code for head in score.threats for code in head.found_codes)),
+        **{f"score_{threat_score.threat}": threat_score.score for threat_score in score.threats},
+        "found_codes": " ".join(
+            dict.fromkeys(code for threat_score in score.threats for code in threat_score.found_codes)
+        ),
         "absent": " ".join(score.absent),
         "unchecked": " ".join(score.unchecked),
         "later_results": score.later_results,
@@ -163,14 +165,14 @@ def _encode(declaration: Declaration, number: int) -> bytes:
 def request_bodies(declarations: Iterable[Declaration], batch_size: int = MAX_BATCH) -> Iterator[bytes]:
     """Groups declarations so that each group fits into one request, and yields its body."""
     batch: list[bytes] = []
-    size = len(_ENVELOPE)
+    body_bytes = len(_ENVELOPE)
     for number, declaration in enumerate(declarations, 1):
         encoded = _encode(declaration, number)
-        if len(batch) == batch_size or size + len(encoded) > MAX_BODY_BYTES:
+        if len(batch) == batch_size or body_bytes + len(encoded) > MAX_BODY_BYTES:
             yield _ENVELOPE % b",".join(batch)
             batch = []
-            size = len(_ENVELOPE)
+            body_bytes = len(_ENVELOPE)
         batch.append(encoded)
-        size += len(encoded) + 1
+        body_bytes += len(encoded) + 1
     if batch:
         yield _ENVELOPE % b",".join(batch)

@@ -14,7 +14,7 @@ from precinto.decode import from_ms
 if TYPE_CHECKING:
     import pandas as pd
 
-_KEYS = {
+_LEADING_COLUMN_TYPES = {
     "member": "string",
     "record": "string",
     "line": "Int64",
@@ -100,7 +100,7 @@ class FeatureTable:
     def csv_options(self) -> dict[str, Any]:
         """Arguments with which `read_csv` of pandas or Dask reads `csv` with the right types."""
         # A node compares float32 values. With float64, some rows would take another branch of a tree.
-        types = _KEYS | dict.fromkeys(self.features, "float32")
+        types = _LEADING_COLUMN_TYPES | dict.fromkeys(self.features, "float32")
         return {"dtype": types, "keep_default_na": False, "na_values": [""]}
 
     def frame(self) -> pd.DataFrame:

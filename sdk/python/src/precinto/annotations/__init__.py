@@ -2,9 +2,9 @@
 
 An `AnnotationSet` holds images and their annotations in the format of reference data records. COCO, Pascal
 VOC and YOLO files are converted to and from it, and a round trip preserves each shape exactly. An invalid
-file raises one `AnnotationError` that lists all problems with their locations. `standing` returns what a
-record's review has settled. The commands `compare`, `annotate` and `adjudicate` are deprecated, because a
-node reviews its scans (`Client.library`).
+file raises one `AnnotationError` that lists all problems with their locations. The function `standing`
+returns the annotations of a record that are suitable for training. The commands `compare`, `annotate` and
+`adjudicate` are deprecated: review the scans at the node instead (`Client.library`).
 For the command line, see `python -m precinto.annotations --help`. The logger `precinto.annotations` gets a
 warning for everything that a conversion changes or omits.
 """

@@ -81,6 +81,7 @@ def _hint(args: Namespace, error: AnnotationError) -> str:
     """Returns the options that let an import continue after these problems."""
     if not args.command.startswith("from-"):
         return ""
+    # Each row has: whether to omit the hint, the error texts that call for the hint, and the hint.
     remedies = (
         (args.clip, (" is outside ",), "--clip cuts shapes at the image's edges"),
         (args.images, (".width: ", ".height: "), "--images measures the images"),
@@ -92,7 +93,9 @@ def _hint(args: Namespace, error: AnnotationError) -> str:
         ),
     )
     return "; ".join(
-        text for used, markers, text in remedies if not used and any(it in str(error) for it in markers)
+        hint
+        for is_unneeded, error_fragments, hint in remedies
+        if not is_unneeded and any(fragment in str(error) for fragment in error_fragments)
     )
 
 
@@ -107,14 +110,14 @@ def _from_coco(args: Namespace) -> str:
 
 
 def _from_voc(args: Namespace) -> str:
-    files = {it.name: it.read_bytes() for it in _files(args.source, ".xml")}
+    files = {it.name: it.read_bytes() for it in _files_with_suffix(args.source, ".xml")}
     return _finish_import(
         args, from_voc(files, edges=args.edges, xml_names=args.xml_names, **_import_options(args))
     )
 
 
 def _from_yolo(args: Namespace) -> str:
-    paths = _files(args.source, ".txt")
+    paths = _files_with_suffix(args.source, ".txt")
     classes = read_classes(args.classes) if args.classes else find_classes(args.source)
     files = {
         it.name: read_file(it, str)
@@ -178,6 +181,7 @@ def _warn_of_class_numbers(labels: list[str] | None) -> None:
 
 def _prepare_export(args: Namespace) -> tuple[AnnotationSet, list[str] | None]:
     """Returns the annotations to export, and the taxonomy's labels if one is specified."""
+    # `from_json` reads all annotations. `standing` reads only those that are suitable for training.
     annotation_set = read_file(args.source, from_json if args.rejected else standing)
     if args.boxes:
         annotation_set = annotation_set.boxes()
@@ -201,9 +205,9 @@ def _with_orientations(images: tuple[Image, ...], folder: Path) -> tuple[Image, 
     for image in images:
         position = index.find(image.name)
         name = by_digest.get(Path(image.name).stem) if position is None else names[position]
-        file = measure_image(folder / name) if name else None
-        if file and (file.width, file.height) == (image.width, image.height):
-            oriented.append(replace(image, orientation=file.orientation))
+        measured = measure_image(folder / name) if name else None
+        if measured and (measured.width, measured.height) == (image.width, image.height):
+            oriented.append(replace(image, orientation=measured.orientation))
         else:
             LOG.warning(
                 "%s: %s has no such image of this size; its orientation is unchecked", image.name, folder
@@ -224,7 +228,7 @@ def _summary(annotation_set: AnnotationSet, target: Path) -> str:
 # --- Files --------------------------------------------------------------------------------------------
 
 
-def _files(folder: Path, suffix: str) -> list[Path]:
+def _files_with_suffix(folder: Path, suffix: str) -> list[Path]:
     """Returns the files with this suffix, ignoring case. Skips the `._` files that macOS adds."""
     paths = [path for path in sorted(folder.iterdir()) if not path.name.startswith("._")]
     for path in paths:
@@ -263,14 +267,16 @@ def _annotate(args: Namespace) -> str:
 def _warn_of_orientations(sets: list[AnnotationSet], folder: Path, names: list[str]) -> None:
     """Logs each rotated or mirrored image whose annotations were imported without its file."""
     index = NameIndex(names)
-    for name in sorted({it.name for drawn in sets for it in drawn.images if it.orientation == 1}):
+    for name in sorted(
+        {it.name for annotation_set in sets for it in annotation_set.images if it.orientation == 1}
+    ):
         position = index.find(name)
-        file = None if position is None else measure_image(folder / names[position])
-        if file and file.orientation != 1:
+        measured = None if position is None else measure_image(folder / names[position])
+        if measured and measured.orientation != 1:
             LOG.warning(
                 "%s: has EXIF orientation %d; if the tool applied it, import the annotations with --images",
                 name,
-                file.orientation,
+                measured.orientation,
             )
 
 
@@ -285,10 +291,10 @@ def _adjudicate(args: Namespace) -> str:
 def _compare(args: Namespace) -> str:
     sets = {}
     for path in args.annotations:
-        parts = read_file(path, from_json).by_author()
-        for part in parts:
-            name = str(path) if len(parts) == 1 else str(part.annotations[0].author)
-            sets[f"{name} in {path}" if name in sets and len(parts) > 1 else name] = part
+        author_sets = read_file(path, from_json).by_author()
+        for author_set in author_sets:
+            name = str(path) if len(author_sets) == 1 else str(author_set.annotations[0].author)
+            sets[f"{name} in {path}" if name in sets and len(author_sets) > 1 else name] = author_set
     if len(sets) == 1:
         raise AnnotationError(
             [f"{args.annotations[0]}: only one annotator found; specify another annotator's file too"]

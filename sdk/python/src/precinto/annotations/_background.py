@@ -10,37 +10,42 @@ from precinto.annotations.records import AnnotationSet, Review
 
 
 def without_doubtful_images(
-    root: Value, holding: AnnotationSet, unsettled: Collection[int], annotators: int
+    root: Value, consensus: AnnotationSet, contested_images: Collection[int], annotator_count: int
 ) -> AnnotationSet:
-    """Returns the consensus annotations (`holding`) of the record `root`, without the doubtful images.
+    """Returns the `consensus` annotations of the record `root`, without the doubtful images.
 
-    `unsettled` has the positions of the images with a contested object.
+    `contested_images` has the positions of the images with a contested object.
     """
     new_positions: dict[int, int] = {}
-    for position, shapes in enumerate(holding.by_image()):
-        name = holding.images[position].name
-        if position in unsettled or (unsettled and not shapes):
+    for position, shapes in enumerate(consensus.by_image()):
+        name = consensus.images[position].name
+        if position in contested_images or (contested_images and not shapes):
             doubt: str | None = "the scan is contested"
         else:
-            doubt = None if shapes else _doubt(root, holding, annotators)
+            doubt = None if shapes else _reason_to_doubt(root, consensus, annotator_count)
         if doubt:
             LOG.warning("%s: left out the image, because %s; --rejected exports it", name, doubt)
         else:
             new_positions[position] = len(new_positions)
-    if new_positions and not holding.annotations and annotators == 1 and _is_unconfirmed(root):
+    if (
+        new_positions
+        and not consensus.annotations
+        and annotator_count == 1
+        and _has_only_unaccepted_answers(root)
+    ):
         LOG.warning("an empty answer that no second person has reviewed is included")
     remaining = (
         replace(it, image=new_positions[it.image])
-        for it in holding.annotations
+        for it in consensus.annotations
         if it.image in new_positions
     )
-    return AnnotationSet(tuple(holding.images[it] for it in new_positions), tuple(remaining))
+    return AnnotationSet(tuple(consensus.images[it] for it in new_positions), tuple(remaining))
 
 
-def _doubt(root: Value, consensus: AnnotationSet, annotators: int) -> str | None:
+def _reason_to_doubt(root: Value, consensus: AnnotationSet, annotator_count: int) -> str | None:
     """Returns a reason to doubt that an image without annotations really shows no object, or `None`."""
     irregularities = root["goods"]["irregularities"].value
-    if not annotators:
+    if not annotator_count:
         return "nobody has examined the scan, or its annotations are withheld"
     if irregularities:
         return "the scan has an irregularity that the image does not mark"
@@ -49,7 +54,8 @@ def _doubt(root: Value, consensus: AnnotationSet, annotators: int) -> str | None
     return None
 
 
-def _is_unconfirmed(root: Value) -> bool:
+def _has_only_unaccepted_answers(root: Value) -> bool:
+    """Whether the record lists `answers` (one per annotator), and no reviewer has accepted any of them."""
     answers = root["answers"]
     if not isinstance(answers.value, list):
         return False

@@ -22,9 +22,10 @@ class ScanObject:
     annotators: int
     """Number of the scan's annotators. It includes those who drew nothing, but not the adjudicator."""
     majority: Annotation | None
+    """The best-overlapping annotation with the label that more than half of the annotators chose."""
     can_be_outvoted: bool
-    """Whether annotators who saw nothing can outvote those who drew the object. True if the record has no
-    `answers`.
+    """Whether annotators who saw nothing can outvote those who drew the object. True if the record lacks
+    the field `answers`, which lists the people who examined the scan.
     """
 
     @property
@@ -32,34 +33,34 @@ class ScanObject:
         """Whether all annotators drew the object with one label."""
         return len(self.members) >= self.annotators and len({it.label for it in self.members}) == 1
 
-    def holding(self, stated: Collection[str] | None) -> list[Annotation] | None:
+    def holding(self, consensus_ids: Collection[str] | None) -> list[Annotation] | None:
         """Returns the consensus annotations, one for each label; `None` if the object is undecided.
 
-        `stated` has the ids that the record lists as its consensus, and takes precedence. Without that
+        `consensus_ids` is the consensus that the record lists, and takes precedence. Without that
         list, the reviews decide, and then the majority.
         """
         most_saw_nothing = self.can_be_outvoted and 2 * len(self.members) < self.annotators
-        members = [it for it in self.members if it.review is not Review.REJECTED]
-        if not members:
+        candidates = [it for it in self.members if it.review is not Review.REJECTED]
+        if not candidates:
             return []
-        if stated is not None:
-            by_label = {it.label: it for it in reversed(members) if it.id in stated}
-            listed = [it for it in members if it in by_label.values()]
+        if consensus_ids is not None:
+            by_label = {it.label: it for it in reversed(candidates) if it.id in consensus_ids}
+            listed = [it for it in candidates if it in by_label.values()]
             return listed if listed or most_saw_nothing else None
-        if accepted := [it for it in members if it.review is Review.ACCEPTED]:
+        if accepted := [it for it in candidates if it.review is Review.ACCEPTED]:
             labels = [it.label for it in accepted]
             return [it for it in accepted if 2 * labels.count(it.label) > len(labels)][:1] or None
-        if self.annotators > 1 and self.majority is not None and self.majority in members:
+        if self.annotators > 1 and self.majority is not None and self.majority in candidates:
             return [self.majority]
         return [] if most_saw_nothing else None
 
 
-def annotators_of(root: Value, drawn: AnnotationSet) -> int:
+def annotators_of(root: Value, annotation_set: AnnotationSet) -> int:
     """Counts the people who have examined the scan, even if they drew nothing.
 
     The adjudicator is not counted.
     """
-    authors = {it.author for it in drawn.annotations if not _is_final(root, it)}
+    authors = {it.author for it in annotation_set.annotations if not _is_by_adjudicator(root, it)}
     answers = root["answers"].value
     stated_count = root["agreement"]["annotators"].value
     return max(
@@ -69,7 +70,7 @@ def annotators_of(root: Value, drawn: AnnotationSet) -> int:
     )
 
 
-def _is_final(root: Value, annotation: Annotation) -> bool:
+def _is_by_adjudicator(root: Value, annotation: Annotation) -> bool:
     """Whether the adjudicator drew this annotation as part of the decision."""
     if root["adjudication"].value is None or not annotation.id.startswith("final:"):
         return False
@@ -78,18 +79,22 @@ def _is_final(root: Value, annotation: Annotation) -> bool:
     return adjudicator is None or annotation.author in (None, adjudicator)
 
 
-def objects_of(root: Value, drawn: AnnotationSet, least: Fraction = HALF) -> list[ScanObject]:
-    """Groups the annotations that were `drawn` in the document `root` into objects, image by image."""
-    annotators = annotators_of(root, drawn)
+def objects_of(
+    root: Value, annotation_set: AnnotationSet, min_overlap: Fraction = HALF
+) -> list[ScanObject]:
+    """Groups the annotations of the document `root` into objects, image by image."""
+    annotator_count = annotators_of(root, annotation_set)
     can_be_outvoted = root["answers"].value is None
     objects = []
-    for image in drawn.by_image():
+    for image_annotations in annotation_set.by_image():
         # If an agreement withholds the authors, each shape is treated as the work of another annotator.
-        authored_shapes = [(annotators > 1 and (it.author or index), it) for index, it in enumerate(image)]
-        groups, overlaps = match_shapes(authored_shapes, least)
+        authored_shapes = [
+            (annotator_count > 1 and (it.author or index), it) for index, it in enumerate(image_annotations)
+        ]
+        groups, overlaps = match_shapes(authored_shapes, min_overlap)
         for group in sorted(groups):
-            members = tuple(image[index] for index in group)
-            votes = [index for index in group if not _is_final(root, image[index])]
-            winner = majority(authored_shapes, votes, annotators, overlaps) if votes else None
-            objects.append(ScanObject(members, annotators, winner, can_be_outvoted))
+            members = tuple(image_annotations[index] for index in group)
+            votes = [index for index in group if not _is_by_adjudicator(root, image_annotations[index])]
+            winner = majority(authored_shapes, votes, annotator_count, overlaps) if votes else None
+            objects.append(ScanObject(members, annotator_count, winner, can_be_outvoted))
     return objects

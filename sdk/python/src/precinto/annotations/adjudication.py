@@ -39,41 +39,43 @@ def adjudicate(
 
     `holds` has the ids of annotations to accept, and `nothing` those that mark no real object. Unanimous
     objects stay accepted. `AnnotationError` lists each undecided object with its annotation ids.
+
+    `least` is the minimum overlap (IoU) at which two shapes count as one object.
     """
     root = read_json(record)
     annotation_set = from_json(record)
-    findings = objects_of(root, annotation_set, least)
-    contested = [it for it in findings if not it.is_unanimous]
+    scan_objects = objects_of(root, annotation_set, least)
+    contested = [it for it in scan_objects if not it.is_unanimous]
     problems = [
         *_unknown_id_errors(annotation_set, {*holds, *nothing}),
         *_self_review_errors(contested, adjudicator.pseudonym),
     ]
-    chosen = [it.majority for it in findings if it.is_unanimous]
-    reviews = {it.id: Review.ACCEPTED for finding in findings for it in finding.members}
-    for finding in contested:
-        ids = [it.id for it in finding.members]
-        decided = [it for it in finding.members if it.id in holds]
-        if len(decided) + any(it in nothing for it in ids) != 1:
-            candidates = ", ".join(f"{it.id} ({it.label})" for it in finding.members)
+    consensus = [it.majority for it in scan_objects if it.is_unanimous]
+    reviews = {it.id: Review.ACCEPTED for scan_object in scan_objects for it in scan_object.members}
+    for scan_object in contested:
+        ids = [it.id for it in scan_object.members]
+        accepted = [it for it in scan_object.members if it.id in holds]
+        if len(accepted) + any(it in nothing for it in ids) != 1:
+            candidates = ", ".join(f"{it.id} ({it.label})" for it in scan_object.members)
             problems.append(
                 f"accept exactly one of these (--holds) or reject all (--nothing): {candidates}"
             )
-        label = decided[0].label if decided else None
-        rejected = [it.id for it in finding.members if it.label != label]
+        label = accepted[0].label if accepted else None
+        rejected = [it.id for it in scan_object.members if it.label != label]
         reviews.update(dict.fromkeys(rejected, Review.REJECTED))
-        chosen += decided
+        consensus += accepted
     if not contested:
         problems.append("the annotators agree on everything: there is nothing to decide")
     if problems:
         raise AnnotationError(problems)
     document = dict(root.value)
     document["annotations"] = [{**it, "review": reviews[str(it["id"])]} for it in document["annotations"]]
-    document["consensus"] = [it.id for it in chosen if it]
+    document["consensus"] = [it.id for it in consensus if it]
     decision = {
         "by": adjudicator.pseudonym,
         "role": adjudicator.role,
         "decided": adjudicator.decided.isoformat(timespec="seconds"),
-        "contested": [it.id for finding in contested for it in finding.members],
+        "contested": [it.id for scan_object in contested for it in scan_object.members],
         "reason": adjudicator.reason,
     }
     document["adjudication"] = {name: it for name, it in decision.items() if it is not None}
@@ -98,8 +100,9 @@ def standing(text: str | bytes) -> AnnotationSet:
     is_record = any(it["sha256"].value for it in root["images"].items())
     included_ids: set[str] = set()
     contested_images: set[int] = set()
-    contested = disputed = unreviewed = 0
+    undecided_count = disagreement_count = unreviewed_count = 0
     for scan_object in objects_of(root, annotation_set):
+        # `holding` returns the object's consensus annotations, or `None` if the object is undecided.
         accepted = scan_object.holding(consensus_ids)
         candidates = [it for it in scan_object.members if it.review is not Review.REJECTED]
         if consensus_ids is not None and not is_record:
@@ -107,16 +110,16 @@ def standing(text: str | bytes) -> AnnotationSet:
             accepted = [it for it in candidates if it.id in consensus_ids] or accepted
         elif accepted is None and consensus_ids is None and scan_object.annotators == 1:
             accepted = candidates
-            unreviewed += 1
+            unreviewed_count += 1
         included_ids.update(it.id for it in accepted or [])
         if accepted or not candidates:
             continue
         image = annotation_set.images[candidates[0].image].name
         candidate_list = ", ".join(f"{it.id} ({it.label})" for it in candidates)
         if accepted is None:
-            contested += 1
+            undecided_count += 1
             contested_images.add(candidates[0].image)
-            disputed += not scan_object.is_unanimous
+            disagreement_count += not scan_object.is_unanimous
             LOG.warning("%s: no consensus on %s", image, candidate_list)
         else:
             LOG.warning(
@@ -125,12 +128,16 @@ def standing(text: str | bytes) -> AnnotationSet:
                 candidate_list,
                 scan_object.annotators,
             )
-    if contested:
+    if undecided_count:
         # The record's `consensus` can also omit an object on which all annotators agree.
-        remedy = "adjudicate the scan at its node" if disputed else "they are not listed in `consensus`"
-        LOG.warning("contested objects left out: %d; %s", contested, remedy)
-    if unreviewed and is_record:
-        LOG.warning("objects that no second person has reviewed are included: %d", unreviewed)
+        remedy = (
+            "adjudicate the scan at its node"
+            if disagreement_count
+            else "they are not listed in `consensus`"
+        )
+        LOG.warning("contested objects left out: %d; %s", undecided_count, remedy)
+    if unreviewed_count and is_record:
+        LOG.warning("objects that no second person has reviewed are included: %d", unreviewed_count)
     accepted_set = replace(
         annotation_set, annotations=tuple(it for it in annotation_set.annotations if it.id in included_ids)
     )
@@ -148,5 +155,5 @@ def _unknown_id_errors(annotation_set: AnnotationSet, ids: Iterable[str]) -> lis
 
 def _self_review_errors(contested: Iterable[ScanObject], pseudonym: str) -> list[str]:
     """Returns an error for each contested annotation that the adjudicator drew."""
-    own_ids = [it.id for finding in contested for it in finding.members if it.author == pseudonym]
+    own_ids = [it.id for scan_object in contested for it in scan_object.members if it.author == pseudonym]
     return [f"{it}: is the adjudicator's own annotation: another person must decide" for it in own_ids]

@@ -30,12 +30,14 @@ def cohen_kappa(first: Sequence[str], second: Sequence[str]) -> Fraction | None:
     annotators' shares of each label, and add up the products. A kappa of 1 means full agreement, and 0 no
     more than chance. Returns `None` if there are no images, or if all labels are identical.
     """
-    images = len(first)
-    if not images:
+    image_count = len(first)
+    if not image_count:
         return None
-    observed = Fraction(sum(a == b for a, b in zip(first, second, strict=True)), images)
+    observed = Fraction(sum(a == b for a, b in zip(first, second, strict=True)), image_count)
     counts = Counter(first), Counter(second)
-    by_chance = sum((Fraction(counts[0][it] * counts[1][it], images**2) for it in counts[0]), Fraction(0))
+    by_chance = sum(
+        (Fraction(counts[0][it] * counts[1][it], image_count**2) for it in counts[0]), Fraction(0)
+    )
     return _kappa(observed, by_chance)
 
 
@@ -47,14 +49,14 @@ def fleiss_kappa(images: Sequence[Sequence[str]]) -> Fraction | None:
     """
     if not images:
         return None
-    annotators = len(images[0])
-    if annotators < 2 or any(len(it) != annotators for it in images):  # noqa: PLR2004
+    annotator_count = len(images[0])
+    if annotator_count < 2 or any(len(it) != annotator_count for it in images):  # noqa: PLR2004
         message = "every image needs the labels of the same two or more annotators"
         raise ValueError(message)
-    pairs = sum(count * (count - 1) for it in images for count in Counter(it).values())
-    observed = Fraction(pairs, len(images) * annotators * (annotators - 1))
+    agreeing_pairs = sum(count * (count - 1) for it in images for count in Counter(it).values())
+    observed = Fraction(agreeing_pairs, len(images) * annotator_count * (annotator_count - 1))
     totals = Counter(label for it in images for label in it).values()
-    return _kappa(observed, Fraction(sum(it**2 for it in totals), (len(images) * annotators) ** 2))
+    return _kappa(observed, Fraction(sum(it**2 for it in totals), (len(images) * annotator_count) ** 2))
 
 
 def _kappa(observed: Fraction, by_chance: Fraction) -> Fraction | None:
@@ -173,11 +175,13 @@ def match_shapes(
     """Groups an image's annotations, each with its annotator, into objects.
 
     Returns the positions in `drawn` of each object's annotations, and the IoU of each matching pair.
+
+    Two shapes match if different annotators drew them, and their IoU reaches the minimum `least`.
     """
     overlaps = {}
     for pair in combinations(range(len(drawn)), 2):
-        (one, first), (other, second) = (drawn[it] for it in pair)
-        if one != other and (overlap := iou(first.shape, second.shape)) >= least:
+        (first_annotator, first), (second_annotator, second) = (drawn[it] for it in pair)
+        if first_annotator != second_annotator and (overlap := iou(first.shape, second.shape)) >= least:
             overlaps[pair] = overlap
     groups = [[it] for it in range(len(drawn))]
     for a, b in sorted(overlaps, key=lambda pair: (-overlaps[pair], pair)):
@@ -195,14 +199,18 @@ def majority(
     annotators: int,
     overlaps: Mapping[tuple[int, int], Fraction],
 ) -> Annotation | None:
-    """Returns an object's best-overlapping annotation among those with the majority's label."""
+    """Returns an object's best-overlapping annotation among those with the majority's label.
+
+    `drawn` has pairs of annotator and annotation, and `group` has the object's positions in that list.
+    Returns `None` if no label was chosen by more than half of the annotators.
+    """
     label, count = Counter(drawn[it][1].label for it in group).most_common(1)[0]
 
-    def closeness(position: int) -> Fraction:
+    def total_overlap(position: int) -> Fraction:
         return sum((overlaps[pair] for pair in combinations(group, 2) if position in pair), Fraction(0))
 
     with_label = [it for it in group if drawn[it][1].label == label]
-    return drawn[max(with_label, key=closeness)][1] if count * 2 > annotators else None
+    return drawn[max(with_label, key=total_overlap)][1] if count * 2 > annotators else None
 
 
 def _finding(

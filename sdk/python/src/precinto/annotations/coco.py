@@ -16,7 +16,7 @@ from precinto.annotations.records import Annotation, AnnotationSet, read_annotat
 from precinto.annotations.shapes import Box, Image, Polygon, Shape, read_box, read_polygon, read_rotated
 
 _BOX_NUMBERS = 4
-_DROPPED = {
+_UNSUPPORTED_FIELDS = {
     "iscrowd": "marks a crowd of objects, and is read as one object",
     "ignore": "marks an object to ignore, and is read as an ordinary object",
     "keypoints": "is not imported",
@@ -65,6 +65,7 @@ def coco_annotation(
     """
     bounds = it.shape.bounds
     corners = [_json_number(number) for point in it.shape.points for number in (point.x, point.y)]
+    metadata = told_json(it)
     return {
         "id": id,
         "category_id": classes[it.label] + 1,
@@ -73,7 +74,7 @@ def coco_annotation(
         "segmentation": [corners] if outline else [],
         "area": _json_number(area(it.shape)),
         "iscrowd": 0,
-        "record": told_json(it) | ({"shape": "box"} if outline and isinstance(it.shape, Box) else {}),
+        "record": metadata | ({"shape": "box"} if outline and isinstance(it.shape, Box) else {}),
     }
 
 
@@ -113,20 +114,21 @@ def from_coco(
     importer = Importer(root.problems, images, tool, skip_invalid=skip_invalid)
     image_sources = root["images"].items()
     categories = root["categories"].items()
+    # Problems in the structure of the file are fatal, even with `skip_invalid`.
     importer.keep_problems()
     parsed_images: list[Image | None] = []
     for entry in image_sources:
         image = importer.image(entry, entry["file_name"])
         parsed_images.append(image if importer.accept(f"{entry.place} and its annotations") else None)
     labels = [entry["name"].text() for entry in categories]
-    image_ids = _index(image_sources)
-    label_ids = _index(categories)
-    sources = root["annotations"].items()
+    image_positions = _positions_by_id(image_sources)
+    category_positions = _positions_by_id(categories)
+    annotation_sources = root["annotations"].items()
     importer.keep_problems()
     annotations = []
-    for source, annotation_id in zip(sources, _annotation_ids(sources), strict=True):
-        position = _find(source["image_id"], image_ids)
-        category = _find(source["category_id"], label_ids)
+    for source, annotation_id in zip(annotation_sources, _annotation_ids(annotation_sources), strict=True):
+        position = _resolve_id(source["image_id"], image_positions)
+        category = _resolve_id(source["category_id"], category_positions)
         label = None if category is None else labels[category]
         image = None if position is None else parsed_images[position]
         shape = None if image is None else _read_shape(source, image, boxes=boxes, clip=clip)
@@ -135,7 +137,7 @@ def from_coco(
             annotation = importer.scored(annotation, _field(source, "score"))
         if importer.accept(source.place) and annotation:
             annotations.append(replace(annotation, shape=annotation.shape.bounds) if boxes else annotation)
-            for name, effect in _DROPPED.items():
+            for name, effect in _UNSUPPORTED_FIELDS.items():
                 if _field(source, name).value not in (None, 0, "0", []):
                     LOG.warning("%s.%s: %s", source.place, name, effect)
     return importer.finish(parsed_images, annotations)
@@ -156,7 +158,7 @@ def _annotation_ids(sources: list[Value]) -> list[str]:
     return [str(it + 1) for it in range(len(sources))]
 
 
-def _index(sources: list[Value]) -> dict[str, int]:
+def _positions_by_id(sources: list[Value]) -> dict[str, int]:
     """Returns the position of each id, and reports duplicates."""
     positions: dict[str, int] = {}
     for position, source in enumerate(sources):
@@ -166,7 +168,7 @@ def _index(sources: list[Value]) -> dict[str, int]:
     return positions
 
 
-def _find(source: Value, positions: dict[str, int]) -> int | None:
+def _resolve_id(source: Value, positions: dict[str, int]) -> int | None:
     key = source.key()
     if key is None:
         return None
@@ -185,38 +187,44 @@ def _read_shape(source: Value, image: Image, *, boxes: bool, clip: bool) -> Shap
     if boxes and has_box:
         return _read_bbox(source, image, clip=clip, rotate=False)
     # The problems of the outline count only if there is no box to fall back on.
-    trial = Value(outline.value, outline.place, [] if has_box else source.problems)
+    checked_outline = Value(outline.value, outline.place, [] if has_box else source.problems)
     shape: Shape | None
-    if isinstance(trial.value, dict):
-        reason = f"{outline.place}: is a mask"
-        corners = None if has_box else mask_corners(trial, image)
-    elif len(parts := _parts(trial)) == 1:
+    if isinstance(checked_outline.value, dict):
+        fallback_reason = f"{outline.place}: is a mask"
+        corners = None if has_box else mask_corners(checked_outline, image)
+    elif len(parts := _polygons(checked_outline)) == 1:
         corners = numbers(parts[0].items())
         if corners is not None and (shape := read_polygon(parts[0], image, corners, clip=clip)):
             was_box = source["record"]["shape"].value == "box" and shape.points == shape.bounds.points
             return shape.bounds if was_box else shape
-        reason = trial.problems[0]
+        fallback_reason = checked_outline.problems[0]
         corners = None
     else:
-        reason = f"{outline.place}: has {len(parts)} polygons" if parts else trial.problems[0]
+        fallback_reason = (
+            f"{outline.place}: has {len(parts)} polygons" if parts else checked_outline.problems[0]
+        )
         coordinates = None if has_box else numbers(it for part in parts for it in part.items())
-        corners = _extent(trial, coordinates) if parts and coordinates is not None else None
+        corners = (
+            _bounding_corners(checked_outline, coordinates) if parts and coordinates is not None else None
+        )
     if has_box:
         shape = _read_bbox(source, image, clip=clip, rotate=False)
     else:
         shape = None if corners is None else read_box(outline, image, corners, clip=clip)
     if shape and not boxes:
-        LOG.warning("%s; its box was imported instead (--boxes does this for all outlines)", reason)
+        LOG.warning(
+            "%s; its box was imported instead (--boxes does this for all outlines)", fallback_reason
+        )
     return shape
 
 
-def _parts(outline: Value) -> list[Value]:
+def _polygons(outline: Value) -> list[Value]:
     """Returns the polygons of an outline; some tools write one polygon without the outer list."""
     parts = outline.items()
     return [outline] if parts and not isinstance(parts[0].value, list) else parts
 
 
-def _extent(outline: Value, coordinates: list[Decimal]) -> list[Decimal] | None:
+def _bounding_corners(outline: Value, coordinates: list[Decimal]) -> list[Decimal] | None:
     if not coordinates or len(coordinates) % 2:
         outline.refuse("expected x and y of each point")
         return None
@@ -229,7 +237,7 @@ def _is_rotated_rectangle(source: Value) -> bool:
     """Whether the annotation has a rotation, and its outline only repeats the unrotated box."""
     if not _field(source, "rotation").value:
         return False
-    parts = _parts(Value(source["segmentation"].value, "", []))
+    parts = _polygons(Value(source["segmentation"].value, "", []))
     corners = numbers(it for part in parts for it in part.items()) or []
     return len(corners) == 2 * _BOX_NUMBERS and len({*corners[::2]}) == len({*corners[1::2]}) == 2  # noqa: PLR2004
 

@@ -30,23 +30,23 @@ _NOT_IMAGES = (
     ".ini",
 )
 _FORMATS = "PNG, JPEG, JPEG 2000, TIFF, BMP, PGM or WebP"
-_PNG = b"\x89PNG\r\n\x1a\n"
-_JPEG = b"\xff\xd8"
+_PNG_SIGNATURE = b"\x89PNG\r\n\x1a\n"
+_JPEG_SIGNATURE = b"\xff\xd8"
 _FRAME_MARKERS = {0xC0, 0xC1, 0xC2, 0xC3, 0xC5, 0xC6, 0xC7, 0xC9, 0xCA, 0xCB, 0xCD, 0xCE, 0xCF}
 """JPEG markers that begin a frame header, which has the image size (ITU T.81, table B.1)."""
 _HEAD_BYTES = 1 << 20
 """Number of bytes to search for a JPEG's frame header, which can follow previews and colour profiles."""
-_WIDTH = 256
-_HEIGHT = 257
-_ORIENTATION = 274
+_WIDTH_TAG = 256
+_HEIGHT_TAG = 257
+_ORIENTATION_TAG = 274
 """TIFF and EXIF tags."""
-_UNREADABLE = (OSError, SyntaxError, ValueError, EOFError, struct.error)
+_READ_ERRORS = (OSError, SyntaxError, ValueError, EOFError, struct.error)
 
 
 def measure_images(folder: Path, *, skip_invalid: bool = False) -> tuple[Image, ...]:
     """Returns the images of a directory, by name, with their stored sizes and EXIF orientations.
 
-    Files that are passed over are logged. A damaged PNG or JPEG file is an error, unless `skip_invalid`.
+    Skipped files are logged. A damaged PNG or JPEG file is an error, unless `skip_invalid` is set.
     """
     images = []
     problems = []
@@ -90,6 +90,7 @@ def read_digests(folder: Path) -> dict[str, str]:
 
 
 def _measure_with_pillow(path: Path) -> tuple[int, int, int] | None:
+    """Returns the stored width, the stored height and the EXIF orientation; `None` if unreadable."""
     import PIL.Image  # noqa: PLC0415 - few commands need it
     from PIL import (  # noqa: PLC0415
         BmpImagePlugin,
@@ -118,14 +119,14 @@ def _measure_with_pillow(path: Path) -> tuple[int, int, int] | None:
             try:
                 image = reader(file)
                 # Call the base class, because the PNG reader's `getexif` decodes the whole image.
-                orientation = PIL.Image.Image.getexif(image).get(_ORIENTATION, 1)
-            except _UNREADABLE:
+                orientation = PIL.Image.Image.getexif(image).get(_ORIENTATION_TAG, 1)
+            except _READ_ERRORS:
                 continue
             if isinstance(image, TiffImagePlugin.TiffImageFile):
                 if image.is_animated:
                     LOG.warning("%s: has several pages; the first one was measured", path)
                 # Read the stored size from the tags: a TIFF image's `size` has the orientation applied.
-                return image.tag_v2[_WIDTH], image.tag_v2[_HEIGHT], orientation
+                return image.tag_v2[_WIDTH_TAG], image.tag_v2[_HEIGHT_TAG], orientation
             return image.width, image.height, orientation
     return None
 
@@ -137,17 +138,17 @@ def _measure_from_header(path: Path) -> tuple[int, int, int] | None:
     with path.open("rb") as file:
         head = file.read(_HEAD_BYTES)
     exif = PIL.Image.Exif()
-    if head.startswith(_PNG):
+    if head.startswith(_PNG_SIGNATURE):
         sides = head[16:20], head[20:24]
-    elif head.startswith(_JPEG):
-        offset = len(_JPEG)
+    elif head.startswith(_JPEG_SIGNATURE):
+        offset = len(_JPEG_SIGNATURE)
         while head[offset + 1 : offset + 2] and head[offset + 1] not in _FRAME_MARKERS:
             start = offset + 4
             offset = offset + 2 + int.from_bytes(head[offset + 2 : offset + 4])
             if head.startswith(b"Exif\0\0", start):
-                with suppress(*_UNREADABLE):
+                with suppress(*_READ_ERRORS):
                     exif.load(head[start:offset])
         sides = head[offset + 7 : offset + 9], head[offset + 5 : offset + 7]
     else:
         return None
-    return int.from_bytes(sides[0]), int.from_bytes(sides[1]), exif.get(_ORIENTATION, 1)
+    return int.from_bytes(sides[0]), int.from_bytes(sides[1]), exif.get(_ORIENTATION_TAG, 1)

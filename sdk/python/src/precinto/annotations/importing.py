@@ -33,7 +33,7 @@ class Importer:
         self._index = NameIndex(it.name for it in images)
         self._tool = tool
         self._skip_invalid = skip_invalid
-        self._checked_problems = 0
+        self._checked_problem_count = 0
         self._skipped_items = 0
         self._detections_without_tool = 0
 
@@ -42,24 +42,24 @@ class Importer:
 
         With `skip_invalid`, the item's problems are logged as a warning and then discarded.
         """
-        new_problems = self.problems[self._checked_problems :]
+        new_problems = self.problems[self._checked_problem_count :]
         if new_problems and self._skip_invalid:
             LOG.warning(
                 "skipped %s: %s", item, "; ".join(it.removeprefix(f"{item}: ") for it in new_problems)
             )
-            del self.problems[self._checked_problems :]
+            del self.problems[self._checked_problem_count :]
             self._skipped_items += 1
-        self._checked_problems = len(self.problems)
+        self._checked_problem_count = len(self.problems)
         return not new_problems
 
     def keep_problems(self) -> None:
         """Makes the problems found so far fatal, even with `skip_invalid`."""
-        self._checked_problems = len(self.problems)
+        self._checked_problem_count = len(self.problems)
 
     def image(self, size: Value, name: Value) -> Image | None:
         """Reads an image's name and size, and checks the size against the measured file, if any."""
         position = self._index.find(name.value.strip()) if isinstance(name.value, str) else None
-        unsized = any(str(size[it].value or 0) in ("0", "0.0") for it in ("width", "height"))
+        lacks_size = any(str(size[it].value or 0) in ("0", "0.0") for it in ("width", "height"))
         if position is None:
             declared = read_image(size, name)
             if declared and self._measured_images:
@@ -67,7 +67,7 @@ class Importer:
             return declared
         stored = self._measured_images[position]
         displayed = turned(stored)
-        if unsized:
+        if lacks_size:
             text = name.text()
             return None if text is None else replace(displayed, name=text)
         declared = read_image(size, name)

@@ -17,22 +17,22 @@ def file_name(name: str) -> str:
     return PureWindowsPath(name).name
 
 
-_FORMS: tuple[Callable[[str], str], ...] = (str, folded, file_name, lambda it: folded(file_name(it)))
-"""Forms in which names are compared, the strictest first."""
+_NORMALIZERS: tuple[Callable[[str], str], ...] = (str, folded, file_name, lambda it: folded(file_name(it)))
+"""Functions that are applied to names before they are compared, the strictest comparison first."""
 
 
 class NameIndex:
     """An index that finds a name even if it is spelled differently."""
 
     def __init__(self, names: Iterable[str]) -> None:
-        self._positions: list[dict[str, list[int]]] = [{} for _ in _FORMS]
+        self._positions: list[dict[str, list[int]]] = [{} for _ in _NORMALIZERS]
         for position, name in enumerate(names):
-            for form, positions in zip(_FORMS, self._positions, strict=True):
-                positions.setdefault(form(name), []).append(position)
+            for normalize, positions in zip(_NORMALIZERS, self._positions, strict=True):
+                positions.setdefault(normalize(name), []).append(position)
 
     def find(self, name: str) -> int | None:
         """Returns the position of the closest match, or `None` if there is none or several."""
-        for form, positions in zip(_FORMS, self._positions, strict=True):
-            if matches := positions.get(form(name)):
+        for normalize, positions in zip(_NORMALIZERS, self._positions, strict=True):
+            if matches := positions.get(normalize(name)):
                 return matches[0] if len(matches) == 1 else None
         return None

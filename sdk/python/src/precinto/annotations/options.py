@@ -33,31 +33,31 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
         return subparser
 
     parser.set_defaults(deprecation=None)
-    _add_imports(
+    _add_import_options(
         command("from-coco", "read a COCO file"),
         command("from-voc", "read a directory of Pascal VOC files"),
         command("from-yolo", "read a directory of YOLO files"),
     )
-    _add_exports(
+    _add_export_options(
         command("to-coco", "write a COCO file"),
         command("to-voc", "write a directory of Pascal VOC files"),
         command("to-yolo", "write a directory of YOLO files"),
     )
-    _add_annotators(
+    _add_compare_and_annotate_options(
         deprecated("compare", "Measure agreement between annotators, and list their disagreements"),
         deprecated("annotate", "Add annotations to a reference data record"),
     )
-    _add_adjudicator(deprecated("adjudicate", "Resolve disagreements between a record's annotators"))
+    _add_adjudicate_options(deprecated("adjudicate", "Resolve disagreements between a record's annotators"))
     return parser.parse_args(arguments)
 
 
-def _add_imports(
+def _add_import_options(
     coco: argparse.ArgumentParser, voc: argparse.ArgumentParser, yolo: argparse.ArgumentParser
 ) -> None:
     _add_path(coco, "source", "FROM", "the COCO file (.json)")
     _add_path(voc, "source", "FROM", "the directory with the .xml files")
     _add_path(yolo, "source", "FROM", "the directory with the .txt files")
-    _add_edges(voc)
+    _add_edges_option(voc)
     names_help = "name each image after its XML file, not after the <filename> in that file"
     voc.add_argument("--xml-names", action="store_true", help=names_help)
     classes_help = (
@@ -86,7 +86,7 @@ def _add_imports(
         parser.add_argument("--boxes", action="store_true", help="import only boxes, not outlines")
 
 
-def _add_exports(
+def _add_export_options(
     coco: argparse.ArgumentParser, voc: argparse.ArgumentParser, yolo: argparse.ArgumentParser
 ) -> None:
     for parser in (coco, voc, yolo):
@@ -105,15 +105,17 @@ def _add_exports(
     _add_path(coco, "target", "TO", "the COCO file to write")
     _add_path(voc, "target", "TO", "the directory to write; must be new or empty")
     _add_path(yolo, "target", "TO", "the directory to write; must be new or empty")
-    _add_edges(voc)
+    _add_edges_option(voc)
 
 
-def _add_edges(voc: argparse.ArgumentParser) -> None:
+def _add_edges_option(voc: argparse.ArgumentParser) -> None:
     edges_help = "coordinates start at 0 (the image's edge), not at pixel 1 as in the original Pascal VOC"
     voc.add_argument("--edges", action="store_true", help=edges_help)
 
 
-def _add_annotators(compare: argparse.ArgumentParser, annotate: argparse.ArgumentParser) -> None:
+def _add_compare_and_annotate_options(
+    compare: argparse.ArgumentParser, annotate: argparse.ArgumentParser
+) -> None:
     _add_path(annotate, "record", "RECORD", "the record's JSON file; modified in place")
     images_help = "the directory with the images; the record identifies them by digest"
     annotate.add_argument("--images", type=Path, metavar="FOLDER", help=images_help)
@@ -128,7 +130,7 @@ def _add_annotators(compare: argparse.ArgumentParser, annotate: argparse.Argumen
     compare.add_argument("--consensus", type=Path, metavar="FILE", help=consensus_help)
 
 
-def _add_adjudicator(adjudicate: argparse.ArgumentParser) -> None:
+def _add_adjudicate_options(adjudicate: argparse.ArgumentParser) -> None:
     _add_path(adjudicate, "record", "RECORD", "the record's JSON file; modified in place")
     adjudicate.add_argument("--by", metavar="PSEUDONYM", required=True, help="the adjudicator's pseudonym")
     role_help = "the adjudicator's role (default: supervisor)"

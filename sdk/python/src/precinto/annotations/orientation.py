@@ -9,8 +9,9 @@ from precinto.annotations.records import AnnotationSet
 from precinto.annotations.shapes import Box, Image, Point, Polygon, Shape
 
 _INVERSE = {6: 8, 8: 6}
-"""The quarter turns undo each other; every other orientation undoes itself."""
+"""The EXIF orientations 6 and 8 are opposite quarter turns. Every other orientation is its own inverse."""
 _TRANSPOSED = (5, 6, 7, 8)
+"""The EXIF orientations that swap width and height."""
 
 
 def turned(image: Image) -> Image:
@@ -30,20 +31,20 @@ def as_displayed(stored: AnnotationSet) -> AnnotationSet:
     return _convert(stored, _INVERSE)
 
 
-def _convert(source: AnnotationSet, inverse: Mapping[int, int]) -> AnnotationSet:
+def _convert(source: AnnotationSet, orientation_overrides: Mapping[int, int]) -> AnnotationSet:
     annotations = []
     for annotation in source.annotations:
         image = source.images[annotation.image]
-        orientation = inverse.get(image.orientation, image.orientation)
+        orientation = orientation_overrides.get(image.orientation, image.orientation)
         annotations.append(
             annotation
             if orientation == 1
-            else replace(annotation, shape=_turn(annotation.shape, image, orientation))
+            else replace(annotation, shape=_reorient_shape(annotation.shape, image, orientation))
         )
     return AnnotationSet(tuple(map(turned, source.images)), tuple(annotations))
 
 
-def _turn(shape: Shape, image: Image, orientation: int) -> Shape:
+def _reorient_shape(shape: Shape, image: Image, orientation: int) -> Shape:
     points = []
     for point in shape.points:
         x = image.width - point.x if orientation in (2, 3, 6, 7) else point.x

@@ -18,7 +18,8 @@ class _Edge(NamedTuple):
     bottom: int
     run: int
     """Horizontal distance from the top end to the bottom end."""
-    shape: int
+    shape_index: int
+    """0 for an edge of the first shape, 1 for an edge of the second."""
 
 
 def iou(first: Shape, second: Shape) -> Fraction:
@@ -34,13 +35,13 @@ def iou(first: Shape, second: Shape) -> Fraction:
     edges = [*_edges(first, 0), *_edges(second, 1)]
     levels = {level for it in edges for level in (it.top, it.bottom)}
     strips = pairwise(sorted(levels.union(_crossings(edges))))
-    common = Fraction(0)
-    covered = Fraction(0)
+    intersection_area = Fraction(0)
+    union_area = Fraction(0)
     for top, bottom in strips:
         intersection, union = _widths(edges, top, bottom)
-        common += intersection * (bottom - top)
-        covered += union * (bottom - top)
-    return common / covered if covered else Fraction(0)
+        intersection_area += intersection * (bottom - top)
+        union_area += union * (bottom - top)
+    return intersection_area / union_area if union_area else Fraction(0)
 
 
 def _bounds_overlap(first: Shape, second: Shape) -> bool:
@@ -82,15 +83,15 @@ def _widths(edges: list[_Edge], top: int | Fraction, bottom: int | Fraction) -> 
     """Returns the widths of the shapes' intersection and of their union, at half the height of a strip."""
     middle = Fraction(top + bottom) / 2
     sides = sorted(
-        (it.x + (middle - it.top) * it.run / (it.bottom - it.top), it.shape)
-        for it in edges
-        if it.top <= top and bottom <= it.bottom
+        (edge.x + (middle - edge.top) * edge.run / (edge.bottom - edge.top), edge.shape_index)
+        for edge in edges
+        if edge.top <= top and bottom <= edge.bottom
     )
     inside = [False, False]
     intersection = Fraction(0)
     union = Fraction(0)
-    for (x, shape), (next_x, _) in pairwise(sides):
-        inside[shape] = not inside[shape]
+    for (x, shape_index), (next_x, _) in pairwise(sides):
+        inside[shape_index] = not inside[shape_index]
         intersection += (next_x - x) * all(inside)
         union += (next_x - x) * any(inside)
     return intersection, union

@@ -77,44 +77,58 @@ def _map_to_record_images(
     """Returns the annotations that are on the record's images, mapped to those images."""
     by_digest = {PureWindowsPath(it.name).stem: it for it in images}
     source_positions: dict[Image, int] = {}
-    files = NameIndex(digests)
+    file_index = NameIndex(digests)
     file_digests = list(digests.values())
-    left_out = []
-    for position, (it, image_annotations) in enumerate(
+    omission_messages = []
+    for position, (source_image, image_annotations) in enumerate(
         zip(annotations.images, annotations.by_image(), strict=True)
     ):
-        file = files.find(it.name)
-        image = by_digest.get(PureWindowsPath(it.name).stem.lower() if file is None else file_digests[file])
-        if image is None:
+        file_position = file_index.find(source_image.name)
+        record_image = by_digest.get(
+            PureWindowsPath(source_image.name).stem.lower()
+            if file_position is None
+            else file_digests[file_position]
+        )
+        if record_image is None:
             if image_annotations:
                 reason = (
                     "no single image file has this name"
-                    if file is None
+                    if file_position is None
                     else "the file is not in the record"
                 )
-                left_out.append(
-                    f"{it.name}: {reason}; annotations not in the record: {len(image_annotations)}"
+                omission_messages.append(
+                    f"{source_image.name}: {reason};"
+                    f" annotations not in the record: {len(image_annotations)}"
                 )
             continue
-        if (image.width, image.height) != (it.width, it.height):
-            sizes = f"{it.width} x {it.height} pixels, but {image.width} x {image.height} in the record"
-            problems.append(f"{it.name}: was annotated with {sizes}")
-        elif image in source_positions:
-            problems.append(
-                f"{it.name}: {annotations.images[source_positions[image]].name} is the same image"
+        if (record_image.width, record_image.height) != (source_image.width, source_image.height):
+            sizes = (
+                f"{source_image.width} x {source_image.height} pixels,"
+                f" but {record_image.width} x {record_image.height} in the record"
             )
-        source_positions[image] = position
+            problems.append(f"{source_image.name}: was annotated with {sizes}")
+        elif record_image in source_positions:
+            problems.append(
+                f"{source_image.name}: {annotations.images[source_positions[record_image]].name}"
+                " is the same image"
+            )
+        source_positions[record_image] = position
     if not source_positions:
         problems.append(
             "none of the annotated images is in the record: are the files the same, byte for byte?"
         )
     else:
         _report_unmatched(
-            [it for it in images if it not in source_positions], left_out, problems, partial=partial
+            [it for it in images if it not in source_positions],
+            omission_messages,
+            problems,
+            partial=partial,
         )
-    positions = {position: number for number, position in enumerate(source_positions.values())}
+    new_positions = {position: number for number, position in enumerate(source_positions.values())}
     mapped = [
-        replace(it, image=positions[it.image]) for it in annotations.annotations if it.image in positions
+        replace(it, image=new_positions[it.image])
+        for it in annotations.annotations
+        if it.image in new_positions
     ]
     for label in sorted({it.label for it in mapped if not _LABEL.fullmatch(it.label)}):
         problems.append(
@@ -130,7 +144,11 @@ def _map_to_record_images(
 def _report_unmatched(
     unmatched: list[Image], left_out: list[str], problems: list[str], *, partial: bool
 ) -> None:
-    """Refuses if annotations that are left out may belong to an unmatched image of the record."""
+    """Logs the omitted annotations, and the record's images that match no annotated image.
+
+    If there are both, the annotations may belong to one of those images. The messages are then added to
+    `problems` instead, unless `partial` is set.
+    """
     lines = [
         *left_out,
         *(f"{it.name}: no annotated image matches this image of the record" for it in unmatched),

@@ -195,17 +195,18 @@ def read_annotation(
     told: Value, id: str | None, image: int | None, label: str | None, shape: Shape | None
 ) -> Annotation | None:
     """Builds an annotation from these parts and the optional metadata in `told` (see `told_json`)."""
-    author = None if told["author"].value is None else told["author"].text()
-    tool = told["tool"].text() if told["method"].value == "tool" else None
-    review = told["review"].value or Review.PROPOSED
+    metadata = told
+    author = None if metadata["author"].value is None else metadata["author"].text()
+    tool = metadata["tool"].text() if metadata["method"].value == "tool" else None
+    review = metadata["review"].value or Review.PROPOSED
     if review not in list(Review):
-        told["review"].refuse(f"is not one of {', '.join(Review)}")
+        metadata["review"].refuse(f"is not one of {', '.join(Review)}")
         return None
     confidence = None
-    if told["confidence"].value is not None:
-        confidence = told["confidence"].number()
+    if metadata["confidence"].value is not None:
+        confidence = metadata["confidence"].number()
         if confidence is not None and not 0 <= confidence <= 1:
-            told["confidence"].refuse(f"{confidence:.12g} is not between 0 and 1")
+            metadata["confidence"].refuse(f"{confidence:.12g} is not between 0 and 1")
     if id is None or image is None or label is None or shape is None:
         return None
     return Annotation(id, image, label, shape, author, tool, Review(review), confidence)
@@ -215,12 +216,12 @@ def finish(
     source: Value, images: Iterable[Image | None], annotations: Iterable[Annotation | None]
 ) -> AnnotationSet:
     """Returns the set that was read; raises `AnnotationError` if there were problems."""
-    valid = {position: it for position, it in enumerate(images) if it}
-    positions = {position: number for number, position in enumerate(valid)}
+    valid_images = {position: it for position, it in enumerate(images) if it}
+    new_positions = {position: number for number, position in enumerate(valid_images)}
     remapped = (
-        replace(it, image=positions[it.image]) for it in annotations if it and it.image in positions
+        replace(it, image=new_positions[it.image]) for it in annotations if it and it.image in new_positions
     )
-    annotation_set = AnnotationSet(tuple(valid.values()), tuple(remapped))
+    annotation_set = AnnotationSet(tuple(valid_images.values()), tuple(remapped))
     for kind, names in (
         ("image", [it.name for it in annotation_set.images]),
         ("annotation", [it.id for it in annotation_set.annotations]),

@@ -12,12 +12,12 @@ from precinto.annotations.shapes import Image
 
 def report(comparison: Comparison, annotators: Mapping[str, AnnotationSet]) -> str:
     """Returns a report of the agreement, and of each contested object with each annotator's label."""
-    left_out = len(omitted(comparison, annotators))
+    omitted_count = len(omitted(comparison, annotators))
     contested = [it for it in comparison.findings if it.is_contested]
-    proposed = sum(it.proposed is not None for it in comparison.findings)
+    majority_count = sum(it.proposed is not None for it in comparison.findings)
     lines = [
-        f"images common to all annotators: {len(comparison.images)}; omitted: {left_out}",
-        f"objects: {len(comparison.findings)}; with a majority label: {proposed}; "
+        f"images common to all annotators: {len(comparison.images)}; omitted: {omitted_count}",
+        f"objects: {len(comparison.findings)}; with a majority label: {majority_count}; "
         f"contested: {len(contested)}",
         f"shape overlap (mean IoU; 0 where an annotator drew nothing): {_rounded(comparison.overlap)}",
         "agreement on which images show each label (kappa: 1 is full agreement, 0 is chance):",
@@ -44,11 +44,13 @@ def _rounded(share: Fraction | None) -> str:
 
 
 def _location(finding: Finding, comparison: Comparison) -> str:
-    box = next(it for it in finding.said if it).shape.bounds
+    box = next(annotation for annotation in finding.said if annotation).shape.bounds
     image = comparison.images[finding.image].name
     return f"{image} at {box.x:.0f}, {box.y:.0f} ({box.width:.0f} x {box.height:.0f})"
 
 
 def _labels_by_annotator(finding: Finding, annotators: Mapping[str, AnnotationSet]) -> str:
     pairs = zip(annotators, finding.said, strict=True)
-    return "; ".join(f"{name} {it.label if it else 'nothing'}" for name, it in pairs)
+    return "; ".join(
+        f"{name} {annotation.label if annotation else 'nothing'}" for name, annotation in pairs
+    )

@@ -125,7 +125,7 @@ def read_polygon(
         )
         return None
     if clip and _exceeds_image(image, coordinates):
-        inside = _clip(image, coordinates)
+        inside = _clip_polygon(image, coordinates)
         if _MIN_CORNERS <= len(inside) // 2 <= MAX_POINTS:
             LOG.warning("%s: clipped to the image", source.place)
             coordinates = inside
@@ -167,19 +167,20 @@ def _exceeds_image(image: Image, coordinates: Sequence[Decimal]) -> bool:
     return any(not -SLACK <= it <= sides[index % 2] + SLACK for index, it in enumerate(coordinates))
 
 
-def _clip(image: Image, coordinates: Sequence[Decimal]) -> list[Decimal]:
+def _clip_polygon(image: Image, coordinates: Sequence[Decimal]) -> list[Decimal]:
     """Returns the part of a polygon that is on the image (Sutherland-Hodgman)."""
     points = list(zip(coordinates[::2], coordinates[1::2], strict=True))
     for axis, limit, sign in ((0, 0, 1), (1, 0, 1), (0, image.width, -1), (1, image.height, -1)):
         clipped = []
         for start, end in zip(points, points[1:] + points[:1], strict=True):
-            before, after = ((it[axis] - limit) * sign for it in (start, end))
-            if before >= 0:
+            # The distance from the image's edge is positive inside the image, and negative outside.
+            start_distance, end_distance = ((it[axis] - limit) * sign for it in (start, end))
+            if start_distance >= 0:
                 clipped.append(start)
-            if before * after < 0:
-                share = before / (before - after)
+            if start_distance * end_distance < 0:
+                fraction = start_distance / (start_distance - end_distance)
                 clipped.append(
-                    (start[0] + (end[0] - start[0]) * share, start[1] + (end[1] - start[1]) * share)
+                    (start[0] + (end[0] - start[0]) * fraction, start[1] + (end[1] - start[1]) * fraction)
                 )
         points = clipped
     return [number for it in points for number in it]

@@ -23,7 +23,7 @@ from precinto.annotations.shapes import Image, Polygon, Shape, plain, read_rotat
 
 _SIDES = ("xmin", "ymin", "xmax", "ymax")
 _ENCODING_DECLARATION = re.compile(rb"""\s*<\?xml[^>]*?encoding\s*=\s*["']([\w.:-]{1,40})["']""")
-_DROPPED = {
+_UNSUPPORTED_ELEMENTS = {
     "polygon": "only the box was imported",
     "part": "the parts were not imported",
 }
@@ -86,6 +86,7 @@ def from_voc(
     for name, text in sorted(files.items()):
         root = _parse(Value(text, name, problems))
         if root is None:
+            # With `skip_invalid`, this call turns the file's parse error into a warning.
             importer.accept(name)
             continue
         filename = Value(_fields(root), name, problems)["filename"]
@@ -99,9 +100,11 @@ def from_voc(
                     "%s: <filename> is %s; --xml-names uses the XML file's name", name, filename.value
                 )
         # Match the image by its stem: some tools omit the suffix, or write that of an earlier format.
-        same_stem = stems.find(stem)
-        if same_stem is not None and (xml_names or folded(file_name(filename.value or "")) == folded(stem)):
-            filename.value = images[same_stem].name
+        image_position = stems.find(stem)
+        if image_position is not None and (
+            xml_names or folded(file_name(filename.value or "")) == folded(stem)
+        ):
+            filename.value = images[image_position].name
         image = importer.image(Value(_fields(root.find("size")), f"{name}: size", problems), filename)
         if not importer.accept(name) and skip_invalid:
             continue
@@ -162,7 +165,7 @@ def _fields(element: ET.Element | None) -> dict[str, str]:
 def _log_dropped(source: Value) -> None:
     if source["difficult"].value in ("1", "true", "True"):
         LOG.warning("%s: is marked difficult, and is read as an ordinary object", source.place)
-    for name, effect in _DROPPED.items():
+    for name, effect in _UNSUPPORTED_ELEMENTS.items():
         if source[name].value is not None:
             LOG.warning("%s.%s: %s", source.place, name, effect)
 

@@ -26,7 +26,7 @@ CLASSES = "classes.txt"
 COLUMNS = ("box", "box,confidence", "confidence,box", "polygon", "polygon,confidence")
 """Layouts of the columns after the class. Further columns after a box are ignored."""
 
-_STEP = Decimal(1).scaleb(-14)
+_FRACTION_STEP = Decimal(1).scaleb(-14)
 """Precision of the fractions: enough to restore a millionth of a pixel on the widest image."""
 _BOX_NUMBERS = 4
 _TRIANGLE_NUMBERS = 6
@@ -64,7 +64,9 @@ def _fractions(shape: Shape, image: Image) -> str:
     else:
         pixels = [number for it in shape.points for number in (it.x, it.y)]
     sides = (image.width, image.height)
-    return " ".join(plain((it / sides[index % 2]).quantize(_STEP)) for index, it in enumerate(pixels))
+    return " ".join(
+        plain((it / sides[index % 2]).quantize(_FRACTION_STEP)) for index, it in enumerate(pixels)
+    )
 
 
 def from_yolo(
@@ -92,7 +94,7 @@ def from_yolo(
         classes = read_class_list(files.get(CLASSES, ""), f"{CLASSES}, ", problems)
     if not classes:
         problems.append(f"{CLASSES}: is missing or empty; it must list the classes, one per line")
-    lines = {
+    lines_by_file = {
         name: [
             Value(line.split(), f"{name}, line {number}", problems)
             for number, line in enumerate(text.removeprefix("\ufeff").splitlines(), 1)
@@ -102,13 +104,14 @@ def from_yolo(
         if name != CLASSES
     }
     if columns is None:
-        _check_columns([it for file in lines.values() for it in file])
+        _check_columns([it for file_lines in lines_by_file.values() for it in file_lines])
+    # The problems found so far affect the whole data set, so they are fatal even with `skip_invalid`.
     importer.keep_problems()
-    displayed = [turned(it) for it in _without_copies(images)]
+    displayed = [turned(it) for it in _without_copied_originals(images)]
     stems = NameIndex(AnnotationSet(tuple(displayed), ()).stems())
     label_files: dict[int, str] = {}
     annotations: list[Annotation] = []
-    for name, file in lines.items():
+    for name, file_lines in lines_by_file.items():
         position = stems.find(PureWindowsPath(name).stem)
         if position is None:
             problems.append(f"{name}: no image with this name found")
@@ -116,7 +119,7 @@ def from_yolo(
             problems.append(f"{name}: {label_files[position]} has the labels of the same image")
         if not importer.accept(name) or position is None:
             continue
-        for source in file:
+        for source in file_lines:
             label = _read_class(source, classes)
             shape, score = _read_columns(source, displayed[position], columns, clip=clip)
             annotation = None
@@ -126,10 +129,10 @@ def from_yolo(
                 )
             if importer.accept(source.place) and annotation:
                 annotations.append(annotation)
-    return importer.finish(displayed, _with_boxes(annotations))
+    return importer.finish(displayed, _restore_boxes(annotations))
 
 
-def _without_copies(images: Sequence[Image]) -> list[Image]:
+def _without_copied_originals(images: Sequence[Image]) -> list[Image]:
     """Omits a scanner's original, such as `a.tif`, if the PNG or JPEG copy for the tool is there too."""
     paths = [PureWindowsPath(it.name) for it in images]
     copies = {it.stem: it.name for it in paths if it.suffix.lower() in PNG_AND_JPEG}
@@ -147,9 +150,12 @@ def _check_columns(lines: Sequence[Value]) -> None:
     rows = [numbers(Value(it, "", []) for it in line.value[1:]) or [] for line in lines]
     if len({len(it) for it in rows}) != 1 or len(rows[0]) < _TRIANGLE_NUMBERS:
         return
-    margin = Decimal("0.501")
+    # The layout is ambiguous only if the first four numbers of every line describe a box inside the image.
+    # The limit is slightly above one half, to allow for rounding.
+    max_centre_distance = Decimal("0.501")
     if not all(
-        w > 0 < h and max(abs(2 * x - 1) + w, abs(2 * y - 1) + h) <= 2 * margin for x, y, w, h, *_ in rows
+        w > 0 < h and max(abs(2 * x - 1) + w, abs(2 * y - 1) + h) <= 2 * max_centre_distance
+        for x, y, w, h, *_ in rows
     ):
         return
     count = len(rows[0])
@@ -180,18 +186,18 @@ def _read_columns(
     source: Value, image: Image, columns: str | None, *, clip: bool
 ) -> tuple[Shape | None, Value]:
     """Returns a line's shape, and the column with its confidence."""
-    rest = [Value(it, source.place, source.problems) for it in source.value[1:]]
+    cells = [Value(it, source.place, source.problems) for it in source.value[1:]]
     if columns is None:
-        columns = "box" if len(rest) in (_BOX_NUMBERS, _BOX_NUMBERS + 1) else "polygon"
-        columns += ",confidence" if len(rest) % 2 and len(rest) > _BOX_NUMBERS else ""
+        columns = "box" if len(cells) in (_BOX_NUMBERS, _BOX_NUMBERS + 1) else "polygon"
+        columns += ",confidence" if len(cells) % 2 and len(cells) > _BOX_NUMBERS else ""
     layout = columns.split(",")
     score = Value(None, source.place, source.problems)
-    if "box" in layout and len(rest) < _BOX_NUMBERS + len(layout) - 1:
-        source.refuse(f"{len(rest)} numbers are too few for the columns {columns}")
+    if "box" in layout and len(cells) < _BOX_NUMBERS + len(layout) - 1:
+        source.refuse(f"{len(cells)} numbers are too few for the columns {columns}")
         return None, score
-    if "confidence" in layout and rest:
-        score = rest.pop(0 if layout[0] == "confidence" else _BOX_NUMBERS if "box" in layout else -1)
-    fractions = numbers(rest[:_BOX_NUMBERS] if "box" in layout else rest)
+    if "confidence" in layout and cells:
+        score = cells.pop(0 if layout[0] == "confidence" else _BOX_NUMBERS if "box" in layout else -1)
+    fractions = numbers(cells[:_BOX_NUMBERS] if "box" in layout else cells)
     if fractions is None:
         return None, score
     clip = clip and all(it < _FRACTION_LIMIT for it in fractions)
@@ -204,12 +210,12 @@ def _read_columns(
     return read_box(source, image, corners, clip=clip), score
 
 
-def _with_boxes(annotations: list[Annotation]) -> list[Annotation]:
+def _restore_boxes(annotations: list[Annotation]) -> list[Annotation]:
     """Restores the boxes that `to_yolo` wrote as four corners because of other polygons."""
-    upright = [it.shape.points == it.shape.bounds.points for it in annotations]
-    if all(upright):
+    box_flags = [it.shape.points == it.shape.bounds.points for it in annotations]
+    if all(box_flags):
         return annotations
     return [
-        replace(it, shape=it.shape.bounds) if box else it
-        for it, box in zip(annotations, upright, strict=True)
+        replace(it, shape=it.shape.bounds) if is_box else it
+        for it, is_box in zip(annotations, box_flags, strict=True)
     ]

@@ -12,7 +12,10 @@ Run it with `python -m precinto.federation`. The main modules are:
 import os
 
 MIN_SCANS = 10
-"""The smallest group size that a plan may specify. A group hides each scan among the others."""
+"""The smallest group size that a plan may specify.
+
+Scans are contributed only in whole groups, so that no single scan can be isolated from the sums.
+"""
 
 # Flower reads these variables when it is imported. By default, it sends telemetry to its vendor.
 os.environ["FLWR_TELEMETRY_ENABLED"] = "0"

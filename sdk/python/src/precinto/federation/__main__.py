@@ -19,7 +19,7 @@ from precinto.federation import MIN_SCANS
 from precinto.records.options import add_node, seconds
 from precinto.training.__main__ import add_features, run
 
-_WAIT = 12 * 3600
+_DEFAULT_WAIT_SECONDS = 12 * 3600
 """Default wait for the other participants, in seconds. Computing their features can take hours."""
 
 
@@ -41,18 +41,21 @@ def _parser() -> argparse.ArgumentParser:
     )
     commands = parser.add_subparsers(required=True, dest="command", metavar="COMMAND")
 
-    def command(name: str, summary: str, *, of_plan: bool = True) -> Callable[..., object]:
+    def add_command(name: str, summary: str, *, reads_plan: bool = True) -> Callable[..., object]:
+        """Adds a subcommand, and returns the function that adds arguments to it."""
         subparser = commands.add_parser(name, help=summary, description=f"{summary.capitalize()}.")
-        if of_plan:
+        if reads_plan:
             subparser.add_argument("plan", type=Path, metavar="PLAN", help="the plan of the run")
             add_node(subparser)
         return subparser.add_argument
 
-    add = command("key", "create your member's key directory", of_plan=False)
+    add = add_command("key", "create your member's key directory", reads_plan=False)
     add("directory", type=Path, metavar="DIR", help="new directory, which will also list your groups")
     add("--member", required=True, help="id of your member")
 
-    plan = add = command("plan", "write the plan of a run that your member coordinates", of_plan=False)
+    add_to_plan = add = add_command(
+        "plan", "write the plan of a run that your member coordinates", reads_plan=False
+    )
     add("name", metavar="NAME", help="name of the run, and id of its agreement")
     add_list = partial(add, required=True, nargs="+", action="extend")
     add_list("--participants", type=Path, metavar="FILE", help="public.json of each partner")
@@ -68,28 +71,30 @@ def _parser() -> argparse.ArgumentParser:
     )
     add_features(add)
 
-    add = command("review", "show a plan, and compare it with your key and with its agreement")
+    add = add_command("review", "show a plan, and compare it with your key and with its agreement")
     add("--public-key", required=True, type=Path, metavar="FILE", help="public.json of your own member")
 
-    coordinate = command("coordinate", "add the participants' sums, and fit the classifier")
-    coordinate("--listen", metavar="HOST:PORT", help="local address (default: the address in the plan)")
+    add_to_coordinate = add_command("coordinate", "add the participants' sums, and fit the classifier")
+    add_to_coordinate(
+        "--listen", metavar="HOST:PORT", help="local address (default: the address in the plan)"
+    )
 
-    join = add = command("join", "contribute sums over your own scans, and write the model")
+    add_to_join = add = add_command("join", "contribute sums over your own scans, and write the model")
     add("set", type=Path, metavar="SET", help="directory that `python -m precinto.library build` wrote")
     add("--output", required=True, type=Path, metavar="DIR", help="new or empty directory for the model")
     add("--backbone", metavar="NAME|DIR", help="source of the backbone (default: the name in the plan)")
     add("--json", action="store_true", help="print the model card as JSON")
 
-    add = command("verify", "check that all participants registered the same weights")
+    add = add_command("verify", "check that all participants registered the same weights")
     add("proofs", type=Path, nargs="+", metavar="PROOF", help="files of `precinto model show --proof`")
 
-    for add in (plan, coordinate, join):
+    for add in (add_to_plan, add_to_coordinate, add_to_join):
         add("--key", required=True, type=Path, metavar="DIR", help="your member's key directory")
-    for add in (coordinate, join):
+    for add in (add_to_coordinate, add_to_join):
         add(
             "--wait",
             type=seconds,
-            default=_WAIT,
+            default=_DEFAULT_WAIT_SECONDS,
             metavar="SECONDS",
             help="wait this long for the others to start (default: 12 hours)",
         )

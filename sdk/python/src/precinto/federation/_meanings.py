@@ -12,14 +12,14 @@ from precinto.training.cautions import listed
 from precinto.training.dataset import TrainingSet
 
 
-def declared_meanings(found: TrainingSet, plan: Plan) -> tuple[str, ...]:
-    """Returns the value of `Counts.meanings`.
+def declared_meanings(training_set: TrainingSet, plan: Plan) -> tuple[str, ...]:
+    """Returns the digest of each planned label's description, for `Counts.meanings`.
 
     Only digests of the descriptions are sent, because the run's agreement does not share the label table.
     """
-    if found.meanings is None:
+    if training_set.meanings is None:
         return ()
-    descriptions = (found.meanings.get(it) for it in plan.labels)
+    descriptions = (training_set.meanings.get(it) for it in plan.labels)
     return tuple(hashlib.sha256(it.encode()).hexdigest() if it else "" for it in descriptions)
 
 
@@ -27,10 +27,10 @@ def check_meanings(plan: Plan, totals: Totals) -> None:
     """Checks that each pair of participants has the same label table, or equal label descriptions."""
     for one, other in combinations(totals.counts, 2):
         if totals.counts[one].table != totals.counts[other].table:
-            _compare(plan, {it: totals.counts[it] for it in (one, other)})
+            _check_pair(plan, {it: totals.counts[it] for it in (one, other)})
 
 
-def _compare(plan: Plan, pair: dict[str, Counts]) -> None:
+def _check_pair(plan: Plan, pair: dict[str, Counts]) -> None:
     members = " and ".join(pair)
     if outdated := [member for member, it in pair.items() if not it.meanings]:
         raise TrainingError(

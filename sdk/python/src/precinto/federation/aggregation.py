@@ -28,12 +28,12 @@ from precinto.training.fitting import Numbers
 if TYPE_CHECKING:
     from precinto.federation.server import Fleet
 
-_STEPS = 1 << 30
+_QUANTIZATION_STEPS = 1 << 30
 """Number of quantization steps. Flower rounds the values to signed 32-bit integers."""
-_MODULUS = 2 * MAX_PARTICIPANTS * _STEPS
+_MODULUS = 2 * MAX_PARTICIPANTS * _QUANTIZATION_STEPS
 
 
-def _masks(seed: bytes, modulus: int, shapes: Sequence[tuple[int, ...]]) -> list[Numbers]:
+def _expand_masks(seed: bytes, modulus: int, shapes: Sequence[tuple[int, ...]]) -> list[Numbers]:
     """Expands a seed into masks.
 
     Flower's own function uses only 32 bits of the seed, which allows a brute-force search.
@@ -46,8 +46,9 @@ def _masks(seed: bytes, modulus: int, shapes: Sequence[tuple[int, ...]]) -> list
     ]
 
 
-for _user in (secaggplus_mod, SecAggPlusWorkflow):
-    vars(import_module(_user.__module__))["pseudo_rand_gen"] = _masks
+# Replace Flower's mask generator in the modules that use it: the participant's and the coordinator's.
+for _flower_component in (secaggplus_mod, SecAggPlusWorkflow):
+    vars(import_module(_flower_component.__module__))["pseudo_rand_gen"] = _expand_masks
 
 
 def _context() -> Context:
@@ -60,7 +61,11 @@ def _matches_plan(config: Mapping[str, Any], plan: Plan) -> bool:
     match config.get(Key.STAGE):
         case Stage.SETUP:
             counts = dict.fromkeys([Key.SAMPLE_NUMBER, Key.SHARE_NUMBER, Key.THRESHOLD], count)
-            ranges = {Key.TARGET_RANGE: _STEPS, Key.MOD_RANGE: _MODULUS, Key.CLIPPING_RANGE: 1.0}
+            ranges = {
+                Key.TARGET_RANGE: _QUANTIZATION_STEPS,
+                Key.MOD_RANGE: _MODULUS,
+                Key.CLIPPING_RANGE: 1.0,
+            }
             return dict(config) == {Key.STAGE: Stage.SETUP, Key.MAX_WEIGHT: 1.0, **counts, **ranges}
         case Stage.COLLECT_MASKED_VECTORS:
             # Reject duplicates. Flower checks only the list's length, so a duplicate could replace another
@@ -82,13 +87,13 @@ class Addend:
     def reply(self, message: Message) -> Message:
         """Returns the reply. The plan, not the coordinator, decides whether it is masked."""
         if not self._plan.is_secure:
-            return self._result(message, self._context)
+            return self._unmasked_reply(message, self._context)
         config = message.content.config_records.get(RECORD_KEY_CONFIGS, {})
         if message.metadata.message_type != MessageType.TRAIN or not _matches_plan(config, self._plan):
             raise TrainingError("the coordinator asked for sums without secure aggregation as planned")
-        return secaggplus_mod(message, self._context, self._result)
+        return secaggplus_mod(message, self._context, self._unmasked_reply)
 
-    def _result(self, message: Message, _: Context) -> Message:
+    def _unmasked_reply(self, message: Message, _: Context) -> Message:
         if not self._unsent:
             raise TrainingError("the coordinator asked for the sums twice")
         result = FitRes(Status(Code.OK, ""), ndarrays_to_parameters([self._unsent.pop()]), 1, {})
@@ -103,7 +108,12 @@ def add(fleet: Fleet, plan: Plan) -> Vector:
         context.client_manager.register(GridClientProxy(node, fleet, fleet.run_id))
     # Every participant shares keys with all others, and all are needed to unmask the total.
     secure_workflow = SecAggPlusWorkflow(
-        1.0, 1.0, max_weight=1.0, clipping_range=1.0, quantization_range=_STEPS, modulus_range=_MODULUS
+        1.0,
+        1.0,
+        max_weight=1.0,
+        clipping_range=1.0,
+        quantization_range=_QUANTIZATION_STEPS,
+        modulus_range=_MODULUS,
     )
     workflow = secure_workflow if plan.is_secure else default_fit_workflow
     context.state[constant.MAIN_CONFIGS_RECORD] = ConfigRecord({constant.Key.CURRENT_ROUND: 1})

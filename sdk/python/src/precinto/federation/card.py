@@ -29,11 +29,14 @@ class OwnData:
     """The data that a participant prepares before the run."""
 
     found: TrainingSet
+    """The member's training set, without its partners' scans."""
     images: CheckedImages
     contributed: list[Case]
+    """The images whose features are included in the member's sums."""
     unseen: Floats
     """The features of the validation images."""
     baselines: dict[str, Floats]
+    """The scores of the validation images, by baseline method."""
 
 
 def baselines(
@@ -41,14 +44,16 @@ def baselines(
 ) -> dict[str, Floats]:
     """Scores the validation images with baseline models that are trained only on the member's images.
 
-    A label that these images cannot teach gets a constant score, which equals guessing.
+    A label that cannot be learnt from these images gets a constant score, which equals guessing.
+
+    `known` has the features of the training images, and `unseen` those of the validation images.
     """
     truth = truth_of(images.split()[0], labels)
-    local = learnable(truth)
+    is_learnable = learnable(truth)
     histogram = np.zeros((len(unseen), len(labels)), np.float32)
-    if not (local.any() and len(unseen)):
+    if not (is_learnable.any() and len(unseen)):
         return {"histogram": histogram}
-    histogram[:, local] = images.baseline(list(compress(labels, local)))
+    histogram[:, is_learnable] = images.baseline(list(compress(labels, is_learnable)))
     return {"local": fit_head(known, truth).logits(unseen), "histogram": histogram}
 
 
@@ -58,18 +63,22 @@ def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
     member = own.found.member
     labels = outcome.model.labels
     counts = outcome.totals.counts
-    learnt = outcome.totals.learnt(plan.labels)
+    positives_by_learnt_label = outcome.totals.learnt(plan.labels)
     columns = [plan.labels.index(it) for it in labels]
     scores = {"pooled": outcome.model.head.logits(own.unseen)}
     scores |= {method: it[:, columns] for method, it in own.baselines.items()}
     comparisons = compare(validation, member, labels, scores)
-    local = list(compress(labels, learnable(truth_of(training, labels))))
+    locally_learnable_labels = list(compress(labels, learnable(truth_of(training, labels))))
     declared_counts = counts.values()
     warnings = [
         *cautions.of_baseline(comparisons),
-        *cautions.of_pooling(comparisons, has_partners=True, labels=labels, local=local),
+        *cautions.of_pooling(comparisons, has_partners=True, labels=labels, local=locally_learnable_labels),
         *cautions.of_counts(
-            labels, [(learnt, sum(it.images for it in declared_counts)), cautions.tally(validation)]
+            labels,
+            [
+                (positives_by_learnt_label, sum(it.images for it in declared_counts)),
+                cautions.tally(validation),
+            ],
         ),
         *cautions.of_natures(
             validation, trained_on_real=any(it.natures[NATURES.index("real")] for it in declared_counts)
@@ -115,10 +124,11 @@ def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
         },
         "sources": [*sources_of(own.contributed), *partners],
         "labels": [
-            {"label": it, "train": n, "validation": count(validation, it)} for it, n in learnt.items()
+            {"label": it, "train": n, "validation": count(validation, it)}
+            for it, n in positives_by_learnt_label.items()
         ],
     }
-    # Omit the results of `all`: they equal those of `own`, because all validation images belong to the
-    # member.
+    # Omit the comparisons on all members' images (`all`). Every validation image belongs to this member,
+    # so they equal the comparisons on its own images (`own`).
     results = [it for it in comparisons if it.owner == "own"]
     return card_of(f"precinto.federation, flwr {version('flwr')}", classifier, results, warnings)

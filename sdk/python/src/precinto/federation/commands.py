@@ -1,4 +1,8 @@
-"""The subcommands of `python -m precinto.federation`."""
+"""The subcommands of `python -m precinto.federation`.
+
+Each public function runs the subcommand of the same name. Its parameter `asked` holds the parsed
+command-line arguments.
+"""
 
 from __future__ import annotations
 
@@ -33,9 +37,13 @@ def plan(asked: Namespace) -> None:
     participants = {member_key.public, *map(Participant.read, asked.participants)}
     from precinto.training.backbone import load_backbone  # noqa: PLC0415 - slow to import
 
-    it = load_backbone(asked.backbone)
+    loaded = load_backbone(asked.backbone)
     backbone = PlannedBackbone(
-        name=it.name, is_from_hub=it.is_from_hub, sha256=it.sha256, settings=it.settings, features=it.width
+        name=loaded.name,
+        is_from_hub=loaded.is_from_hub,
+        sha256=loaded.sha256,
+        settings=loaded.settings,
+        features=loaded.width,
     )
     try:
         new_plan = Plan(
@@ -71,6 +79,7 @@ def review(asked: Namespace) -> None:
     print(f"The run is not approved: {cause}." if cause else "All participants have approved the run.")
     if agreement is None:
         print(f"To approve it, run:\n{ledger.proposal(run_plan)}")
+    # `among_all` is the agreement's status among all its parties.
     elif agreement.among_all == "not-signed" and any(
         it.member == participant.member and not it.signed for it in agreement.parties
     ):
@@ -78,7 +87,7 @@ def review(asked: Namespace) -> None:
 
 
 def coordinate(asked: Namespace) -> None:
-    """Leads a run."""
+    """Coordinates a run: adds the participants' sums, and fits the classifier."""
     run_plan = Plan.read(asked.plan)
     member_key = Key.read(asked.key)
     if member_key.public.member != run_plan.coordinator:
@@ -129,8 +138,8 @@ def verify(asked: Namespace) -> None:
         if (agreement := ledger.agreement_of(client, run_plan)) is None:
             raise TrainingError(f"the ledger has no agreement {run_plan.name}")
         registrations = ledger.registrations(client, run_plan, asked.proofs)
-    for member, it in sorted(registrations.items()):
-        print(f"{it.sha256}  {member}, {it.name} ({it.status})", flush=True)
+    for member, registration in sorted(registrations.items()):
+        print(f"{registration.sha256}  {member}, {registration.name} ({registration.status})", flush=True)
     ledger.check_same(run_plan, registrations)
     print(
         f"All {len(registrations)} participants of {run_plan.name} registered the same weights and counts."

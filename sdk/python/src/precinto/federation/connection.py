@@ -35,7 +35,7 @@ from precinto.federation.keys import Key
 from precinto.federation.plan import Plan
 from precinto.training import TrainingError, say
 
-_LONGEST_PAUSE = 2.0
+_MAX_PAUSE_SECONDS = 2.0
 _ATTEMPTS = 3
 
 
@@ -103,8 +103,8 @@ def connect(plan: Plan, key: Key, seconds: float) -> Iterator[Connection]:
         interceptors=[NodeAuthHttpInterceptor(key.private, key.private.public_key())],
         retry_invoker=RetryInvoker(constant, httpx.TransportError, max_tries=_ATTEMPTS, max_time=None),
     ) as client:
-        node = _activate(client, plan, key, seconds)
-        connection = Connection(client, Node(node_id=node))
+        node_id = _activate(client, plan, key, seconds)
+        connection = Connection(client, Node(node_id=node_id))
         heartbeat = HeartbeatSender(connection.beat)
         heartbeat.start()
         try:
@@ -116,16 +116,17 @@ def connect(plan: Plan, key: Key, seconds: float) -> Iterator[Connection]:
         finally:
             heartbeat.stop()
             with suppress(httpx.HTTPError):
-                client.DeactivateNode(fleet_pb2.DeactivateNodeRequest(node_id=node))
+                client.DeactivateNode(fleet_pb2.DeactivateNodeRequest(node_id=node_id))
 
 
 def _activate(client: FleetHttpClient, plan: Plan, key: Key, seconds: float) -> int:
+    """Activates the participant at the coordinator, and returns its Flower node id."""
     request = fleet_pb2.ActivateNodeRequest(
         public_key=public_key_to_bytes(key.private.public_key()),
         heartbeat_interval=HEARTBEAT_DEFAULT_INTERVAL,
     )
     coordinator = f"the coordinator at {plan.address}"
-    cause = ""
+    last_error = ""
     for _ in _attempts(seconds):
         try:
             return int(client.ActivateNode(request).node_id)
@@ -141,10 +142,10 @@ def _activate(client: FleetHttpClient, plan: Plan, key: Key, seconds: float) -> 
         except httpx.TransportError as error:
             if "CERTIFICATE_VERIFY_FAILED" in str(error):
                 raise TrainingError(f"{coordinator} does not have the certificate of this plan") from None
-            if not cause:
+            if not last_error:
                 say(f"Waiting for {coordinator} ({error})")
-            cause = str(error) or type(error).__name__
-    raise TrainingError(f"failed to reach {coordinator} within {seconds:g} seconds: {cause}")
+            last_error = str(error) or type(error).__name__
+    raise TrainingError(f"failed to reach {coordinator} within {seconds:g} seconds: {last_error}")
 
 
 def _attempts(seconds: float) -> Iterator[None]:
@@ -154,5 +155,5 @@ def _attempts(seconds: float) -> Iterator[None]:
     yield
     while time.monotonic() < deadline:
         time.sleep(pause)
-        pause = min(1.5 * pause, _LONGEST_PAUSE)
+        pause = min(1.5 * pause, _MAX_PAUSE_SECONDS)
         yield

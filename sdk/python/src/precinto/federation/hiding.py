@@ -31,6 +31,7 @@ Summed = dict[str, tuple[str, ...]]
 """The labels of each contributed image.
 
 The key is `group:NAME/CONTENT/SHA256`, or `SCAN/SHA256` in a contribution that had no groups.
+CONTENT is the digest of the image's pixels, and SHA256 the digest of its file.
 """
 _Contents = Mapping[str, str]
 
@@ -51,31 +52,41 @@ def hidden(
 def grouped(
     cases: Iterable[Case], labels: Sequence[str], earlier: Sequence[Summed], size: int, contents: _Contents
 ) -> tuple[set[str], Summed, set[Scan]]:
-    """Returns the files to contribute, the new groups, and the scans that wait for a group."""
+    """Returns the files to contribute, the new groups, and the scans that wait for a group.
+
+    `cases` are the member's images, `earlier` its stored contributions, and `size` the minimum number of
+    scans in a group. `contents` maps the digest of each file to the digest of its pixels.
+    """
     groups: dict[str, Summed] = defaultdict(dict)
-    first_file = {}
+    contributed_file_by_content = {}
     for name, label_set in (
-        it for part in earlier for it in part.items() if it[0].startswith(_GROUP_PREFIX)
+        it for contribution in earlier for it in contribution.items() if it[0].startswith(_GROUP_PREFIX)
     ):
         group, content, sha256 = name.split("/")
-        first_file[content] = sha256
+        contributed_file_by_content[content] = sha256
         groups[group][content] = label_set
     # If several files have the same pixels, use the file that was contributed first.
-    ordered = sorted(cases, key=lambda it: it.sha256 == first_file.get(contents[it.sha256]))
-    images = {contents[it.sha256]: it for it in ordered}
+    ordered = sorted(
+        cases, key=lambda it: it.sha256 == contributed_file_by_content.get(contents[it.sha256])
+    )
+    images_by_content = {contents[it.sha256]: it for it in ordered}
     intact_groups = [
         it
         for it in groups.values()
-        if it.keys() <= images.keys() and _still_hides_scans(it, images, labels, size)
+        if it.keys() <= images_by_content.keys() and _still_hides_scans(it, images_by_content, labels, size)
     ]
-    files = {images[content].sha256 for it in intact_groups for content in it}
+    files = {images_by_content[content].sha256 for it in intact_groups for content in it}
 
-    reserved = _reserved_files(earlier, size)
+    reserved_files = _reserved_files(earlier, size)
     used_scans = {
-        it.scan for content, it in images.items() if content in first_file or it.sha256 in reserved
+        it.scan
+        for content, it in images_by_content.items()
+        if content in contributed_file_by_content or it.sha256 in reserved_files
     }
     ungrouped = [
-        it for _, it in sorted(images.items()) if it.scan not in used_scans and not it.scan.is_validation
+        it
+        for _, it in sorted(images_by_content.items())
+        if it.scan not in used_scans and not it.scan.is_validation
     ]
     new_groups: Summed = {}
     for group_cases in _divide(ungrouped, labels, size):
@@ -102,8 +113,8 @@ def _still_hides_scans(group: Summed, images: dict[str, Case], labels: Sequence[
     return len(scans) == len(set(group.values())) and min(map(len, scans.values())) >= size
 
 
-def _divide(cases: Sequence[Case], labels: Sequence[str], size: int) -> Iterator[list[Case]]:
-    """Yields groups of whole scans with the same labels, each smaller than twice `size`."""
+def _divide(cases: Sequence[Case], labels: Sequence[str], min_scans: int) -> Iterator[list[Case]]:
+    """Yields groups of whole scans with the same labels, each smaller than twice `min_scans`."""
     views: dict[Scan, list[Case]] = defaultdict(list)
     for it in cases:
         views[it.scan].append(it)
@@ -112,9 +123,9 @@ def _divide(cases: Sequence[Case], labels: Sequence[str], size: int) -> Iterator
     for scan in sorted(views.values(), key=lambda scan: sorted(sorted(it.labels) for it in scan)):
         scans_by_labels[frozenset(_planned_labels(it, labels) for it in scan)].append(scan)
     for scans in scans_by_labels.values():
-        count = len(scans) // size
-        for n in range(count):
-            part = scans[n * len(scans) // count : (n + 1) * len(scans) // count]
+        group_count = len(scans) // min_scans
+        for n in range(group_count):
+            part = scans[n * len(scans) // group_count : (n + 1) * len(scans) // group_count]
             yield [it for scan in part for it in scan]
 
 
@@ -137,11 +148,13 @@ class History:
 
     directory: Path
     last: int
+    """Number of the newest file; 0 if there is none."""
     earlier: list[Summed]
+    """The contributions of earlier runs, oldest first."""
 
     @classmethod
     def read(cls, key: Path) -> History:
-        """Reads all files."""
+        """Reads all contributions in the key directory `key`."""
         directory = key / "contributions"
         numbers = sorted(int(it.stem) for it in directory.glob("*.json") if it.stem.isdecimal())
         if numbers != list(range(1, min(len(numbers), MAX_EARLIER) + 1)):

@@ -108,7 +108,8 @@ class Key:
     def certificate(self, host: str) -> str:
         """Returns a self-signed TLS certificate, valid for ten years.
 
-        Only the agreement limits the run's period.
+        The validity is long because the run's agreement, not the certificate, limits when the run may take
+        place.
         """
         try:
             alternative_name: x509.GeneralName = x509.IPAddress(ipaddress.ip_address(host))

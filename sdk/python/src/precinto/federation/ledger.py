@@ -29,7 +29,7 @@ def proposal(plan: Plan) -> str:
 
 
 def agreement_of(client: Client, plan: Plan) -> Agreement | None:
-    """Returns the plan's agreement, if it was proposed. Refuses an agreement about anything else."""
+    """Returns the plan's agreement, if it was proposed. Raises an error if it does not match the plan."""
     try:
         agreement = client.library.agreement(plan.name)
     except PrecintoError as error:
@@ -131,12 +131,15 @@ def registrations(client: Client, plan: Plan, proofs: Sequence[Path]) -> dict[st
 
 
 def check_same(plan: Plan, found: dict[str, Registration]) -> None:
-    """Refuses unless every participant has registered the same model, and none has withdrawn it."""
+    """Refuses unless every participant has registered the same model, and none has withdrawn it.
+
+    `found` has the registration of each member, as `registrations` returns them.
+    """
     if missing := [it for it in plan.members if it not in found]:
         raise TrainingError(f"there is no proof of {', '.join(missing)}")
-    first = found[plan.coordinator]
+    expected = found[plan.coordinator]
     if differing := [
-        member for member, it in found.items() if (it.sha256, it.run) != (first.sha256, first.run)
+        member for member, it in found.items() if (it.sha256, it.run) != (expected.sha256, expected.run)
     ]:
         raise TrainingError(
             f"{', '.join(differing)} registered other weights or counts than {plan.coordinator}"

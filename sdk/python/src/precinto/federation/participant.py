@@ -34,24 +34,29 @@ def join(
     """Contributes the member's scans from the set at `root`, writes the model, and returns its card."""
     training_set = _without_partner_scans(read_set(root), plan, key.public.member)
 
-    def check() -> None:
+    def check_preconditions() -> None:
         ledger.check_approved(client, plan)
         ledger.check_scans(client, training_set.member, training_set.cases)
         check_empty(out)
 
-    check()
+    check_preconditions()
     images = check_images(training_set.cases, plan.pixels)
-    contents = {it.sha256: content_of(it) for it in images.histograms}
+    # The keys of `histograms` are the images (cases) that could be decoded.
+    pixel_digests = {it.sha256: content_of(it) for it in images.histograms}
     history = History.read(key.directory)
     cases = images.histograms
-    files, new_groups, waiting = grouped(cases, plan.labels, history.earlier, plan.min_scans, contents)
-    images = _with_training(images, files)
+    contributed_files, new_groups, ungrouped_scans = grouped(
+        cases, plan.labels, history.earlier, plan.min_scans, pixel_digests
+    )
+    images = _move_to_training_split(images, contributed_files)
     training, validation = images.split()
     if not training:
         raise TrainingError(f"the set has no usable training images of {training_set.member}")
-    contributed = [it for it in training if it.sha256 in files]
-    if left_out := {it.scan for it in training if it.sha256 not in files}:
-        message = _describe_left_out(plan, [it for it in training if it.scan in waiting], len(left_out))
+    contributed = [it for it in training if it.sha256 in contributed_files]
+    if left_out := {it.scan for it in training if it.sha256 not in contributed_files}:
+        message = _describe_left_out(
+            plan, [it for it in training if it.scan in ungrouped_scans], len(left_out)
+        )
         if not contributed:
             raise TrainingError(f"no scan can be contributed. {message}")
         say(f"warning: {message}")
@@ -61,12 +66,13 @@ def join(
     out.mkdir(parents=True, exist_ok=True)
     if not os.access(out, os.W_OK):
         raise TrainingError(f"{out}: is not writable")
-    keyed_cases = [(contents[it.sha256], it) for it in (*training, *validation)]
+    keyed_cases = [(pixel_digests[it.sha256], it) for it in (*training, *validation)]
     features = stored_features(key.directory / "features.npz", keyed_cases, backbone, plan.pixels)
     training_features = features[: len(training)]
     validation_features = features[len(training) :]
     sums = Sums.of(
-        training_features[[it.sha256 in files for it in training]], truth_of(contributed, plan.labels)
+        training_features[[it.sha256 in contributed_files for it in training]],
+        truth_of(contributed, plan.labels),
     )
     say("Fitting the local classifier and the baseline")
     own_data = OwnData(
@@ -78,13 +84,13 @@ def join(
     )
     card: dict[str, Any] = {}
 
-    def record() -> None:
-        check()
+    def check_and_store_groups() -> None:
+        check_preconditions()
         history.record(new_groups)
 
     def evaluate(outcome: Outcome) -> None:
         card.update(card_of_run(plan, own_data, outcome))
-        check()
+        check_preconditions()
 
     counts = Counts(
         scans=len({it.scan for it in contributed}),
@@ -97,7 +103,11 @@ def join(
         meanings=declared_meanings(training_set, plan),
     )
     contributor = Contributor(
-        plan=plan, counts=counts, sums=sums, before_sending=record, before_accepting=evaluate
+        plan=plan,
+        counts=counts,
+        sums=sums,
+        before_sending=check_and_store_groups,
+        before_accepting=evaluate,
     )
     write(out, contributor.run(key, wait).model, contributed, card)
     return card
@@ -123,17 +133,17 @@ def _without_partner_scans(training_set: TrainingSet, plan: Plan, member: str) -
     return replace(training_set, cases=own_cases)
 
 
-def _with_training(images: CheckedImages, files: set[str]) -> CheckedImages:
+def _move_to_training_split(images: CheckedImages, files: set[str]) -> CheckedImages:
     """Moves the scans of the contributed `files` from the validation split to the training split."""
-    rows = images.histograms
-    moved = {it.scan: replace(it.scan, is_validation=False) for it in rows if it.sha256 in files}
+    histograms = images.histograms
+    moved = {it.scan: replace(it.scan, is_validation=False) for it in histograms if it.sha256 in files}
     if moved_count := sum(it.is_validation for it in moved):
         say(
             f"warning: {moved_count} validation scans stay in training,"
             " because an earlier run contributed them"
         )
-    cases = [replace(it, scan=moved.get(it.scan, it.scan)) for it in rows]
-    return replace(images, histograms=dict(zip(cases, rows.values(), strict=True)))
+    cases = [replace(it, scan=moved.get(it.scan, it.scan)) for it in histograms]
+    return replace(images, histograms=dict(zip(cases, histograms.values(), strict=True)))
 
 
 def _describe_left_out(plan: Plan, waiting: Sequence[Case], total: int) -> str:

@@ -17,9 +17,10 @@ from precinto.training import TrainingError
 from precinto.training.images import MAX_SHRUNK_PIXELS, MIN_SIDE
 
 FORMAT = "precinto/federation-plan/2"
-"""The format of new plans. Release 0.4, which sends sums of products, refuses this format.
+"""The format of new plans.
 
-Plans of release 0.4 are still accepted, and run with sums of squares.
+Release 0.4 refuses this format, which is intended: that release sends sums of products of features, which
+can reveal single images. A plan that release 0.4 wrote is still accepted, but its run uses sums of squares.
 """
 MAX_PARTICIPANTS = 16
 """The maximum number of parties to an agreement."""
@@ -39,6 +40,7 @@ class PlannedBackbone:
     sha256: str
     settings: dict[str, Any]
     features: int
+    """Number of features per image."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -55,6 +57,7 @@ class Plan:
     """Minimum size of a group. Scans are contributed only in groups, so that none can be singled out."""
     backbone: PlannedBackbone
     pixels: int
+    """Pixel count to which larger images are scaled down."""
     coordinator: str
     address: str
     certificate: str
@@ -84,12 +87,12 @@ class Plan:
             "the backbone's name is not plain text": backbone_text.isprintable(),
             "the image size is out of range": MIN_SIDE**2 <= self.pixels <= MAX_SHRUNK_PIXELS,
         }
-        if broken := [rule for rule, holds in rules.items() if not holds]:
-            raise ValueError(broken[0])
+        if broken_rules := [rule for rule, is_met in rules.items() if not is_met]:
+            raise ValueError(broken_rules[0])
         split_address(self.address)
-        owner = self.participants[members.index(self.coordinator)]
+        coordinator = self.participants[members.index(self.coordinator)]
         certificate = x509.load_pem_x509_certificate(self.certificate.encode("ascii"))
-        if certificate.public_key() != owner.public_key():
+        if certificate.public_key() != coordinator.public_key():
             raise ValueError("the certificate does not have the coordinator's key")
 
     @classmethod

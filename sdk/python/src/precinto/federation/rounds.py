@@ -5,11 +5,11 @@
 | `counts` | the plan's digest, and the kind of sums | its `Counts` |
 | `totals` | all participants' counts | nothing, after its last checks |
 | | the messages of `aggregation` | its sums |
-| `model` | the heads | the digest of its model file |
+| `model` | each label's weights and bias (the heads) | the digest of its model file |
 | `end` | nothing, or the cause of a failure | |
 
-Only an `end` without a failure lets a participant keep the model. A participant that fails only
-disconnects, because its error may name a scan.
+Only an `end` without a failure lets a participant keep the model. A participant that fails disconnects
+without sending its error message, because the message may name a scan.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from precinto.training import TrainingError, say
 from precinto.training.fitting import Head
 from precinto.training.model import Model
 
-_RECORD = "precinto"
+_CONFIG_RECORD_NAME = "precinto"
 _DISCONNECT_SECONDS = 30
 _DIGEST_SUFFIX = " squares"
 """A suffix of the plan's digest in the first message.
@@ -83,7 +83,7 @@ def coordinate(plan: Plan, key: Key, *, listen: str, wait: float, check: Callabl
         try:
             fleet.await_all(wait)
             check()
-            outcome = _lead(fleet, plan)
+            outcome = _run_coordinator_steps(fleet, plan)
             check()
             failure = ""
         except TrainingError as error:
@@ -94,10 +94,10 @@ def coordinate(plan: Plan, key: Key, *, listen: str, wait: float, check: Callabl
     return outcome
 
 
-def _lead(fleet: Fleet, plan: Plan) -> Outcome:
+def _run_coordinator_steps(fleet: Fleet, plan: Plan) -> Outcome:
     def request_all(step: str, body: bytes) -> dict[str, bytes]:
         replies = fleet.send_and_receive(_messages(fleet.members, step, body))
-        return dict(sorted((fleet.members[it.metadata.src_node_id], _body(it)) for it in replies))
+        return dict(sorted((fleet.members[it.metadata.src_node_id], _expect_body(it)) for it in replies))
 
     count_replies = request_all("counts", (plan.digest + _DIGEST_SUFFIX).encode()).items()
     totals = Totals(
@@ -143,53 +143,53 @@ class Contributor:
         with connect(self.plan, key, wait) as connection:
             say("Connected; waiting for the other participants")
             try:
-                return self._follow(connection, key.public.member, wait)
+                return self._run_participant_steps(connection, key.public.member, wait)
             except (TrainingError, PrecintoError) as error:
                 raise TrainingError(f"the run ended without a model: {error}") from None
 
-    def _follow(self, connection: Connection, member: str, wait: float) -> Outcome:
+    def _run_participant_steps(self, connection: Connection, member: str, wait: float) -> Outcome:
         message = _receive(connection, wait)
 
-        def reply(body: bytes) -> Message:
+        def reply_and_receive(body: bytes) -> Message:
             connection.send(Message(_content("reply", body), reply_to=message))
             return _receive(connection)
 
-        if _body(message, "counts") != (self.plan.digest + _DIGEST_SUFFIX).encode():
+        if _expect_body(message, "counts") != (self.plan.digest + _DIGEST_SUFFIX).encode():
             raise TrainingError("the coordinator runs another plan, or another release of Precinto")
-        message = reply(encode(self.counts))
-        totals = decode(Totals, _body(message, "totals"), "the coordinator sent invalid counts")
+        message = reply_and_receive(encode(self.counts))
+        totals = decode(Totals, _expect_body(message, "totals"), "the coordinator sent invalid counts")
         _check_totals(self.plan, totals)
         if totals.counts[member] != self.counts:
             raise TrainingError("the coordinator has changed the counts")
         self.before_sending()
         say(f"Sending the sums of {self.counts.scans} scans")
         addend = Addend(self.plan, self.sums.share())
-        message = reply(b"")
+        message = reply_and_receive(b"")
         while message.metadata.message_type == MessageType.TRAIN:
             connection.send(addend.reply(message))
             message = _receive(connection)
-        outcome = Outcome.of(self.plan, totals, _body(message, "model"))
+        outcome = Outcome.of(self.plan, totals, _expect_body(message, "model"))
         self.before_accepting(outcome)
-        _body(reply(outcome.digest.encode()), "end")
+        _expect_body(reply_and_receive(outcome.digest.encode()), "end")
         return outcome
 
 
 def _receive(connection: Connection, seconds: float = STEP_SECONDS + _DISCONNECT_SECONDS) -> Message:
     message = connection.receive(seconds)
-    if failure := message.content.config_records.get(_RECORD, {}).get("end"):
+    if failure := message.content.config_records.get(_CONFIG_RECORD_NAME, {}).get("end"):
         raise TrainingError("".join(filter(str.isprintable, failure[:1000].decode(errors="replace"))))
     return message
 
 
 def _content(step: str, body: bytes) -> RecordDict:
-    return RecordDict({_RECORD: ConfigRecord({step: body})})
+    return RecordDict({_CONFIG_RECORD_NAME: ConfigRecord({step: body})})
 
 
 def _messages(nodes: Iterable[int], step: str, body: bytes) -> list[Message]:
     return [Message(_content(step, body), it, MessageType.QUERY) for it in nodes]
 
 
-def _body(message: Message, step: str = "reply") -> bytes:
-    if not isinstance(body := message.content.config_records.get(_RECORD, {}).get(step), bytes):
+def _expect_body(message: Message, step: str = "reply") -> bytes:
+    if not isinstance(body := message.content.config_records.get(_CONFIG_RECORD_NAME, {}).get(step), bytes):
         raise TrainingError(f"expected the message `{step}`; all must use the same release of Precinto")
     return body

@@ -85,7 +85,7 @@ class Fleet:
         """Waits until every participant is connected."""
         deadline = time.monotonic() + seconds
         reported = ""
-        while absent := self._names(self.members.keys() - self.online()):
+        while absent := self._member_names(self.members.keys() - self.online()):
             if time.monotonic() > deadline:
                 raise TrainingError(f"{absent} did not join within {seconds:g} seconds")
             if absent != reported:
@@ -97,26 +97,27 @@ class Fleet:
     ) -> list[Message]:
         """Returns a reply to every message, or raises an error that names the participant that failed."""
         timeout = timeout or STEP_SECONDS
-        waiting = {self._push(it): it.metadata.dst_node_id for it in messages}
+        node_by_pending_request = {self._push(it): it.metadata.dst_node_id for it in messages}
         deadline = time.monotonic() + timeout
         replies = []
-        announced: dict[str, Message] = {}
-        while waiting:
+        reply_headers: dict[str, Message] = {}
+        while node_by_pending_request:
             time.sleep(_POLL_SECONDS)
-            new_replies = self._state.get_message_res(set(waiting), self.run_id)
-            announced |= {it.metadata.reply_to_message_id: it for it in new_replies}
-            if disconnected := self._names(set(waiting.values()) - self.online()):
+            new_replies = self._state.get_message_res(set(node_by_pending_request), self.run_id)
+            reply_headers |= {it.metadata.reply_to_message_id: it for it in new_replies}
+            if disconnected := self._member_names(set(node_by_pending_request.values()) - self.online()):
                 raise TrainingError(
                     f"{disconnected} failed, or lost the connection; its own output has the cause"
                 )
-            for request in announced.keys() & waiting.keys():
-                if reply := self._inflate(announced[request], waiting[request]):
+            for request_id in reply_headers.keys() & node_by_pending_request.keys():
+                if reply := self._inflate(reply_headers[request_id], node_by_pending_request[request_id]):
                     replies.append(reply)
-                    del waiting[request]
-                    self._state.delete_messages({request})
-            if waiting and time.monotonic() > deadline:
+                    del node_by_pending_request[request_id]
+                    self._state.delete_messages({request_id})
+            if node_by_pending_request and time.monotonic() > deadline:
                 raise TrainingError(
-                    f"{self._names(waiting.values())} did not reply within {timeout:g} seconds"
+                    f"{self._member_names(node_by_pending_request.values())}"
+                    f" did not reply within {timeout:g} seconds"
                 )
         return replies
 
@@ -141,20 +142,20 @@ class Fleet:
     def _inflate(self, reply: Message, node: int) -> Message | None:
         """Returns the reply with its content; `None` until the whole content has arrived."""
         store = self._state.object_store
-        name = reply.metadata.message_id
+        message_id = reply.metadata.message_id
         member = self.members[node]
         if reply.has_error():
             raise TrainingError(f"Flower failed to deliver the reply of {member}")
         try:
-            parts = [it.object_id for it in iterate_object_tree(store.get_object_tree(name))]
+            object_ids = [it.object_id for it in iterate_object_tree(store.get_object_tree(message_id))]
         except NoObjectInStoreError:
             raise TrainingError(f"the upload of {member} took too long") from None
-        if not all((contents := {it: store.get(it) for it in parts}).values()):
+        if not all((contents := {it: store.get(it) for it in object_ids}).values()):
             return None
-        store.delete(name)
-        return inflate_object_from_contents(name, contents)
+        store.delete(message_id)
+        return inflate_object_from_contents(message_id, contents)
 
-    def _names(self, nodes: Iterable[int]) -> str:
+    def _member_names(self, nodes: Iterable[int]) -> str:
         return ", ".join(sorted(self.members[it] for it in nodes))
 
 

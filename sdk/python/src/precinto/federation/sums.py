@@ -33,7 +33,7 @@ _PLACE_VALUES = 2.0 ** np.array([[22], [-2], [-26]])
 
 These values are fixed, so the coordinator cannot influence the scale.
 """
-_STEP = 2.0**-29
+_AGGREGATION_STEP = 2.0**-29
 """The smallest value that secure aggregation adds exactly.
 
 Digits are multiplied by this step, so that the total of 16 members stays below 1.
@@ -46,7 +46,7 @@ class Counts:
 
     scans: int
     natures: tuple[int, ...]
-    """Number of images for each of the `NATURES`."""
+    """Number of images for each of the `NATURES`: real, staged and synthetic."""
     positives: tuple[int, ...]
     """Number of images for each label of the plan."""
     exponent: int = 0
@@ -117,11 +117,11 @@ class Sums:
         parts = (features[it] for it in (slice(None), *truth.T))
         return cls(np.stack([it.sum(axis=0, dtype=np.float64) for it in parts]), squares)
 
-    def share(self, totals: Totals | None = None) -> Vector:  # noqa: ARG002 - a released parameter
-        """Returns the digits of the sums, between -1 and 1."""
+    def share(self, totals: Totals | None = None) -> Vector:  # noqa: ARG002 - kept for compatibility
+        """Encodes the sums for aggregation: each becomes three digits, scaled to between -1 and 1."""
         digits = np.floor(np.append(self.first, self.second) / _PLACE_VALUES)
         digits[1:] %= _DIGIT_BASE
-        return np.asarray(digits.ravel() * _STEP)
+        return np.asarray(digits.ravel() * _AGGREGATION_STEP)
 
 
 def length(plan: Plan) -> int:
@@ -134,17 +134,17 @@ def fit(total: Vector, totals: Totals, width: int) -> Head:
 
     `total` is the sum of all participants' vectors, and `width` is the number of features per image.
     """
-    digits = np.round(total / _STEP).reshape(len(_PLACE_VALUES), -1)
+    digits = np.round(total / _AGGREGATION_STEP).reshape(len(_PLACE_VALUES), -1)
     sums = (digits * _PLACE_VALUES).sum(axis=0).reshape(-1, width)
     means = sums[:-1] / np.maximum(totals.sizes, 1)[:, None]
     variance = np.maximum(sums[-1] / totals.sizes[0] - means[0] ** 2, 0)
 
     prevalence = totals.sizes[1:] / totals.sizes[0]
-    learnt = (prevalence > 0) & (prevalence < 1)
-    prevalence = prevalence[learnt]
-    positive = means[1:][learnt]
-    difference = (positive - means[0]) / (1 - prevalence)[:, None]
-    weight = difference / (variance + _SHRINKAGE * with_floor(np.sqrt(variance)) ** 2)
-    weight /= np.maximum(1, (weight * difference).sum(axis=1) / _MAX_MARGIN)[:, None]
-    bias = -(weight * (positive - difference / 2)).sum(axis=1)
+    is_learnable = (prevalence > 0) & (prevalence < 1)
+    prevalence = prevalence[is_learnable]
+    positive_means = means[1:][is_learnable]
+    mean_difference = (positive_means - means[0]) / (1 - prevalence)[:, None]
+    weight = mean_difference / (variance + _SHRINKAGE * with_floor(np.sqrt(variance)) ** 2)
+    weight /= np.maximum(1, (weight * mean_difference).sum(axis=1) / _MAX_MARGIN)[:, None]
+    bias = -(weight * (positive_means - mean_difference / 2)).sum(axis=1)
     return Head(np.ascontiguousarray(weight, np.float32), bias.astype(np.float32))

@@ -33,7 +33,7 @@ class Governance:
         return read(Overview, self._transport.get("v1", "governance"))
 
     def configuration(self) -> Configuration:
-        """Returns the encoded configuration, and the end of the log in the same state."""
+        """Returns the encoded configuration, with the size and root of the ledger's log at that point."""
         return read(Configuration, self._transport.get("v1", "governance", "configuration"))
 
     def list(
@@ -50,7 +50,7 @@ class Governance:
 
     def get(self, id: int) -> Proposal:
         """Returns a proposal; raises `unknown-proposal` if there is none."""
-        return _proposal(self._transport.get("v1", "proposals", str(id)))
+        return _read_proposal(self._transport.get("v1", "proposals", str(id)))
 
     def preview(
         self,
@@ -62,7 +62,7 @@ class Governance:
         not_before_height: int | None = None,
     ) -> ProposalPreview:
         """Checks a proposal and returns its effect, without making the proposal."""
-        form = _form(actions, reason, expires, not_before, not_before_height)
+        form = _proposal_body(actions, reason, expires, not_before, not_before_height)
         response = self._transport.post("v1", "proposals", "preview", form=form, repeatable=True)
         return read(ProposalPreview, response)
 
@@ -80,8 +80,8 @@ class Governance:
 
         The node refuses a proposal that has a warning, unless `force` is set.
         """
-        form = _form(actions, reason, expires, not_before, not_before_height) | {"force": force}
-        return _proposal(self._transport.write("v1", "proposals", form=form))
+        form = _proposal_body(actions, reason, expires, not_before, not_before_height) | {"force": force}
+        return _read_proposal(self._transport.write("v1", "proposals", form=form))
 
     def vote(self, id: int, *, approve: bool, force: bool = False) -> Proposal:
         """Casts the member's ballot, which is final.
@@ -89,11 +89,11 @@ class Governance:
         To approve a proposal that has a warning, set `force`.
         """
         form = {"approve": approve, "force": force}
-        return _proposal(self._transport.write("v1", "proposals", str(id), "ballot", form=form))
+        return _read_proposal(self._transport.write("v1", "proposals", str(id), "ballot", form=form))
 
     def withdraw(self, id: int) -> Proposal:
         """Withdraws an open proposal of the node's member."""
-        return _proposal(self._transport.write("v1", "proposals", str(id), "withdraw", form=None))
+        return _read_proposal(self._transport.write("v1", "proposals", str(id), "withdraw", form=None))
 
     def upload_module(self, module: bytes) -> Module:
         """Stores a WebAssembly module of at most 1 MiB at the node, for `InstallContract`."""
@@ -114,11 +114,11 @@ class Governance:
         return read(RootResult, self._transport.write("v1", "governance", route, form=form))
 
 
-def _proposal(response: Any) -> Proposal:
+def _read_proposal(response: Any) -> Proposal:
     return read(Proposal, response.get("proposal"))
 
 
-def _form(
+def _proposal_body(
     actions: Sequence[ProposalAction],
     reason: str,
     expires: datetime | None,

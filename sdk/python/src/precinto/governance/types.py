@@ -91,7 +91,7 @@ class Overview(Answer):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LogEnd:
-    """The size and root of the log."""
+    """The size and root hash of the ledger's log."""
 
     epoch: int
     size: int

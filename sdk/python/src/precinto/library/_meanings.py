@@ -1,6 +1,7 @@
 """Checks that a scan's labels have the same meanings in another label table.
 
-The node reports the meanings.
+The node reports a meaning for each label code: the label's description, or an opaque text if there is no
+description. Two labels are the same class only if both code and meaning are equal.
 """
 
 from __future__ import annotations
@@ -49,10 +50,10 @@ class HeldTable:
         """Explains the first of a scan's `codes` that this table lacks or defines differently, if any."""
         for code in sorted(codes):
             if code not in self.meanings or labels.meanings.get(code) != self.meanings[code]:
-                return self._describe(labels, code)
+                return self._describe_difference(labels, code)
         return None
 
-    def _describe(self, labels: ScanLabels, code: str) -> str:
+    def _describe_difference(self, labels: ScanLabels, code: str) -> str:
         table = labels.table
         if table is None:
             return f"the table of the label {code} is not published, or the agreement withholds its name"
@@ -102,7 +103,7 @@ class TableFetcher:
         self._client = client
         self._fetch_results: dict[ScanTable, HeldTable | None] = {}
 
-    def completed(self, labels: ScanLabels) -> ScanLabels:
+    def with_meanings(self, labels: ScanLabels) -> ScanLabels:
         """Returns a scan's labels with their meanings, after fetching their table if the node lacks it."""
         table = labels.table
         if table is None or table.held:
@@ -123,6 +124,7 @@ class TableFetcher:
         with suppress(PrecintoError):
             versions = tables.versions(table.owner, table.name)
             if version := next((it for it in versions if it.digest == table.sha256), None):
+                # Requesting the rows makes the node fetch the table's file.
                 tables.rows(table.owner, table.name, version)
         held_table = find_held(self._client, table.owner, table.name, table.version)
         return held_table if held_table and held_table.sha256 == table.sha256 else None

@@ -33,7 +33,10 @@ FORMAT = "precinto/training-set/1"
 
 
 def build(client: Client, asked: Namespace) -> Summary:
-    """Builds or updates a set. An earlier set stays intact until all records are listed."""
+    """Builds or updates a set. An earlier set stays intact until all records are listed.
+
+    `asked` holds the parsed command-line arguments.
+    """
     root = asked.directory
     directory.check_target(root)
     member = client.status().member
@@ -52,7 +55,7 @@ def build(client: Client, asked: Namespace) -> Summary:
             unannotated=asked.unannotated,
             terms=cache(client.library.terms),
             spool=spool,
-            completed=TableFetcher(client).completed,
+            completed=TableFetcher(client).with_meanings,
         )
         default_wait = 0 if asked.allow_incomplete else ARRIVAL_WAIT
         wait_for_arrival(
@@ -71,7 +74,7 @@ def build(client: Client, asked: Namespace) -> Summary:
                 root=root, entries=entries, classes=table.classes, spool=spool, boxes=asked.boxes
             )
             (writer.coco if asked.format == "coco" else writer.yolo)()
-            header = _header(asked, member, listed_at, table, entries) | {
+            header = _manifest_header(asked, member, listed_at, table, entries) | {
                 "meanings": _meanings(table, held_table)
             }
             write_manifest(root, header | outage.fields(), entries)
@@ -93,6 +96,7 @@ def _list_entries(client: Client, selection: Selection, summary: Summary) -> lis
 
     initial_coverage = client.reference_data.coverage(purpose=Purpose.RISK_MODEL_TRAINING)
     entries: dict[tuple[str, str], Entry] = {}
+    # `shown` displays a progress line.
     for scan in shown("records", scans(), sum(it.held for it in initial_coverage.sources)):
         key = scan.record.member, scan.record.id
         if key not in entries or entries[key].version < scan.record.version:
@@ -107,28 +111,32 @@ def _list_entries(client: Client, selection: Selection, summary: Summary) -> lis
 
 def _update_images(client: Client, args: Namespace, entries: Sequence[Entry], summary: Summary) -> None:
     """Downloads and removes images, so that the directory and the entries' views match the set."""
-    wanted: dict[str, list[tuple[Entry, View]]] = defaultdict(list)
+    views_by_digest: dict[str, list[tuple[Entry, View]]] = defaultdict(list)
     for entry in entries:
         for view in entry.views:
-            wanted[view.sha256].append((entry, view))
-    present, summary.removed = directory.keep_images(args.directory, wanted)
-    files = Fetcher(client.library, args.directory, present).fetch_all(wanted)
+            views_by_digest[view.sha256].append((entry, view))
+    existing_files, summary.removed = directory.keep_images(args.directory, views_by_digest)
+    files = Fetcher(client.library, args.directory, existing_files).fetch_all(views_by_digest)
+    # Drop the unusable views, and move each remaining file to the directory of its split.
     place(args.directory, entries, files, convert=getattr(args, "convert", False))
-    used = {view.sha256 for entry in entries for view in entry.views}
-    directory.keep_images(args.directory, used)
-    summary.removed += len(present.keys() - used)
-    summary.downloaded = sum(isinstance(it := files[digest], Fetched) and it.downloaded for digest in used)
+    used_digests = {view.sha256 for entry in entries for view in entry.views}
+    directory.keep_images(args.directory, used_digests)
+    summary.removed += len(existing_files.keys() - used_digests)
+    summary.downloaded = sum(
+        isinstance(it := files[digest], Fetched) and it.downloaded for digest in used_digests
+    )
 
 
 def _meanings(table: LabelTable, held_table: HeldTable) -> dict[str, str | None]:
     """Returns the meaning of each class.
 
-    A class without a description gets `None`, because its opaque meaning is valid only at this node.
+    A class without a description gets `None`, because the node reports an opaque text as its meaning, and
+    that text is valid only at this node.
     """
     return {it: held_table.meanings[it] if it in held_table.descriptions else None for it in table.classes}
 
 
-def _header(
+def _manifest_header(
     args: Namespace, member: str, listed_at: datetime, table: LabelTable, entries: Sequence[Entry]
 ) -> dict[str, Any]:
     return {

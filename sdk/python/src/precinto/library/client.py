@@ -83,7 +83,7 @@ class Library:
     ) -> Iterator[bytes]:
         """Downloads a file of a scan. Verify the content against `sha256`.
 
-        With `training`, the owner sees an analyst's read as training.
+        With `training`, the access report to the owner states that an analyst read the file for training.
         Raises `file-not-here` without a retry if the owner does not deliver the file.
         """
         path = ("v1", "records", "reference-data", id, "files", sha256)
@@ -96,20 +96,22 @@ class Library:
 
     def attach(self, path: Path, sha256: str) -> None:
         """Uploads the chunks of a file that the node lacks. The node verifies the digest."""
-        address = ("v1", "files", sha256)
+        file_route = ("v1", "files", sha256)
         try:
-            state = self._transport.get(*address)
+            upload = self._transport.get(*file_route)
         except PrecintoError as error:
             if error.code != "unknown-file":
                 raise
-            state = {"chunks": 0, "complete": False}
+            upload = {"chunks": 0, "complete": False}
         query = {"bytes": path.stat().st_size}
         with path.open("rb") as file:
-            while not state["complete"]:
-                file.seek(state["chunks"] * CHUNK_BYTES)
+            while not upload["complete"]:
+                file.seek(upload["chunks"] * CHUNK_BYTES)
                 body = ("application/octet-stream", file.read(CHUNK_BYTES))
-                chunk = (*address, str(state["chunks"]))
-                state = self._transport.request("PUT", chunk, query=query, body=body, repeatable=True)
+                chunk_route = (*file_route, str(upload["chunks"]))
+                upload = self._transport.request(
+                    "PUT", chunk_route, query=query, body=body, repeatable=True
+                )
 
     def pseudonym(self) -> str:
         """Returns the pseudonym under which the account appears in records."""
@@ -139,7 +141,7 @@ class Library:
             "taxonomy": _taxonomy(taxonomy),
             "annotations": _annotations_json(annotations),
         }
-        return self._file("PUT", (id, "annotations"), form, wait)
+        return self._submit_review("PUT", (id, "annotations"), form, wait)
 
     def adjudicate(
         self,
@@ -170,13 +172,15 @@ class Library:
             "taxonomy": _taxonomy(taxonomy),
             "reason": reason,
         }
-        return self._file("POST", (id, "adjudication"), form, wait)
+        return self._submit_review("POST", (id, "adjudication"), form, wait)
 
     def _label_tables(self) -> list[dict[str, Any]]:
         """Returns the versions of the label tables whose files the node holds."""
         return list(self._transport.get(*_LIBRARY, "labels")["tables"])
 
-    def _file(self, method: str, path: tuple[str, str], form: object, wait: float | None) -> Filing:
+    def _submit_review(
+        self, method: str, path: tuple[str, str], form: object, wait: float | None
+    ) -> Filing:
         response = self._transport.write(
             *_SCANS, *path, method=method, query=wait_query(wait), form=to_form(form)
         )

@@ -1,4 +1,4 @@
-"""Keeps the scans of one consignment in one split."""
+"""Keeps the scans of one consignment in the same split: training or validation."""
 
 from __future__ import annotations
 
@@ -14,9 +14,10 @@ def split_by_consignment(entries: Sequence[Entry], validation: Decimal) -> None:
     Identifiers are compared by their lookup tags, which are normalized and cannot be withheld. The split
     depends on the group's lowest tag, so further scans of a consignment do not change the split.
     """
+    # A union-find forest of tags. The root of each tree is the lowest tag of its group.
     parents: dict[str, str] = {}
 
-    def root(tag: str) -> str:
+    def lowest_linked_tag(tag: str) -> str:
         while (parent := parents.setdefault(tag, tag)) != tag:
             parents[tag] = parents[parent]
             tag = parent
@@ -27,8 +28,8 @@ def split_by_consignment(entries: Sequence[Entry], validation: Decimal) -> None:
     for entry in tagged_entries:
         # Two records with the same file show the same cargo, even if their identifiers differ.
         linked_tags = [tag_of_file.setdefault(it.sha256, entry.tags[0]) for it in entry.views]
-        lowest, *others = sorted({root(it) for it in (*entry.tags, *linked_tags)})
-        parents.update(dict.fromkeys(others, lowest))
+        lowest_tag, *higher_tags = sorted({lowest_linked_tag(it) for it in (*entry.tags, *linked_tags)})
+        parents.update(dict.fromkeys(higher_tags, lowest_tag))
     for entry in tagged_entries:
-        entry.consignment = root(entry.tags[0])
+        entry.consignment = lowest_linked_tag(entry.tags[0])
         entry.split = split_of("consignment", entry.consignment, validation)

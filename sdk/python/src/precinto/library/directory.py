@@ -17,8 +17,10 @@ LEFT_OUT = "left-out.jsonl"
 ORIGINALS = "originals"
 """The directory that holds the originals of converted images."""
 
-_IMAGE = re.compile(r"([0-9a-f]{64})\.(png|tiff|jpeg)")
-_DERIVED = re.compile(rf"[0-9a-f]{{64}}(\.(txt|npy)|{COPY}\.(png|txt|npy))|\.precinto-[0-9a-f]{{16}}\.\w+")
+_IMAGE_FILE_NAME = re.compile(r"([0-9a-f]{64})\.(png|tiff|jpeg)")
+_DERIVED_FILE_NAME = re.compile(
+    rf"[0-9a-f]{{64}}(\.(txt|npy)|{COPY}\.(png|txt|npy))|\.precinto-[0-9a-f]{{16}}\.\w+"
+)
 """Label files, converted copies, Ultralytics' image caches, and the temporary files of a killed build."""
 
 
@@ -49,7 +51,7 @@ def claim(root: Path) -> Iterator[None]:
 
 
 def remove_labels(root: Path) -> None:
-    """Removes everything that a build derives from the records. The manifest goes first."""
+    """Removes everything that a build derives from the records. The manifest is removed first."""
     names = [MANIFEST, LEFT_OUT, "data.yaml"]
     names += (name for it in SPLITS for name in (f"annotations/{it}.json", f"labels/{it}.cache"))
     for name in names:
@@ -57,7 +59,7 @@ def remove_labels(root: Path) -> None:
     labels = [root / "labels" / it for it in SPLITS]
     for folder in (root, root / "annotations", *labels, *_image_folders(root)):
         for path in _files(folder):
-            if _DERIVED.fullmatch(path.name):
+            if _DERIVED_FILE_NAME.fullmatch(path.name):
                 path.unlink()
     for folder in (root / "annotations", *labels, root / "labels"):
         if folder.is_dir() and not folder.is_symlink() and not any(folder.iterdir()):
@@ -70,26 +72,27 @@ def keep_images(root: Path, digests: Container[str]) -> tuple[dict[str, Path], i
     Returns the remaining files by digest, and the number of removed files.
     """
     remaining: dict[str, Path] = {}
-    removed = 0
+    removed_count = 0
     for folder in _image_folders(root):
         folder.mkdir(parents=True, exist_ok=True)
     for folder in (*_image_folders(root), root / ORIGINALS):
         for path in _files(folder):
-            if not (image := _IMAGE.fullmatch(path.name)):
+            if not (name_match := _IMAGE_FILE_NAME.fullmatch(path.name)):
                 continue
-            if image[1] in digests and image[1] not in remaining:
-                remaining[image[1]] = path
+            digest = name_match[1]
+            if digest in digests and digest not in remaining:
+                remaining[digest] = path
             else:
                 path.unlink()
-                removed += 1
-    return remaining, removed
+                removed_count += 1
+    return remaining, removed_count
 
 
 def foreign_files(root: Path) -> list[Path]:
     """Returns the files in the image directories that were not written by a build."""
     paths = (it for folder in _image_folders(root) for it in _files(folder))
     visible = (it for it in paths if not it.name.startswith("."))
-    return [it for it in visible if not _IMAGE.fullmatch(it.name.replace(f"{COPY}.png", ".png"))]
+    return [it for it in visible if not _IMAGE_FILE_NAME.fullmatch(it.name.replace(f"{COPY}.png", ".png"))]
 
 
 def _image_folders(root: Path) -> list[Path]:

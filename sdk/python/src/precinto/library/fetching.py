@@ -50,12 +50,13 @@ class Fetcher:
     def __init__(self, library: Library, root: Path, present: Mapping[str, Path]) -> None:
         self._library = library
         self._root = root
-        self._present = present
+        self._existing_files = present
         self._stop = threading.Event()
-        self._timeouts: Counter[str] = Counter()
+        self._timeouts_by_owner: Counter[str] = Counter()
 
     def fetch_all(self, wanted: Mapping[str, Sources]) -> dict[str, Fetched | LeftOutError]:
         """Returns the file of each digest, or the reason for its absence."""
+        # `shown` displays a progress line.
         results = dict(shown("images", self._fetch_each(wanted), len(wanted)))
         to_retry = {
             digest: wanted[digest]
@@ -85,7 +86,7 @@ class Fetcher:
             pool.shutdown(cancel_futures=True)
 
     def _fetch(self, digest: str, sources: Sources) -> Fetched | LeftOutError:
-        if (path := self._present.get(digest)) and path.is_file():
+        if (path := self._existing_files.get(digest)) and path.is_file():
             with path.open("rb") as file:
                 if hashlib.file_digest(file, "sha256").hexdigest() == digest:
                     return Fetched(path, downloaded=False)
@@ -102,13 +103,13 @@ class Fetcher:
         return next((it for it in errors if it.reason is Reason.NOT_DELIVERED), errors[0])
 
     def _download(self, entry: Entry, view: View) -> Path:
-        if self._timeouts[entry.member] >= MAX_TIMEOUTS:
+        if self._timeouts_by_owner[entry.member] >= MAX_TIMEOUTS:
             raise LeftOutError(Reason.NOT_DELIVERED, f"{MAX_TIMEOUTS} requests to {entry.member} timed out")
         started_at = time.monotonic()
         path = self._root / "images" / entry.split / view.original
         try:
             with staged(path) as temporary:
-                self._copy(entry, view, temporary)
+                self._download_and_verify(entry, view, temporary)
         except PrecintoError as error:
             if error.code in _FATAL_CODES or error.status in _FATAL_STATUSES:
                 raise
@@ -116,12 +117,13 @@ class Fetcher:
                 raise LeftOutError(Reason.FILE_LOST, error.detail) from None
             if error.code == "wrong-digest":
                 raise LeftOutError(Reason.FILE_MISMATCH, error.detail) from None
-            self._timeouts[entry.member] += time.monotonic() - started_at >= SLOW
+            is_timeout = time.monotonic() - started_at >= SLOW
+            self._timeouts_by_owner[entry.member] += is_timeout
             raise LeftOutError(Reason.NOT_DELIVERED, f"{error.detail} [{error.code}]") from None
-        self._timeouts[entry.member] = 0
+        self._timeouts_by_owner[entry.member] = 0
         return path
 
-    def _copy(self, entry: Entry, view: View, target: Path) -> None:
+    def _download_and_verify(self, entry: Entry, view: View, target: Path) -> None:
         digest = hashlib.sha256()
         with target.open("wb") as file:
             for chunk in self._library.file_chunks(

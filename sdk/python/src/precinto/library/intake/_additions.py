@@ -15,8 +15,7 @@ from precinto.annotations.reading import LOG
 from precinto.library.intake.collection import Item
 
 ADDITIONS = ("file_name", "answers")
-"""The added fields. A stored scan that differs from the input only in these is not reported as different.
-"""
+"""The added fields. A difference in these fields alone does not make a stored scan count as changed."""
 
 _MAX_NAME = 500
 _MIN_ANNOTATORS_FOR_MINORITY = 3
@@ -41,7 +40,7 @@ def answers_of(annotations: Sequence[dict[str, Any]]) -> list[dict[str, str]]:
 
 
 def with_answers(scan: dict[str, Any]) -> dict[str, Any]:
-    """Adds `answers` to a scan if only a minority drew some unreviewed object.
+    """Adds `answers` to a scan that has an unreviewed object which fewer than half of the annotators drew.
 
     Without that field, the majority would outvote the object. Any other scan is returned unchanged, so that
     nodes before 0.6 can receive it.
@@ -66,6 +65,7 @@ def omit_if_refused(client: Client, items: Sequence[Item]) -> None:
     used_fields = [name for name in ADDITIONS if any(name in it.document for it in items)]
     if not used_fields:
         return
+    # Test the schema by having the node validate a document that has `file_name`.
     # Omit the annotations, because their errors could fill the node's limited list of validation errors.
     probe = {name: it for name, it in items[0].document.items() if name not in ("annotations", *ADDITIONS)}
     (checked,) = client.reference_data.file([probe | {"file_name": "scan.png"}], mode=BatchMode.CHECK)
