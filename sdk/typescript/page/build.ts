@@ -13,7 +13,7 @@ const locales = readdirSync(LOCALES)
   .map((name) => [name.replace(/\.json$/, ""), JSON.parse(readFileSync(new URL(name, LOCALES), "utf8"))]);
 const { version } = JSON.parse(readFileSync(new URL("package.json", PACKAGE), "utf8"));
 
-function bundled(entry: string): string {
+function bundleAndMinify(entry: string): string {
   const { outputFiles } = buildSync({
     absWorkingDir: fileURLToPath(PACKAGE),
     entryPoints: [entry],
@@ -32,8 +32,8 @@ function cspHash(text: string): string {
   return `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
 }
 
-const style = bundled("page/style.css");
-const script = bundled("page/main.ts");
+const style = bundleAndMinify("page/style.css");
+const script = bundleAndMinify("page/main.ts");
 const policy = [
   "default-src 'none'",
   `script-src ${cspHash(script)}`,

@@ -25,17 +25,17 @@ export function titledCell(title: string | undefined, ...content: (Node | string
 }
 
 /** Renders the verifier library's error message, which is always in English. */
-export function problem(w: Words, message: string): HTMLElement {
+export function problem(words: Words, message: string): HTMLElement {
   return element(
     "p.hint",
-    `${w.t("details")} `,
+    `${words.t("details")} `,
     Object.assign(element("span", `${message}.`), { lang: "en" }),
   );
 }
 
-export function limits(w: Words, texts: string[]): HTMLElement[] {
+export function limits(words: Words, texts: string[]): HTMLElement[] {
   const items = texts.map((it) => element("li", it));
-  return texts.length > 0 ? [element("h3", w.t("limits")), element("ul", ...items)] : [];
+  return texts.length > 0 ? [element("h3", words.t("limits")), element("ul", ...items)] : [];
 }
 
 /**
@@ -44,15 +44,15 @@ export function limits(w: Words, texts: string[]): HTMLElement[] {
  * @param fingerprints the fingerprints of the file and of the network
  */
 export function description(
-  w: Words,
+  words: Words,
   describe: (query: Asked) => Description,
   fingerprints: Fact[],
 ): HTMLElement {
   const content = describe({});
-  const sections = element("div", ...content.sections.map((each) => section(w, each)));
+  const sections = element("div", ...content.sections.map((each) => section(words, each)));
   sections.ariaLive = "polite";
   const onQuery = (query: Asked): void =>
-    sections.replaceChildren(...describe(query).sections.map((each) => section(w, each)));
+    sections.replaceChildren(...describe(query).sections.map((each) => section(words, each)));
   return element(
     "section",
     element(
@@ -60,74 +60,82 @@ export function description(
       element("h2", content.verdict.text),
       element("p.lead", content.verdict.detail ?? ""),
       facts([
-        [w.t("subject"), { text: content.subject }],
-        [w.t("question"), { text: content.question }],
+        [words.t("subject"), { text: content.subject }],
+        [words.t("question"), { text: content.question }],
       ]),
     ),
     element("p", content.signed),
     ...content.notices.map((text) => element("p.notice", text)),
-    ...(content.problem ? [problem(w, content.problem)] : []),
-    ...(content.asks.effectiveMs !== undefined || content.asksScope ? [form(w, content, onQuery)] : []),
+    ...(content.problem ? [problem(words, content.problem)] : []),
+    // Offer the form only if another time, type or role can change the sections.
+    ...(content.asks.effectiveMs !== undefined || content.asksScope
+      ? [queryForm(words, content, onQuery)]
+      : []),
     sections,
-    element("section.limits", ...limits(w, content.limits), facts(fingerprints)),
+    element("section.limits", ...limits(words, content.limits), facts(fingerprints)),
   );
 }
 
-function section(w: Words, content: Section): HTMLElement {
+function section(words: Words, content: Section): HTMLElement {
   return element(
     "article",
     element("h3", content.title),
     ...(content.verdict ? [element("div.standing", ...cell(content.verdict))] : []),
     ...(content.texts ?? []).map((text) => element("p", text)),
     facts(content.facts ?? []),
-    ...(content.table?.rows.length ? table(w, content.table) : []),
+    ...(content.table?.rows.length ? table(words, content.table) : []),
   );
 }
 
 /** Renders a paginated table. */
-function table(w: Words, { columns, rows: all, groups = [] }: Table): HTMLElement[] {
-  const choices = [{ label: w.t("list.all"), rows: all }, ...groups];
-  const options = choices.map((it) => new Option(`${it.label} (${w.count(it.rows.length)})`));
+function table(words: Words, { columns, rows: all, groups = [] }: Table): HTMLElement[] {
+  const choices = [{ label: words.t("list.all"), rows: all }, ...groups];
+  const options = choices.map((it) => new Option(`${it.label} (${words.count(it.rows.length)})`));
   const filter = element("select", ...options) as HTMLSelectElement;
-  const button = (key: "list.previous" | "list.next") => element("button", w.t(key)) as HTMLButtonElement;
+  const button = (key: "list.previous" | "list.next") =>
+    element("button", words.t(key)) as HTMLButtonElement;
   const previous = button("list.previous");
   const next = button("list.next");
   const range = element("p");
   const body = element("tbody");
   range.role = "status";
 
-  function show(start: number): void {
+  function showPage(start: number): void {
     const rows = choices[filter.selectedIndex]?.rows ?? all;
-    const shown = rows.slice(start, start + PAGE_SIZE);
+    const pageRows = rows.slice(start, start + PAGE_SIZE);
     body.replaceChildren(
-      ...shown.map((row) =>
+      ...pageRows.map((row) =>
         element("tr", ...row.map((it, index) => titledCell(columns[index], ...cell(it)))),
       ),
     );
     const values = {
-      from: w.count(start + 1),
-      to: w.count(start + shown.length),
-      total: w.count(rows.length),
+      from: words.count(start + 1),
+      to: words.count(start + pageRows.length),
+      total: words.count(rows.length),
     };
-    range.textContent = w.t(rows.length > 0 ? "list.range" : "list.empty", values);
+    range.textContent = words.t(rows.length > 0 ? "list.range" : "list.empty", values);
     previous.disabled = start === 0;
     next.disabled = start + PAGE_SIZE >= rows.length;
-    previous.onclick = () => show(start - PAGE_SIZE);
-    next.onclick = () => show(start + PAGE_SIZE);
+    previous.onclick = () => showPage(start - PAGE_SIZE);
+    next.onclick = () => showPage(start + PAGE_SIZE);
   }
-  filter.onchange = () => show(0);
-  show(0);
+  filter.onchange = () => showPage(0);
+  showPage(0);
   return [
-    ...(groups.length > 0 ? [element("label", w.t("list.show"), filter)] : []),
+    ...(groups.length > 0 ? [element("label", words.t("list.show"), filter)] : []),
     ...(all.length > PAGE_SIZE ? [element("p.pager", previous, next), range] : []),
     element("table", element("thead", element("tr", ...columns.map((it) => element("th", it)))), body),
   ];
 }
 
 /** Renders the form in which the reader changes the times or the scope of the file's query. */
-function form(w: Words, { asks, asksScope }: Description, onQuery: (query: Asked) => void): HTMLElement {
+function queryForm(
+  words: Words,
+  { asks, asksScope }: Description,
+  onQuery: (query: Asked) => void,
+): HTMLElement {
   const query = new Map<keyof Asked, unknown>();
-  function set(name: keyof Asked, value: unknown): void {
+  function updateQuery(name: keyof Asked, value: unknown): void {
     if (value === null) query.delete(name);
     else query.set(name, value);
     onQuery(Object.fromEntries(query));
@@ -136,20 +144,20 @@ function form(w: Words, { asks, asksScope }: Description, onQuery: (query: Asked
     const fileTimeMs = asks[`${name}Ms`];
     if (fileTimeMs === undefined) return [];
     // The input has a precision of one minute. While it shows its initial minute, the query uses the file's exact time.
-    const minute = Number(fileTimeMs - (fileTimeMs % 60_000n));
+    const initialMinuteMs = Number(fileTimeMs - (fileTimeMs % 60_000n));
     const input = Object.assign(document.createElement("input"), { type: "datetime-local" });
-    input.valueAsNumber = minute;
+    input.valueAsNumber = initialMinuteMs;
     input.onchange = () => {
       const ms = input.valueAsNumber;
-      set(`${name}Ms`, Number.isNaN(ms) || ms === minute ? null : BigInt(ms));
+      updateQuery(`${name}Ms`, Number.isNaN(ms) || ms === initialMinuteMs ? null : BigInt(ms));
     };
-    return element("label", w.t(name), input);
+    return element("label", words.t(name), input);
   });
   const scope = (asksScope ? (["type", "role"] as const) : []).map((name) => {
-    const options = w.options(name).map(([value, label]) => new Option(label, value));
-    const select = element("select", new Option(w.t("asInFile"), ""), ...options) as HTMLSelectElement;
-    select.onchange = () => set(name, select.value || null);
-    return element("label", w.t(name), select);
+    const options = words.options(name).map(([value, label]) => new Option(label, value));
+    const select = element("select", new Option(words.t("asInFile"), ""), ...options) as HTMLSelectElement;
+    select.onchange = () => updateQuery(name, select.value || null);
+    return element("label", words.t(name), select);
   });
-  return element("details", element("summary", w.t("otherQuestion")), ...times, ...scope);
+  return element("details", element("summary", words.t("otherQuestion")), ...times, ...scope);
 }

@@ -11,12 +11,13 @@ export interface ChosenFile {
   file: File;
 }
 
+/** A file after its check. */
 export interface Item {
   path: string;
   /** SHA-256, in hex; empty if the file is unreadable, or larger than any proof. */
   digest: string;
   checked: Checked;
-  /** The verified bundles of a list, with their rows. */
+  /** For a list proof: each verified bundle, with the rows that it proves. */
   parts?: { proven: Proven; rows: Row[] }[];
 }
 
@@ -38,7 +39,7 @@ export async function addDirectory(
   // Prefer file system handles. In Chromium, `webkitGetAsEntry` cannot list a directory if the page was opened from a
   // local file.
   if (item.getAsFileSystemHandle) await walkHandle(await item.getAsFileSystemHandle(), "", files);
-  else await walk(item.webkitGetAsEntry() as FileSystemDirectoryEntry, files);
+  else await walkDirectoryEntry(item.webkitGetAsEntry() as FileSystemDirectoryEntry, files);
 }
 
 async function walkHandle(handle: Handle, parent: string, files: ChosenFile[]): Promise<void> {
@@ -50,14 +51,14 @@ async function walkHandle(handle: Handle, parent: string, files: ChosenFile[]): 
   }
 }
 
-async function walk(directory: FileSystemDirectoryEntry, files: ChosenFile[]): Promise<void> {
+async function walkDirectoryEntry(directory: FileSystemDirectoryEntry, files: ChosenFile[]): Promise<void> {
   const reader = directory.createReader();
   for (;;) {
     const entries = await new Promise<FileSystemEntry[]>((...settle) => reader.readEntries(...settle));
     if (entries.length === 0) return;
     for (const entry of entries) {
       if (files.length > MAX_FILES) return;
-      if (entry.isDirectory) await walk(entry as FileSystemDirectoryEntry, files);
+      if (entry.isDirectory) await walkDirectoryEntry(entry as FileSystemDirectoryEntry, files);
       else {
         const file = await new Promise<File>((...settle) => (entry as FileSystemFileEntry).file(...settle));
         files.push({ path: entry.fullPath.slice(1), file });
@@ -80,11 +81,11 @@ export async function checkAll(
   chosen: ChosenFile[],
   trust: Trust,
   signal: AbortSignal,
-  report: (fraction: number) => void,
+  reportProgress: (fraction: number) => void,
 ): Promise<Item[]> {
   const items: Item[] = [];
   const onProgress = (done: number, total: number): void =>
-    report((items.length + done / total) / chosen.length);
+    reportProgress((items.length + done / total) / chosen.length);
   for (const { path, file } of chosen) {
     const parts: Item["parts"] = [];
     const onPart = (proven: Proven, rows: Row[]): void => void parts.push({ proven, rows });

@@ -31,7 +31,7 @@ const trustInput = requireElement("#trust", HTMLInputElement);
 const trustState = requireElement("#trust-state", HTMLElement);
 const proofInput = requireElement("#proof", HTMLInputElement);
 const directoryInput = requireElement("#directory", HTMLInputElement);
-const scanned = requireElement("#scanned", HTMLTextAreaElement);
+const scannedTextInput = requireElement("#scanned", HTMLTextAreaElement);
 const result = requireElement("#result", HTMLElement);
 
 /** The read limit for a trust file. A larger file is truncated, and is therefore refused. */
@@ -40,28 +40,28 @@ const MAX_TRUST_BYTES = 8 * 1024 * 1024;
 /**
  * The render function of each page area. A change of language calls these again, without repeating the verification.
  */
-const views = new Map<HTMLElement, (w: Words) => HTMLElement[]>();
+const views = new Map<HTMLElement, (words: Words) => HTMLElement[]>();
 let currentCheck = new AbortController();
 let messages = LOCALES.en;
 let members: Member[] = [];
 // Start with the input's files, because a browser may restore the selection after a reload.
 let chosenFiles: ChosenFile[] = [...(proofInput.files ?? [])].map(chosenOf);
 
-function show(area: HTMLElement, view: (w: Words) => HTMLElement[]): void {
+function show(area: HTMLElement, view: (words: Words) => HTMLElement[]): void {
   const names = memberNames(members, messages["language.locale"]);
   views.set(area, view);
   area.replaceChildren(...view(new Words(messages, { member: (id) => names.get(id) })));
 }
 
-function showResult(view: (w: Words) => HTMLElement[]): void {
+function showResult(view: (words: Words) => HTMLElement[]): void {
   show(result, view);
   result.scrollIntoView();
   result.focus({ preventScroll: true });
 }
 
 /** Selects the first of these languages that the page has, or else English. */
-function translate(wanted: readonly string[]): void {
-  const tags = wanted.flatMap((it) => [it, it.split("-")[0] as string]);
+function translate(preferredLanguages: readonly string[]): void {
+  const tags = preferredLanguages.flatMap((it) => [it, it.split("-")[0] as string]);
   const tag = tags.find((it) => Object.keys(LOCALES).includes(it)) ?? "en";
   messages = LOCALES[tag] as Messages;
   document.documentElement.lang = language.value = tag;
@@ -72,51 +72,54 @@ function translate(wanted: readonly string[]): void {
   views.forEach((view, area) => show(area, view));
 }
 
-const read = async (file: File): Promise<Uint8Array> =>
+const readTrustBytes = async (file: File): Promise<Uint8Array> =>
   new Uint8Array(await file.slice(0, MAX_TRUST_BYTES).arrayBuffer());
 
-async function check(signal: AbortSignal): Promise<void> {
+async function checkChosenFiles(signal: AbortSignal): Promise<void> {
   for (const area of [trustState, result]) show(area, () => []); // Clear the previous results.
   const trustInputs = [...(trustInput.files ?? [])].slice(0, 4);
   const isNamesProof = (file: File): boolean => file.name.endsWith(".precinto");
-  const trustFiles = await Promise.all(trustInputs.filter((it) => !isNamesProof(it)).map(read));
-  const nameFiles = await Promise.all(trustInputs.filter(isNamesProof).map(read));
+  const trustFiles = await Promise.all(trustInputs.filter((it) => !isNamesProof(it)).map(readTrustBytes));
+  const nameFiles = await Promise.all(trustInputs.filter(isNamesProof).map(readTrustBytes));
   signal.throwIfAborted();
   if (trustFiles.length === 0) {
-    return show(trustState, (w) =>
-      chosenFiles.length + trustInputs.length > 0 ? [element("p.problem", w.t("needsTrust"))] : [],
+    return show(trustState, (words) =>
+      chosenFiles.length + trustInputs.length > 0 ? [element("p.problem", words.t("needsTrust"))] : [],
     );
   }
   const trusted = loadTrust(trustFiles, nameFiles);
   if (trusted === null) return;
   const { trust, network } = trusted;
-  if (chosenFiles.length === 0) return show(result, (w) => [facts(network(w))]);
+  if (chosenFiles.length === 0) return show(result, (words) => [facts(network(words))]);
   if (chosenFiles.length > MAX_FILES) {
-    return show(result, (w) => [element("p.problem", w.t("tooMany", { count: w.count(MAX_FILES) }))]);
+    return show(result, (words) => [
+      element("p.problem", words.t("tooMany", { count: words.count(MAX_FILES) })),
+    ]);
   }
   const bar = document.createElement("progress");
-  show(result, (w) => [element("label", w.t("progress"), bar)]);
+  show(result, (words) => [element("label", words.t("progress"), bar)]);
   const items = await checkAll(chosenFiles, trust, signal, (fraction) => (bar.value = fraction));
   const checkedMs = BigInt(Date.now());
   for (const { checked } of items) {
     if (checked.result === "verified" && checked.proven) members.push(...provenMembers(checked.proven));
   }
   const showReport = (): void =>
-    showResult((w) => [report(w, { items, trust, checkedMs, network: network(w) }, showFile)]);
-  function cutOffWarning(w: Words, item: Item): HTMLElement[] {
+    showResult((words) => [report(words, { items, trust, checkedMs, network: network(words) }, showFile)]);
+  /** Warns if a list's results change when the data recorded after the list's query is included. */
+  function newerDataWarning(words: Words, item: Item): HTMLElement[] {
     const list = item.checked.result === "verified" && item.checked.list;
-    const text = list && list.knownMs < list.timeMs && summary(w, item, notesOf([item], trust, w));
+    const text = list && list.knownMs < list.timeMs && summary(words, item, notesOf([item], trust, words));
     return text ? [element("p.problem", text)] : [];
   }
   const showFile = (item: Item, { path, digest, checked } = item): void =>
-    showResult((w) => [
-      ...cutOffWarning(w, item),
+    showResult((words) => [
+      ...newerDataWarning(words, item),
       ...(items.length > 1
-        ? [Object.assign(element("button", w.t("report.back")), { onclick: showReport })]
+        ? [Object.assign(element("button", words.t("report.back")), { onclick: showReport })]
         : []),
-      description(w, (query) => describe(checked, trust, w, query), [
-        ...factsOf([w.t("file"), sanitize(path)], ["SHA-256", code(digest)]),
-        ...network(w),
+      description(words, (query) => describe(checked, trust, words, query), [
+        ...factsOf([words.t("file"), sanitize(path)], ["SHA-256", code(digest)]),
+        ...network(words),
       ]),
     ]);
   if (items.length === 1) showFile(items[0] as Item);
@@ -130,7 +133,7 @@ async function check(signal: AbortSignal): Promise<void> {
 function loadTrust(
   files: Uint8Array[],
   proofs: Uint8Array[],
-): { trust: Trust; network: (w: Words) => Fact[] } | null {
+): { trust: Trust; network: (words: Words) => Fact[] } | null {
   let cause: MessageKey = "cause.trust";
   try {
     const trustFile = files.find((it) => !readNames(it)) ?? (files[0] as Uint8Array);
@@ -149,19 +152,25 @@ function loadTrust(
     if (proofs.length > 0 && proven.length === 0) throw new Refused("trust", "the file lists no members");
     members = [...(names?.founders ?? []), ...proven];
     const ids = [...new Set(signers.map((it) => it.member))].sort();
-    show(trustState, (w) => {
-      const isNamed = ids.every((id) => members.some((it) => it.id === id));
-      const values = { members: w.list(ids.map((id) => w.member(id))) };
-      return [element("p.hint", isNamed ? w.t("signerSet", values) : w.t("addNames"))];
+    show(trustState, (words) => {
+      const areAllNamed = ids.every((id) => members.some((it) => it.id === id));
+      const values = { members: words.list(ids.map((id) => words.member(id))) };
+      return [element("p.hint", areAllNamed ? words.t("signerSet", values) : words.t("addNames"))];
     });
-    const network = (w: Words): Fact[] =>
-      factsOf([w.t("network"), names?.network], [w.t("trustFingerprint"), code(trustFingerprint(trust))]);
+    const network = (words: Words): Fact[] =>
+      factsOf(
+        [words.t("network"), names?.network],
+        [words.t("trustFingerprint"), code(trustFingerprint(trust))],
+      );
     return { trust, network };
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
-    show(trustState, (w) => [
-      element("p.problem", cause === "cause.trust" ? `${w.t(cause)} ${w.t("advice.trust")}` : w.t(cause)),
-      problem(w, error.message),
+    show(trustState, (words) => [
+      element(
+        "p.problem",
+        cause === "cause.trust" ? `${words.t(cause)} ${words.t("advice.trust")}` : words.t(cause),
+      ),
+      problem(words, error.message),
     ]);
     return null;
   }
@@ -174,7 +183,7 @@ function setInputFiles(files: File[], input: HTMLInputElement): void {
 }
 
 /** Sets the files to check, and clears the inputs other than `source`. */
-function choose(files: ChosenFile[], source?: HTMLInputElement): void {
+function setChosenFiles(files: ChosenFile[], source?: HTMLInputElement): void {
   chosenFiles = files;
   if (source !== directoryInput) directoryInput.value = "";
   if (source !== proofInput) setInputFiles(source ? [] : files.map((it) => it.file), proofInput);
@@ -185,7 +194,7 @@ function choose(files: ChosenFile[], source?: HTMLInputElement): void {
  * trust file inside a directory is therefore never used, and a drop of more than two items does not replace
  * the reader's trust file.
  */
-async function drop(items: DataTransferItem[], signal: AbortSignal): Promise<void> {
+async function handleDrop(items: DataTransferItem[], signal: AbortSignal): Promise<void> {
   const acceptsTrustFile = items.length <= 2 || !trustInput.files?.length;
   const proofFiles = [] as ChosenFile[];
   const trustFiles = [] as File[];
@@ -194,26 +203,27 @@ async function drop(items: DataTransferItem[], signal: AbortSignal): Promise<voi
     items.map(async (item) => {
       if (item.webkitGetAsEntry()?.isDirectory) return addDirectory(item, proofFiles);
       const file = item.getAsFile();
-      const bytes = file && acceptsTrustFile && (await read(file));
+      const bytes = file && acceptsTrustFile && (await readTrustBytes(file));
       if (bytes && unlessRefused(() => readTrust(bytes))) trustFiles.push(file);
       else if (file) proofFiles.push(chosenOf(file));
     }),
   );
   signal.throwIfAborted();
   if (trustFiles.length > 0) setInputFiles(trustFiles, trustInput);
-  if (proofFiles.length > 0) choose(proofFiles);
+  if (proofFiles.length > 0) setChosenFiles(proofFiles);
 }
 
 /** Cancels the running check, and starts another after `prepare`. */
-async function start(prepare?: (signal: AbortSignal) => unknown): Promise<void> {
+async function restartCheck(prepare?: (signal: AbortSignal) => unknown): Promise<void> {
   currentCheck.abort();
   currentCheck = new AbortController();
   const { signal } = currentCheck;
   try {
     await prepare?.(signal);
-    await check(signal);
+    await checkChosenFiles(signal);
   } catch (error) {
-    if (!signal.aborted) show(result, (w) => [element("p.problem", w.t("failed")), problem(w, `${error}`)]);
+    if (!signal.aborted)
+      show(result, (words) => [element("p.problem", words.t("failed")), problem(words, `${error}`)]);
   }
 }
 
@@ -223,18 +233,18 @@ for (const [tag, it] of Object.entries(LOCALES)) {
 language.addEventListener("change", () => translate([language.value]));
 translate(navigator.languages);
 
-trustInput.addEventListener("change", () => start());
+trustInput.addEventListener("change", () => restartCheck());
 for (const input of [proofInput, directoryInput]) {
   input.addEventListener("change", () =>
-    start(() => choose([...(input.files ?? [])].map(chosenOf), input)),
+    restartCheck(() => setChosenFiles([...(input.files ?? [])].map(chosenOf), input)),
   );
 }
 requireElement("#verify-text", HTMLElement).addEventListener("click", () => {
-  void start(() => choose([chosenOf(new File([scanned.value], messages.scanned))]));
+  void restartCheck(() => setChosenFiles([chosenOf(new File([scannedTextInput.value], messages.scanned))]));
 });
 document.addEventListener("dragover", (event) => event.preventDefault());
 document.addEventListener("drop", (event) => {
   event.preventDefault();
-  void start((signal) => drop([...(event.dataTransfer?.items ?? [])], signal));
+  void restartCheck((signal) => handleDrop([...(event.dataTransfer?.items ?? [])], signal));
 });
-void start();
+void restartCheck();

@@ -1,4 +1,4 @@
-/** The newest signed data in a set of files (docs/assurance/FORMATS.md). */
+/** Merges the listings of several verified files, to find the newest signed data (docs/assurance/FORMATS.md). */
 import { hexToBytes } from "@noble/hashes/utils";
 import { compare, toHex } from "../src/bytes.js";
 import { applyRemovals } from "../src/former.js";
@@ -11,21 +11,23 @@ interface FileListing {
   key: string;
   records: StateRecord[];
   file: string;
+  /** The bundle's position in ledger order. A higher rank is newer. */
   rank: number;
 }
 
 export const listingsOf = ({ claims }: Proven): ProvenListing[] =>
   claims.filter((it) => it.kind === "listing");
 
+/** Returns the state key prefix of a lookup tag's authorization histories ("h") or aliases ("i"). */
 export const operatorKey = (trust: Trust, kind: "h" | "i", tag: string): Uint8Array =>
   stateKey(trust.contracts.get("aeo") ?? 0, kind, hexToBytes(tag));
 
 export class NewestState {
   readonly #listingsByPrefix = new Map<string, FileListing>();
-  readonly #keys: string[];
-  readonly #removals = new Map<string, Uint8Array>();
+  readonly #sortedPrefixes: string[];
+  readonly #removalPrefixes = new Map<string, Uint8Array>();
   readonly #signers = new Map<string, Proven["signers"]["signers"][number]>();
-  readonly #merged = new Map<string, { listing: ProvenListing; file: string } | null>();
+  readonly #mergeCache = new Map<string, { listing: ProvenListing; file: string } | null>();
   readonly #timeMs: bigint;
 
   constructor(
@@ -37,10 +39,10 @@ export class NewestState {
       for (const it of proven.signers.signers) this.#signers.set(it.member, it);
       for (const { prefix, records, formerMember } of listingsOf(proven)) {
         this.#listingsByPrefix.set(toHex(prefix), { key: toHex(prefix), records, file, rank });
-        if (formerMember) this.#removals.set(formerMember.member, prefix);
+        if (formerMember) this.#removalPrefixes.set(formerMember.member, prefix);
       }
     });
-    this.#keys = [...this.#listingsByPrefix.keys()].sort();
+    this.#sortedPrefixes = [...this.#listingsByPrefix.keys()].sort();
     this.#timeMs = bundles.at(-1)?.proven.timeMs ?? 0n;
   }
 
@@ -48,14 +50,14 @@ export class NewestState {
    * Returns a copy of `original` whose listings contain the newest records under `prefixes`. Also returns the source
    * file of each listing.
    */
-  refreshed(
+  withNewestRecords(
     original: Proven,
     prefixes: Uint8Array[],
   ): { proven: Proven; files: Map<ProvenListing, string> } {
-    const aliases = prefixes.flatMap((it) => this.#listing(it)?.listing.aliases?.found ?? []);
-    const targets = aliases.map((it) => operatorKey(this.trust, "h", it.operator));
-    const listings = [...prefixes, ...targets, ...this.#removals.values()].flatMap(
-      (it) => this.#listing(it) ?? [],
+    const aliases = prefixes.flatMap((it) => this.#mergedListing(it)?.listing.aliases?.found ?? []);
+    const aliasTargets = aliases.map((it) => operatorKey(this.trust, "h", it.operator));
+    const listings = [...prefixes, ...aliasTargets, ...this.#removalPrefixes.values()].flatMap(
+      (it) => this.#mergedListing(it) ?? [],
     );
     const files = new Map(listings.map((it) => [it.listing, it.file]));
     const claims = [...files.keys()].sort((a, b) => compare(a.prefix, b.prefix));
@@ -68,20 +70,25 @@ export class NewestState {
    * Merges the records under a prefix from all files, and returns them with the name of the newest contributing file.
    * Returns null if no single file covers the whole prefix.
    */
-  #listing(prefix: Uint8Array): { listing: ProvenListing; file: string } | null {
+  #mergedListing(prefix: Uint8Array): { listing: ProvenListing; file: string } | null {
     const key = toHex(prefix);
-    if (this.#merged.has(key)) return this.#merged.get(key) ?? null;
+    if (this.#mergeCache.has(key)) return this.#mergeCache.get(key) ?? null;
+    // Collect the listings that cover the whole prefix. The loop below adds those that cover a part of it.
     const listings = [...prefix].flatMap(
       (_, index) => this.#listingsByPrefix.get(key.slice(0, 2 * index + 2)) ?? [],
     );
     if (listings.length === 0) return null;
-    for (let at = this.#firstIndexAfter(key); this.#keys[at]?.startsWith(key); at++) {
-      listings.push(this.#listingsByPrefix.get(this.#keys[at] as string) as FileListing);
+    for (
+      let position = this.#firstIndexAfter(key);
+      this.#sortedPrefixes[position]?.startsWith(key);
+      position++
+    ) {
+      listings.push(this.#listingsByPrefix.get(this.#sortedPrefixes[position] as string) as FileListing);
     }
     let records: StateRecord[] = [];
-    for (const listed of listings.sort((a, b) => a.rank - b.rank)) {
-      records = records.filter((it) => !toHex(it.key).startsWith(listed.key));
-      records = records.concat(listed.records.filter((it) => toHex(it.key).startsWith(key)));
+    for (const fileListing of listings.sort((a, b) => a.rank - b.rank)) {
+      records = records.filter((it) => !toHex(it.key).startsWith(fileListing.key));
+      records = records.concat(fileListing.records.filter((it) => toHex(it.key).startsWith(key)));
     }
     // Copy the entries: `applyRemovals` modifies them, and the page still shows the originals.
     const copies = records.map((it) => ({
@@ -93,17 +100,17 @@ export class NewestState {
       listing: listingOf(prefix, sorted, this.trust.contracts),
       file: listings.at(-1)?.file ?? "",
     };
-    this.#merged.set(key, merged);
+    this.#mergeCache.set(key, merged);
     return merged;
   }
 
   /** Returns the index of the first key that is greater than `key`. */
   #firstIndexAfter(key: string): number {
     let low = 0;
-    let high = this.#keys.length;
+    let high = this.#sortedPrefixes.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      if ((this.#keys[middle] as string) <= key) low = middle + 1;
+      if ((this.#sortedPrefixes[middle] as string) <= key) low = middle + 1;
       else high = middle;
     }
     return low;

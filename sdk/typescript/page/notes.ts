@@ -3,7 +3,7 @@
  * the newest signed data of all files.
  */
 import { toHex } from "../src/bytes.js";
-import { oneLine, sectionsOf } from "../src/describe/index.js";
+import { oneLineAnswer, sectionsOf } from "../src/describe/index.js";
 import { rowAnswer } from "../src/describe/list.js";
 import { sanitize, joined } from "../src/describe/model.js";
 import { laterChangeOf, recordsOf } from "../src/describe/records.js";
@@ -28,10 +28,10 @@ import { listingsOf, NewestState, operatorKey } from "./newest.js";
 export type Notes = Map<Item, (string | null)[]>;
 
 /** Returns a comparison key for a listing. A record log is append-only, so its length is enough. */
-const contentOf = ({ records }: ProvenListing): string =>
+const comparisonKey = ({ records }: ProvenListing): string =>
   records.map((it) => `${toHex(it.key)} ${it.value ? toHex(it.value) : it.entries?.length}`).join();
 
-export function notesOf(items: Item[], trust: Trust, w: Words): Notes {
+export function notesOf(items: Item[], trust: Trust, words: Words): Notes {
   const partsOf = ({ checked, parts = [] }: Item): NonNullable<Item["parts"]> =>
     checked.result !== "verified" ? [] : checked.proven ? [{ proven: checked.proven, rows: [] }] : parts;
   const bundles = items.flatMap((it) =>
@@ -40,59 +40,62 @@ export function notesOf(items: Item[], trust: Trust, w: Words): Notes {
   const newest = new NewestState(bundles, trust);
   const aeo = trust.contracts.get("aeo");
 
-  function notes(item: Item): (string | null)[] {
+  function notesOfFile(item: Item): (string | null)[] {
     const { checked } = item;
     if (checked.result !== "verified") return [];
     const { list, exported } = checked;
     let index = 0;
     return partsOf(item).flatMap(({ proven: original, rows }) => {
-      const originalContents = new Set(["", ...listingsOf(original).map(contentOf)]);
-      function note(
-        before: string,
+      const originalContents = new Set(["", ...listingsOf(original).map(comparisonKey)]);
+      function noteIfChanged(
+        originalAnswer: string,
         prefixes: Uint8Array[],
         evaluate: (it: Proven) => string,
       ): string | null {
-        const { proven, files } = newest.refreshed(original, prefixes);
+        const { proven, files } = newest.withNewestRecords(original, prefixes);
         const answer = evaluate(proven);
         const newerFiles = new Set(
-          [...files].filter(([it]) => !originalContents.has(contentOf(it))).map((it) => it[1]),
+          [...files].filter(([it]) => !originalContents.has(comparisonKey(it))).map((it) => it[1]),
         );
-        const values = { answer, files: w.list(newerFiles) };
-        return answer === before ? null : w.t(newerFiles.size > 0 ? "note.changed" : "note.cutOff", values);
+        const values = { answer, files: words.list(newerFiles) };
+        return answer === originalAnswer
+          ? null
+          : words.t(newerFiles.size > 0 ? "note.changed" : "note.cutOff", values);
       }
       if (!list) {
-        const evaluate = (it: Proven): string => answerLine(w, original, it, exported, trust);
+        const evaluate = (it: Proven): string => answerLine(words, original, it, exported, trust);
         // Always include the prefix of the identifier's aliases. A status proof omits it if there were no aliases, but
         // a newer file may list some.
         const subject = original.question?.subject;
         const aliases = subject && "tag" in subject ? [operatorKey(trust, "i", subject.tag)] : [];
-        return note(
+        return noteIfChanged(
           evaluate(original),
           [...listingsOf(original).map((it) => it.prefix), ...aliases],
           evaluate,
         );
       }
       return rows.map((row) => {
-        const tags = row.subjects.flatMap(({ tag }) => [
+        // A row depends on histories ("h"), aliases ("i") and arrangements ("m").
+        const operatorPrefixes = row.subjects.flatMap(({ tag }) => [
           operatorKey(trust, "h", tag),
           operatorKey(trust, "i", tag),
         ]);
         const evaluate = (it: Proven): string =>
-          rowAnswer(w, rowDecider(it, { ...list, knownMs: it.timeMs }, aeo, false)(row));
-        return note(
-          rowAnswer(w, list.rows[index++] as ProvenRow),
-          [...tags, stateKey(aeo ?? 0, "m")],
+          rowAnswer(words, rowDecider(it, { ...list, knownMs: it.timeMs }, aeo, false)(row));
+        return noteIfChanged(
+          rowAnswer(words, list.rows[index++] as ProvenRow),
+          [...operatorPrefixes, stateKey(aeo ?? 0, "m")],
           evaluate,
         );
       });
     });
   }
-  return new Map(items.map((it) => [it, notes(it)]));
+  return new Map(items.map((it) => [it, notesOfFile(it)]));
 }
 
 /** Evaluates the query stored in `original` against the listings in `data`. */
 function answerLine(
-  w: Words,
+  words: Words,
   original: Proven,
   data: Proven,
   exported: Exported | undefined,
@@ -100,15 +103,15 @@ function answerLine(
 ): string {
   const { effectiveMs = original.timeMs, knownMs = original.timeMs, subject } = original.question ?? {};
   const times = { effectiveMs, knownMs: data === original ? knownMs : data.timeMs };
-  if (subject) return oneLine(w, data, { subject, ...times });
+  if (subject) return oneLineAnswer(words, data, { subject, ...times });
   const newestRecords = recordsOf(data, exported, trust);
   const laterChanges = recordsOf(original, exported, trust).map(({ version }, index) => {
-    return w.t(laterChangeOf(version, newestRecords[index]?.versions.at(-1) ?? version) ?? "notarized");
+    return words.t(laterChangeOf(version, newestRecords[index]?.versions.at(-1) ?? version) ?? "notarized");
   });
   const claims = listingsOf(data).filter((it) => !it.versions);
-  const sections = sectionsOf(w, { ...data, claims, disclosed: null }, undefined, trust, times).all;
+  const sections = sectionsOf(words, { ...data, claims, disclosed: null }, undefined, trust, times).all;
   const reasons = benefits(data, times).flatMap((it) =>
-    it.reason === "due" ? [] : w.t(`reason.${it.reason}`),
+    it.reason === "due" ? [] : words.t(`reason.${it.reason}`),
   );
   return joined([...laterChanges, ...sections.map((it) => it.verdict?.text), ...reasons], "; ");
 }

@@ -12,6 +12,7 @@ import { grouped, type Notes, notesOf } from "./notes.js";
 /** `build.ts` inserts the package's version. */
 declare const VERSION: string;
 
+/** The colour of each result. "overtaken" means that newer data changes a verified file's answer. */
 const TONES = {
   refused: "ended",
   "other-network": "suspended",
@@ -41,79 +42,87 @@ export interface Run {
   network: Fact[];
 }
 
-/** @param open shows the full description of a file */
+/** Renders the report. `open` shows the full description of a file. */
 export function report(
-  w: Words,
+  words: Words,
   { items, trust, checkedMs, network }: Run,
   open: (item: Item) => void,
 ): HTMLElement {
-  const notes = notesOf(items, trust, w);
-  const { findings, others } = grouped(items, notes);
+  const notes = notesOf(items, trust, words);
+  const { findings, others: unflagged } = grouped(items, notes);
   const flagged = findings.flatMap(([, files]) => files);
   const verifiedCount = items.filter((it) => it.checked.result === "verified").length;
-  const lead = [
-    w.t("report.verified", { count: w.count(verifiedCount), total: w.count(items.length) }),
-    ...findings.map(([it, files]) => w.t(`report.${it}`, { count: w.count(files.length) })),
+  const headlineParts = [
+    words.t("report.verified", { count: words.count(verifiedCount), total: words.count(items.length) }),
+    ...findings.map(([it, files]) => words.t(`report.${it}`, { count: words.count(files.length) })),
   ];
   const flaggedItems = flagged.map((entry) => {
     const { result } = entry.checked;
-    const reason = result === "verified" ? summary(w, entry, notes) : w.t(`result.${result}`);
+    const reason = result === "verified" ? summary(words, entry, notes) : words.t(`result.${result}`);
     return element("li", element("strong", sanitize(entry.path)), ` – ${reason}`);
   });
-  const print = Object.assign(element("button", w.t("report.print")), { onclick: () => window.print() });
+  const print = Object.assign(element("button", words.t("report.print")), {
+    onclick: () => window.print(),
+  });
   return element(
     "section.report",
     element(
       `div.verdict.${findings[0] ? TONES[findings[0][0]] : "neutral"}`,
-      element("h2", lead.join("; ")),
+      element("h2", headlineParts.join("; ")),
       element(
         "ul",
         ...flaggedItems.slice(0, MAX_NAMED_FILES),
         ...(flaggedItems.length > MAX_NAMED_FILES ? [element("li", "…")] : []),
       ),
-      element("p.hint", w.t("report.meaning")),
+      element("p.hint", words.t("report.meaning")),
     ),
-    checkedBy(w),
+    checkerNameField(words),
     facts([
-      [w.t("report.time"), { text: w.time(checkedMs) }],
-      [w.t("report.program"), { text: `Precinto verify.html ${VERSION}` }],
+      [words.t("report.time"), { text: words.time(checkedMs) }],
+      [words.t("report.program"), { text: `Precinto verify.html ${VERSION}` }],
       ...network,
     ]),
     element("p", print),
-    table(w, rows(w, [...flagged, ...others], trust, notes, open)),
+    table(words, rows(words, [...flagged, ...unflagged], trust, notes, open)),
     element(
       "section.limits",
       ...limits(
-        w,
-        LIMITS.map((it) => w.t(it)),
+        words,
+        LIMITS.map((it) => words.t(it)),
       ),
     ),
   );
 }
 
 /** Says how the newest data changes a file's answers; empty if it does not. */
-export function summary(w: Words, item: Item, notes: Notes): string {
-  const all = notes.get(item)?.filter(Boolean) ?? [];
-  return item.checked.kind === "list" && all.length > 0
-    ? w.t("note.entries", { count: w.count(all.length) })
-    : joined(all, " ");
+export function summary(words: Words, item: Item, notes: Notes): string {
+  const changeNotes = notes.get(item)?.filter(Boolean) ?? [];
+  return item.checked.kind === "list" && changeNotes.length > 0
+    ? words.t("note.entries", { count: words.count(changeNotes.length) })
+    : joined(changeNotes, " ");
 }
 
 /** Yields a table row for each file. A list proof is followed by a row for each of its entries. */
 function* rows(
-  w: Words,
+  words: Words,
   items: Item[],
   trust: Trust,
   notes: Notes,
   open: (item: Item) => void,
 ): Generator<HTMLElement> {
   for (const item of items) {
-    const content = describe(item.checked, trust, w);
-    yield row(w, item, content, summary(w, item, notes), open);
+    const content = describe(item.checked, trust, words);
+    yield row(words, item, content, summary(words, item, notes), open);
     const entries = item.checked.kind === "list" ? (content.sections[0]?.table?.rows ?? []) : [];
-    for (const [at, [entry, answer, subject, tie]] of entries.entries()) {
-      const note = notes.get(item)?.[at];
-      const cells = [entry, tie, subject, { text: note ?? "", tone: "suspended" as const }, answer];
+    for (const [entryIndex, [entry, answer, subject, linkEvidence]] of entries.entries()) {
+      const note = notes.get(item)?.[entryIndex];
+      const cells = [
+        entry,
+        linkEvidence,
+        subject,
+        { text: note ?? "", tone: "suspended" as const },
+        answer,
+      ];
       yield element(
         "tbody",
         element("tr", ...cells.map((value) => titledCell("", ...cell(value ?? { text: "" })))),
@@ -123,41 +132,41 @@ function* rows(
 }
 
 /** Builds the table in batches, so that the page stays responsive. Printing adds all remaining rows. */
-function table(w: Words, remaining: Generator<HTMLElement>): HTMLElement {
+function table(words: Words, remaining: Generator<HTMLElement>): HTMLElement {
   const tableElement = element(
     "table",
-    element("thead", element("tr", ...COLUMNS.map((it) => element("th", w.t(it))))),
+    element("thead", element("tr", ...COLUMNS.map((it) => element("th", words.t(it))))),
   );
-  function step(count = ROWS_PER_BATCH): void {
+  function appendRows(count = ROWS_PER_BATCH): void {
     for (let next = remaining.next(); !next.done; next = remaining.next()) {
       tableElement.append(next.value);
-      if (--count === 0) return void setTimeout(() => tableElement.isConnected && step());
+      if (--count === 0) return void setTimeout(() => tableElement.isConnected && appendRows());
     }
   }
-  window.onbeforeprint = () => step(Infinity);
-  step();
+  window.onbeforeprint = () => appendRows(Infinity);
+  appendRows();
   return tableElement;
 }
 
-function checkedBy(w: Words): HTMLElement {
+function checkerNameField(words: Words): HTMLElement {
   const printed = element("span.printed", checkerName);
   const input = Object.assign(document.createElement("input"), {
     type: "text",
     value: checkerName,
     maxLength: 200,
   });
-  input.ariaLabel = w.t("report.by");
+  input.ariaLabel = words.t("report.by");
   input.oninput = () => (printed.textContent = checkerName = input.value);
-  return element("dl", element("div", element("dt", w.t("report.by")), element("dd", input, printed)));
+  return element("dl", element("div", element("dt", words.t("report.by")), element("dd", input, printed)));
 }
 
-function signatures(w: Words, { signedBy, timeMs }: ProvenHead): string {
-  const members = w.list(signedBy.map((it) => w.member(it.member)));
-  return joined([`${w.t("signer")} ${members}`, w.time(timeMs)]);
+function signatures(words: Words, { signedBy, timeMs }: ProvenHead): string {
+  const members = words.list(signedBy.map((it) => words.member(it.member)));
+  return joined([`${words.t("signer")} ${members}`, words.time(timeMs)]);
 }
 
 function row(
-  w: Words,
+  words: Words,
   item: Item,
   content: Description,
   note: string,
@@ -165,7 +174,7 @@ function row(
 ): HTMLElement {
   const { path, digest, checked } = item;
   const name = Object.assign(element("button", sanitize(path)), { onclick: () => open(item) });
-  const result = w.t(`result.${checked.result}`);
+  const result = words.t(`result.${checked.result}`);
   const head = checked.result === "verified" && (checked.proven ?? checked.list);
   const values: Cell[] = head
     ? [{ text: result }, { text: content.subject }, { text: content.question }, content.verdict]
@@ -174,14 +183,14 @@ function row(
         { text: joined([content.verdict.detail, content.signed], " "), detail: content.problem },
       ];
   const cells = values.map((value, index) =>
-    titledCell(head || index === 0 ? w.t(COLUMNS[index + 1] ?? "file") : "", ...cell(value)),
+    titledCell(head || index === 0 ? words.t(COLUMNS[index + 1] ?? "file") : "", ...cell(value)),
   );
   if (!head) cells.at(-1)?.setAttribute("colspan", "3");
   const remarks = note ? [element("strong.suspended", note), ...content.notices] : content.notices;
   const remarksCell = titledCell(
     "",
     ...remarks.map((text) => element("div.notice", text)),
-    element("div.hint", head ? signatures(w, head) : ""),
+    element("div.hint", head ? signatures(words, head) : ""),
     element("code.hint", digest && `SHA-256 ${digest}`),
   );
   remarksCell.setAttribute("colspan", `${COLUMNS.length}`);
@@ -189,7 +198,7 @@ function row(
     "tbody",
     element(
       "tr",
-      titledCell(w.t("file"), name, element("div.hint", w.t(`file.${checked.kind}`))),
+      titledCell(words.t("file"), name, element("div.hint", words.t(`file.${checked.kind}`))),
       ...cells,
     ),
     element("tr", remarksCell),

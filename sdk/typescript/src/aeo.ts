@@ -94,7 +94,7 @@ export interface Standing {
   standing: Status | "not-yet-valid" | "expired" | IssuerStanding;
   sinceMs: bigint;
   terms: Terms;
-  /** When these terms took effect. */
+  /** The time at which these terms took effect. */
   termsMs: bigint;
   /**
    * The first day of the period with these terms, in days since 1970-01-01. A renewal or a correction
@@ -130,7 +130,7 @@ const AUTOMATIC_PREFIX = "not-published/from/";
  * Whether the party has exempted the authorization's holder from an automatically extended withholding. A supervisor
  * does this by lifting the extension manually. Only decisions recorded by `knownMs` count.
  */
-export function isReleased(authorization: Authorization, party: string, knownMs: bigint): boolean {
+export function isExempted(authorization: Authorization, party: string, knownMs: bigint): boolean {
   const log = (authorization.withholdings ?? []).filter(
     (it) => it.party === party && it.recordedMs <= knownMs,
   );
@@ -150,26 +150,26 @@ export function isReleased(authorization: Authorization, party: string, knownMs:
  * The order of precedence is:
  *
  * 1. a withholding under the holder's own tag
- * 2. the first withholding in `governing`
+ * 2. the first withholding in `withholdingLogs`
  * 3. the latest lifting
  *
- * @param governing one list of decisions for each applicable lookup tag, sorted by tag
+ * @param withholdingLogs one list of decisions for each applicable lookup tag, sorted by tag
  */
 export function decidingWithholding(
   authorization: Authorization,
   party: string,
   { effectiveMs, knownMs }: { effectiveMs: bigint; knownMs: bigint },
-  governing: Withholding[][],
+  withholdingLogs: Withholding[][],
 ): Withholding | undefined {
-  const last = [authorization.withholdings ?? [], ...governing].map((log) =>
+  const lastDecisions = [authorization.withholdings ?? [], ...withholdingLogs].map((log) =>
     log
       .filter((it) => it.party === party && it.recordedMs <= knownMs && it.effectiveMs <= effectiveMs)
       .at(-1),
   );
-  const latest = last
+  const newestFirst = lastDecisions
     .filter((it) => it !== undefined)
     .sort((a, b) => Number(b.effectiveMs - a.effectiveMs));
-  return last.find((it) => it?.action === "withhold") ?? latest[0];
+  return lastDecisions.find((it) => it?.action === "withhold") ?? newestFirst[0];
 }
 
 export class Authorization {
@@ -198,7 +198,7 @@ export class Authorization {
    * none. A bundle contains nothing that was recorded after its own time (`Proven.timeMs`).
    */
   standing(effectiveMs: bigint, knownMs: bigint): Standing | null {
-    const result = this.#recorded(effectiveMs, knownMs);
+    const result = this.#standingFromHistory(effectiveMs, knownMs);
     if (!result || !["valid", "not-yet-valid", "suspended"].includes(result.standing)) return result;
     if (this.issuerLeft === "unproven") return { ...result, standing: "issuer-unproven" };
     return hasLeft(this.issuerLeft, effectiveMs, knownMs)
@@ -207,18 +207,19 @@ export class Authorization {
   }
 
   /** Returns the status from the history, without considering whether the issuer has left the network. */
-  #recorded(effectiveMs: bigint, knownMs: bigint): Standing | null {
+  #standingFromHistory(effectiveMs: bigint, knownMs: bigint): Standing | null {
     const recordedEntries = this.history.filter(({ recordedMs }) => recordedMs <= knownMs);
     const grant = recordedEntries[0];
     if (grant === undefined) return null;
-    const effective = recordedEntries
+    const appliedNewestFirst = recordedEntries
       .filter((it) => it === grant || it.effectiveMs <= effectiveMs)
       .reverse();
-    const statusChange = effective.find(({ action }) => action !== "amend") ?? grant;
-    const period = effective.find(({ action }) => action === "certify" || action === "amend") ?? grant;
+    const statusChange = appliedNewestFirst.find(({ action }) => action !== "amend") ?? grant;
+    const period =
+      appliedNewestFirst.find(({ action }) => action === "certify" || action === "amend") ?? grant;
     const { terms, effectiveMs: termsMs, validFrom = this.validFrom } = period;
-    const start = BigInt(validFrom) * DAY_MS;
-    const end = terms.validUntil === null ? null : BigInt(terms.validUntil + 1) * DAY_MS;
+    const startMs = BigInt(validFrom) * DAY_MS;
+    const endMs = terms.validUntil === null ? null : BigInt(terms.validUntil + 1) * DAY_MS;
     const result = (standing: Standing["standing"], sinceMs: bigint) => ({
       standing,
       sinceMs,
@@ -229,14 +230,14 @@ export class Authorization {
 
     if (statusChange.status !== "valid" && statusChange.status !== "suspended")
       return result(statusChange.status, statusChange.effectiveMs);
-    if (end !== null && effectiveMs >= end) return result("expired", expiredSince(effective));
+    if (endMs !== null && effectiveMs >= endMs) return result("expired", expiredSince(appliedNewestFirst));
     if (statusChange.status === "suspended") return result("suspended", statusChange.effectiveMs);
-    const { recordedMs } = effective[0] ?? grant;
-    if (effectiveMs < start)
+    const { recordedMs } = appliedNewestFirst[0] ?? grant;
+    if (effectiveMs < startMs)
       return result("not-yet-valid", recordedMs < effectiveMs ? recordedMs : effectiveMs);
     return result(
       "valid",
-      statusChange === grant || statusChange.effectiveMs < start ? start : statusChange.effectiveMs,
+      statusChange === grant || statusChange.effectiveMs < startMs ? startMs : statusChange.effectiveMs,
     );
   }
 }
@@ -251,8 +252,8 @@ function expiredSince(newestFirst: Transition[]): bigint {
     const applies = action === "certify" || (action === "amend" && effectiveMs < sinceMs);
     if (!applies) continue;
     if (terms.validUntil === null) break;
-    const end = BigInt(terms.validUntil + 1) * DAY_MS;
-    if (action === "certify" || end > effectiveMs) return end < sinceMs ? end : sinceMs;
+    const endMs = BigInt(terms.validUntil + 1) * DAY_MS;
+    if (action === "certify" || endMs > effectiveMs) return endMs < sinceMs ? endMs : sinceMs;
     sinceMs = effectiveMs;
   }
   return sinceMs;
@@ -306,8 +307,8 @@ function text(bytes: Uint8Array): string {
 }
 
 function isJoinedMark({ key }: StateRecord): boolean {
-  const [kind, , , last] = parseKey(key)?.components ?? [];
-  return !!kind && !!last && text(kind) === HISTORY && text(last) === JOINED;
+  const [kind, , , lastComponent] = parseKey(key)?.components ?? [];
+  return !!kind && !!lastComponent && text(kind) === HISTORY && text(lastComponent) === JOINED;
 }
 
 function readAuthorization({ key, entries }: StateRecord): Authorization | null {
@@ -321,18 +322,26 @@ function readAuthorization({ key, entries }: StateRecord): Authorization | null 
 
 /** Decodes a party's withholding decisions on an operator. Returns an empty list for any other kind of state record. */
 function readWithholdings({ key, entries }: StateRecord): Withholding[] {
-  const [kind, tag, member, last, ...deeper] = parseKey(key)?.components ?? [];
-  if (!kind || text(kind) !== HISTORY || !tag || !member || !last || text(last) !== WITHHELD) return [];
-  const found = (entries ?? []).map(readWithholding);
+  const [kind, tag, member, lastComponent, ...extraComponents] = parseKey(key)?.components ?? [];
+  if (
+    !kind ||
+    text(kind) !== HISTORY ||
+    !tag ||
+    !member ||
+    !lastComponent ||
+    text(lastComponent) !== WITHHELD
+  )
+    return [];
+  const decisions = (entries ?? []).map(readWithholding);
   const matchesKey = (it: Withholding): boolean => it.operator === toHex(tag) && it.party === text(member);
-  if (found.length > 0 && deeper.length === 0 && found.every(matchesKey)) return found;
+  if (decisions.length > 0 && extraComponents.length === 0 && decisions.every(matchesKey)) return decisions;
   throw new Refused("malformed", "a log of withholdings does not hold the decisions that its key names");
 }
 
 function readWithholding({ payload, timeMs }: LogEntry): Withholding {
   return decode(payload, "a withholding", (reader) => {
     reader.array(8);
-    const found: Withholding = {
+    const decision: Withholding = {
       operator: toHex(reader.bytes(32)),
       party: reader.text(),
       action: reader.bool() ? "withhold" : "lift",
@@ -342,8 +351,8 @@ function readWithholding({ payload, timeMs }: LogEntry): Withholding {
       result: reader.nullable(() => toHex(reader.bytes(16))),
       recordedMs: timeMs,
     };
-    readPerson(reader);
-    return found;
+    skipPerson(reader);
+    return decision;
   });
 }
 
@@ -354,8 +363,8 @@ function readTransition({ payload, timeMs, transaction }: LogEntry): Transition 
     const effectiveMs = reader.u64();
     const reason = reader.nullable(() => reader.oneOf(REASONS));
     const reference = reader.text();
-    reader.nullable(() => readPerson(reader)); // proposer
-    readPerson(reader);
+    reader.nullable(() => skipPerson(reader)); // proposer
+    skipPerson(reader);
     const state = readState(reader);
     // A transition that corrects the first day of validity has an eighth element, so older verifiers refuse it.
     const isCorrection = action === "amend" && reason === "correction";
@@ -366,7 +375,7 @@ function readTransition({ payload, timeMs, transaction }: LogEntry): Transition 
   });
 }
 
-function readPerson(reader: CborReader): void {
+function skipPerson(reader: CborReader): void {
   const fieldCount = reader.array(1, 2);
   reader.bytes(32); // key id
   reader.optional(1, fieldCount, () => reader.bytes(16)); // pseudonym

@@ -41,8 +41,8 @@ export interface Aliases {
   found: Alias[];
 }
 
-/** Returns `x` if the prefix is `[kind, x]` in the `aeo` contract. */
-function subject(aeo: number | undefined, prefix: Uint8Array, kind: string): Uint8Array | undefined {
+/** Returns `id` if the prefix is `[kind, id]` in the `aeo` contract. Kind "m" is for arrangements, "i" for aliases. */
+function idInPrefix(aeo: number | undefined, prefix: Uint8Array, kind: string): Uint8Array | undefined {
   const key = parseKey(prefix);
   if (!key || key.contract !== aeo || key.components.length !== 2) return undefined;
   return String.fromCharCode(...(key.components[0] ?? [])) === kind ? key.components[1] : undefined;
@@ -66,7 +66,7 @@ export function arrangement(
   prefix: Uint8Array,
   records: StateRecord[],
 ): ListedArrangement | null {
-  const id = subject(aeo, prefix, "m");
+  const id = idInPrefix(aeo, prefix, "m");
   if (!id) return null;
   return {
     id: String.fromCharCode(...id),
@@ -84,7 +84,7 @@ export function aliases(
   prefix: Uint8Array,
   records: StateRecord[],
 ): Aliases | null {
-  const tag = subject(aeo, prefix, "i");
+  const tag = idInPrefix(aeo, prefix, "i");
   return tag?.length === 32
     ? { tag: toHex(tag), found: decodeValues(records, "an alias", readAlias) }
     : null;

@@ -3,7 +3,7 @@ import {
   type Authorization,
   DAY_MS,
   decidingWithholding,
-  isReleased,
+  isExempted,
   type Standing,
   type Terms,
   type Withholding,
@@ -52,9 +52,9 @@ export interface BenefitQuestion {
   issuer?: string;
   type?: Terms["types"][number];
   role?: Terms["roles"][number];
-  /** Default: `knownMs`. */
+  /** The time that the query is about. Default: `knownMs`. */
   effectiveMs?: bigint;
-  /** Default: the time of the proof. */
+  /** Only data recorded by this time counts. Default: the time of the proof. */
   knownMs?: bigint;
 }
 
@@ -84,14 +84,14 @@ export interface Benefit {
 type ResolvedQuery = BenefitQuestion & { effectiveMs: bigint; knownMs: bigint } & Pick<Proven, "removals">;
 type Times = Pick<ResolvedQuery, "effectiveMs" | "knownMs">;
 type Inputs = ReturnType<typeof inputsOf>;
-type Pair = [party: string, issuer: string];
+type PartyAndIssuer = [party: string, issuer: string];
 type Outcome = [reason: BenefitReason, sinceMs: bigint | null];
 
 const latest = (...times: bigint[]): bigint => times.reduce((a, b) => (a > b ? a : b));
 const earliest = (...times: bigint[]): bigint => times.reduce((a, b) => (a < b ? a : b));
 const unique = <T>(items: T[]): T[] => [...new Set(items)];
 const specifiedOrAll = <T>(query: T | undefined, all: T[]): T[] => (query === undefined ? all : [query]);
-const closest = <T extends { reason: BenefitReason }>(items: T[]): T | undefined =>
+const closestToEligible = <T extends { reason: BenefitReason }>(items: T[]): T | undefined =>
   [...items].sort((a, b) => REASONS.indexOf(b.reason) - REASONS.indexOf(a.reason))[0];
 
 /**
@@ -104,7 +104,7 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
   const listings = claims.filter((it) => it.kind === "listing");
   const inputs = inputsOf(listings);
   const { histories, aliases } = inputs;
-  const isJoined = listings.some((it) => it.authorizations?.joined);
+  const isLinkedToWithheld = listings.some((it) => it.authorizations?.joined);
   if (query.tag !== undefined && !histories.has(query.tag)) return [];
   const tags = specifiedOrAll(query.tag, [...(aliases.size > 0 ? aliases : histories).keys()]);
   return listings.flatMap(({ arrangement }) => {
@@ -121,16 +121,24 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
       const hasAllListings = aliases.has(tag) && [tag, ...aliasTargets].every((it) => histories.has(it));
       // If an alias links to a withheld operator, an incomplete proof cannot show eligibility: an omitted
       // listing may contain the withholding.
-      const mayBeEligible = hasAllListings || !isJoined;
-      const all = decide(mra, query, inputs, tag).filter((it) => it.reason !== "due" || mayBeEligible);
-      const unproven = mra.parties.filter((it) => removals.get(it) === "unproven");
-      const results = all.filter(
+      const mayBeEligible = hasAllListings || !isLinkedToWithheld;
+      const candidates = decide(mra, query, inputs, tag).filter(
+        (it) => it.reason !== "due" || mayBeEligible,
+      );
+      const unprovenParties = mra.parties.filter((it) => removals.get(it) === "unproven");
+      const results = candidates.filter(
         (it) =>
           REASONS.indexOf(it.reason) <= REASONS.indexOf("mra-ended") ||
-          (!unproven.includes(it.party) && !unproven.includes(it.issuer)),
+          (!unprovenParties.includes(it.party) && !unprovenParties.includes(it.issuer)),
       );
-      const complete = hasAllListings && results.length === all.length;
-      return { mra: id, tag, reason: closest(results)?.reason ?? "unknown-operator", complete, results };
+      const complete = hasAllListings && results.length === candidates.length;
+      return {
+        mra: id,
+        tag,
+        reason: closestToEligible(results)?.reason ?? "unknown-operator",
+        complete,
+        results,
+      };
     });
   });
 }
@@ -161,7 +169,7 @@ export function inputsOf(listings: ProvenListing[]): {
  * Returns the authorizations that a lookup tag resolves to, directly or through the aliases that apply to
  * `party`. If `party` is null, the aliases of any member apply.
  */
-function reachable(
+function resolveTag(
   { histories, aliases }: Inputs,
   tag: string,
   party: string | null,
@@ -181,31 +189,31 @@ function reachable(
 /**
  * Returns the withholding decisions that apply to an authorization: one list per lookup tag, sorted by tag.
  *
- * `others` are the authorizations that the queried `tags` resolve to. Decisions on their holders are included, so that
- * an operator cannot avoid a withholding through an alias. They are left out if a supervisor has exempted this holder
- * (see `isReleased`).
+ * `resolved` are the authorizations that the queried `tags` resolve to. Decisions on their holders are included, so
+ * that an operator cannot avoid a withholding through an alias. They are left out if a supervisor has exempted this
+ * holder (see `isExempted`).
  */
-export function governingAmong(
+export function withholdingLogsFor(
   { withholdings }: Inputs,
   authorization: Authorization,
   { party, knownMs, tags }: { party: string; knownMs: bigint; tags: string[] },
-  others: Authorization[],
+  resolved: Authorization[],
 ): Withholding[][] {
-  const reachable = isReleased(authorization, party, knownMs) ? [] : others.map((it) => it.operator);
-  return unique([...tags, ...reachable])
+  const linkedTags = isExempted(authorization, party, knownMs) ? [] : resolved.map((it) => it.operator);
+  return unique([...tags, ...linkedTags])
     .sort()
     .map((it) => withholdings.get(it) ?? []);
 }
 
 /** Returns the withholding decisions that apply to an authorization in a query about one benefit. */
-export function governingOf(
+export function withholdingLogsForBenefit(
   inputs: Inputs,
   authorization: Authorization,
   { tag, party }: { tag: string; party: string },
   times: Times,
 ): Withholding[][] {
-  const issued = reachable(inputs, tag, party, times).filter((it) => it.member === authorization.member);
-  return governingAmong(inputs, authorization, { party, knownMs: times.knownMs, tags: [tag] }, issued);
+  const issued = resolveTag(inputs, tag, party, times).filter((it) => it.member === authorization.member);
+  return withholdingLogsFor(inputs, authorization, { party, knownMs: times.knownMs, tags: [tag] }, issued);
 }
 
 /** Whether an alias resolves to the `target` authorization for `party`. A null `party` means any member. */
@@ -222,6 +230,7 @@ export function aliasResolvesTo(
   return alias.member === (period.mode === "receiver" ? (party ?? alias.member) : target.member);
 }
 
+/** Returns the time at which a member accepted the arrangement; undefined if it had not by `knownMs`. */
 export function acceptedMs(
   mra: Arrangement,
   member: string,
@@ -231,43 +240,47 @@ export function acceptedMs(
 }
 
 function decide(mra: Arrangement, query: ResolvedQuery, inputs: Inputs, tag: string): Eligibility[] {
-  const found = unique(reachable(inputs, tag, null, query).map((it) => it.member)).sort();
-  const issuers = specifiedOrAll(query.issuer, found.length > 0 ? found : mra.parties);
-  const isExact = query.party !== undefined && query.issuer !== undefined;
+  const resolvedIssuers = unique(resolveTag(inputs, tag, null, query).map((it) => it.member)).sort();
+  const issuers = specifiedOrAll(query.issuer, resolvedIssuers.length > 0 ? resolvedIssuers : mra.parties);
+  const namesBothMembers = query.party !== undefined && query.issuer !== undefined;
   return specifiedOrAll(query.party, mra.parties).flatMap((party) =>
     issuers
-      .filter((issuer) => isExact || issuer !== party)
+      .filter((issuer) => namesBothMembers || issuer !== party)
       .flatMap((issuer) => {
-        const issued = reachable(inputs, tag, party, query).filter((it) => it.member === issuer);
+        const issued = resolveTag(inputs, tag, party, query).filter((it) => it.member === issuer);
         return (issued.length > 0 ? issued : [null]).flatMap((it) => {
-          const governing = it ? governingOf(inputs, it, { tag, party }, query) : [];
-          return evaluate(mra, [party, issuer], it, query, governing) ?? [];
+          const withholdingLogs = it ? withholdingLogsForBenefit(inputs, it, { tag, party }, query) : [];
+          return evaluate(mra, [party, issuer], it, query, withholdingLogs) ?? [];
         });
       }),
   );
 }
 
+/** Decides whether an issuer's authorization, or the lack of one, gives benefits at a party under one arrangement. */
 export function evaluate(
   mra: Arrangement,
-  pair: Pair,
+  pair: PartyAndIssuer,
   authorization: Authorization | null,
   query: ResolvedQuery,
-  governing: Withholding[][],
+  withholdingLogs: Withholding[][],
 ): Eligibility | undefined {
   const status = authorization?.standing(query.effectiveMs, query.knownMs) ?? null;
   const { types, roles } = status?.terms ?? mra;
-  const start = inForce(mra, pair, query);
+  const startOrRefusal = arrangementStart(mra, pair, query);
   const decision = authorization
-    ? decidingWithholding(authorization, pair[0], query, governing)
+    ? decidingWithholding(authorization, pair[0], query, withholdingLogs)
     : undefined;
   const answers = specifiedOrAll(query.type, types).flatMap((type) =>
     specifiedOrAll(query.role, roles).map((role) => {
-      const outcome = typeof start === "bigint" ? checkTerms(mra, start, status, type, role) : start;
+      const outcome =
+        typeof startOrRefusal === "bigint"
+          ? checkTerms(mra, startOrRefusal, status, type, role)
+          : startOrRefusal;
       const [reason, sinceMs] = afterWithholding(outcome, decision);
       return { reason, sinceMs, type, role };
     }),
   );
-  const best = closest(answers);
+  const best = closestToEligible(answers);
   const eligibleAnswers = answers.filter((it) => it.reason === "due");
   return (
     best && {
@@ -308,14 +321,14 @@ function afterWithholding([reason, sinceMs]: Outcome, decision: Withholding | un
 }
 
 /** Returns the start time of the arrangement between two members, or the reason why it is not in force. */
-function inForce(mra: Arrangement, pair: Pair, query: ResolvedQuery): bigint | Outcome {
+function arrangementStart(mra: Arrangement, pair: PartyAndIssuer, query: ResolvedQuery): bigint | Outcome {
   if (!mra.parties.includes(pair[0])) return ["member-not-party", null];
   if (!mra.parties.includes(pair[1])) return ["partner-not-party", null];
   const accepted = pair.flatMap((it) => acceptedMs(mra, it, query) ?? []);
   if (accepted.length < 2) return ["mra-not-accepted", null];
   const activation = mra.activations.find(({ a, b }) => pair.includes(a) && pair.includes(b));
-  const start = BigInt(activation?.from ?? mra.validFrom) * DAY_MS;
-  if (query.effectiveMs < start) return ["mra-not-yet-in-force", null];
+  const startMs = BigInt(activation?.from ?? mra.validFrom) * DAY_MS;
+  if (query.effectiveMs < startMs) return ["mra-not-yet-in-force", null];
   const departureTimes = mra.departures
     .filter((it) => pair.includes(it.member) && it.recordedMs <= query.knownMs)
     .map((it) => it.effectiveMs);
@@ -326,18 +339,18 @@ function inForce(mra: Arrangement, pair: Pair, query: ResolvedQuery): bigint | O
     .filter((it) => hasLeft(it, query.effectiveMs, query.knownMs));
   if (ends.some((it) => it <= query.effectiveMs)) return ["mra-ended", earliest(...ends, ...removalTimes)];
   if (departureTimes.some((it) => it <= latest(...accepted))) return ["mra-not-accepted", null];
-  return removalTimes.length > 0 ? ["mra-ended", earliest(...removalTimes)] : start;
+  return removalTimes.length > 0 ? ["mra-ended", earliest(...removalTimes)] : startMs;
 }
 
 function checkTerms(
   mra: Arrangement,
-  start: bigint,
+  startMs: bigint,
   status: Standing | null,
   type: Terms["types"][number],
   role: Terms["roles"][number],
 ): Outcome {
-  if (!mra.types.includes(type)) return ["type-not-recognized", start];
-  if (!mra.roles.includes(role)) return ["role-not-recognized", start];
+  if (!mra.types.includes(type)) return ["type-not-recognized", startMs];
+  if (!mra.roles.includes(role)) return ["role-not-recognized", startMs];
   if (status === null) return ["unknown-operator", null];
   const { standing, sinceMs, terms, termsMs } = status;
   // This result never reaches a caller: a member's removal ends the arrangement first, and `benefits` omits
@@ -348,5 +361,5 @@ function checkTerms(
   if (!terms.types.includes(type)) return ["type-not-held", termsMs];
   if (!terms.roles.includes(role)) return ["role-not-held", termsMs];
   if (mra.needsConsent && !terms.consent) return ["no-consent", termsMs];
-  return standing === "suspended" ? [standing, sinceMs] : ["due", latest(start, sinceMs, termsMs)];
+  return standing === "suspended" ? [standing, sinceMs] : ["due", latest(startMs, sinceMs, termsMs)];
 }

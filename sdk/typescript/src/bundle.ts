@@ -25,7 +25,7 @@ const ANSWER_LABELS = ["precinto/answer/1", "precinto/answer/2"];
  * Maps each file label to the domain separation tag of the file's hash. All versions have the same body format. Later
  * versions exist only to make older verifiers refuse entries that they do not understand.
  */
-const TAGS = new Map([
+const DOMAIN_TAGS = new Map([
   ["precinto/proof/1", "precinto/proof"],
   ["precinto/proof/2", "precinto/proof/2"],
   ["precinto/proof/3", "precinto/proof/3"],
@@ -108,6 +108,8 @@ export function verify(file: Uint8Array, trust: Trust, options: { lookupKey?: Ui
   if (lookupKey && "tag" in subject) checkTag(lookupKey, subject.tag, subject.identifier);
   const answer = answerOf(proven, question, lookupKey !== undefined);
   const { authorization, tie } = answer;
+  // Without the lookup key, only a published identifier can confirm the tag. Refuse the file if the authorization under
+  // this tag publishes a different identifier than the query states.
   const hasUnconfirmedIdentifier =
     "tag" in subject && authorization?.operator === subject.tag && tie !== "published" && !lookupKey;
   if (
@@ -158,7 +160,7 @@ export function checkBundle(bundle: Bundle, details: Disclosure[], trust: Trust)
 export function shorten(file: Uint8Array): Uint8Array {
   const { label, tag, body: fullBody } = unwrap(file);
   const reader = new CborReader(fullBody, "the bundle", "malformed");
-  const [, start] = reader.encoded(() => {
+  const [, bytesBeforeSeals] = reader.encoded(() => {
     if (ANSWER_LABELS.includes(label)) {
       reader.array(3);
       readQuestion(reader);
@@ -166,7 +168,11 @@ export function shorten(file: Uint8Array): Uint8Array {
     reader.array(3, 4);
   });
   const [, seals] = reader.encoded(() => reader.list(() => readSeal(reader)));
-  const body = concat([start, encode([]), fullBody.subarray(start.length + seals.length)]);
+  const body = concat([
+    bytesBeforeSeals,
+    encode([]),
+    fullBody.subarray(bytesBeforeSeals.length + seals.length),
+  ]);
   return encode([label, body, tagged(tag, body)]);
 }
 
@@ -177,8 +183,8 @@ function versionOf({ commitment, schema }: Disclosure, claims: Proven["claims"])
       ? (claim.versions ?? claim.records.flatMap((record) => versionsOf(record)))
       : [],
   );
-  const found = listedVersions.find((it) => equal(it.commitment, commitment) && equal(it.schema, schema));
-  if (found !== undefined) return found;
+  const version = listedVersions.find((it) => equal(it.commitment, commitment) && equal(it.schema, schema));
+  if (version !== undefined) return version;
   throw new Refused("unproven", "the disclosed fields do not belong to any record in the bundle");
 }
 
@@ -196,7 +202,7 @@ function unwrap(file: Uint8Array): { label: string; tag: string; body: Uint8Arra
     (reader) => {
       const beginning = (label: string): Uint8Array => Uint8Array.of(0x83, ...encode(label));
       const [label, tag] =
-        [...TAGS].find((it) => startsWith(file, beginning(it[0]))) ??
+        [...DOMAIN_TAGS].find((it) => startsWith(file, beginning(it[0]))) ??
         reader.fail("the label of a proof is expected");
       reader.literal(beginning(label), "a label");
       const body = reader.bytes();

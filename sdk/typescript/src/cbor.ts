@@ -19,25 +19,25 @@ const FALSE = 0xf4;
 const TRUE = 0xf5;
 const NULL = 0xf6;
 
-const NAMES = ["a number", "a negative number", "a byte string", "a text string", "an array"];
+const MAJOR_TYPE_NAMES = ["a number", "a negative number", "a byte string", "a text string", "an array"];
 /** The smallest values that need 1, 2, 4 and 8 bytes. */
-const SMALLEST = [24n, 0x100n, 0x1_0000n, 0x1_0000_0000n];
+const SMALLEST_BY_WIDTH = [24n, 0x100n, 0x1_0000n, 0x1_0000_0000n];
 
 export class CborReader {
   readonly #bytes: Uint8Array;
-  readonly #what: string;
+  readonly #description: string;
   readonly #reason: Reason;
   #offset = 0;
 
   constructor(bytes: Uint8Array, what: string, reason: Reason) {
     this.#bytes = bytes;
-    this.#what = what;
+    this.#description = what;
     this.#reason = reason;
   }
 
   /** Refuses the input, with the current offset in the error message. */
   fail(problem: string): never {
-    throw new Refused(this.#reason, `${this.#what}, byte ${this.#offset}: ${problem}`);
+    throw new Refused(this.#reason, `${this.#description}, byte ${this.#offset}: ${problem}`);
   }
 
   #take(length: number): Uint8Array {
@@ -49,9 +49,9 @@ export class CborReader {
   #argument(major: number): bigint {
     const initial = this.#bytes[this.#offset];
     if (initial === undefined) this.fail("unexpected end of data");
-    if (initial >> 5 !== major) this.fail(`${NAMES[major]} is expected`);
+    if (initial >> 5 !== major) this.fail(`${MAJOR_TYPE_NAMES[major]} is expected`);
     const additionalInfo = initial & 31;
-    const smallest = SMALLEST[additionalInfo - 24];
+    const smallest = SMALLEST_BY_WIDTH[additionalInfo - 24];
     if (additionalInfo >= 24 && smallest === undefined) this.fail("a definite length is expected");
     this.#offset += 1;
     if (smallest === undefined) return BigInt(additionalInfo);
@@ -101,13 +101,13 @@ export class CborReader {
   }
 
   bool(): boolean {
-    if (this.#skip(FALSE)) return false;
-    return this.#skip(TRUE) || this.fail("true or false is expected");
+    if (this.#consumeIf(FALSE)) return false;
+    return this.#consumeIf(TRUE) || this.fail("true or false is expected");
   }
 
   /** Reads a null, or else calls `read`. */
   nullable<T>(read: () => T): T | null {
-    return this.#skip(NULL) ? null : read();
+    return this.#consumeIf(NULL) ? null : read();
   }
 
   /**
@@ -121,10 +121,10 @@ export class CborReader {
     return value;
   }
 
-  #skip(byte: number): boolean {
-    const found = this.#bytes[this.#offset] === byte;
-    if (found) this.#offset += 1;
-    return found;
+  #consumeIf(byte: number): boolean {
+    const isMatch = this.#bytes[this.#offset] === byte;
+    if (isMatch) this.#offset += 1;
+    return isMatch;
   }
 
   /**
@@ -164,8 +164,8 @@ export class CborReader {
       const value = -1n - this.#argument(NEGATIVE);
       return value >= -Number.MAX_SAFE_INTEGER ? Number(value) : this.fail("a smaller number is expected");
     }
-    if (this.#skip(EMPTY_ARRAY)) return [];
-    if (this.#skip(EMPTY_MAP)) return {};
+    if (this.#consumeIf(EMPTY_ARRAY)) return [];
+    if (this.#consumeIf(EMPTY_MAP)) return {};
     return this.nullable(() => this.bool());
   }
 
@@ -226,23 +226,24 @@ export type Encodable = Scalar | bigint | Uint8Array | readonly Encodable[];
 
 /** Encodes an array of items that are already encoded. */
 export function arrayOf(items: Uint8Array[]): Uint8Array {
-  return concat([head(ARRAY, items.length), ...items]);
+  return concat([encodeHeader(ARRAY, items.length), ...items]);
 }
 
 export function encode(value: Encodable): Uint8Array {
   if (value === null) return Uint8Array.of(NULL);
   if (typeof value === "boolean") return Uint8Array.of(value ? TRUE : FALSE);
   if (typeof value === "number") return encode(BigInt(value));
-  if (typeof value === "bigint") return value < 0n ? head(NEGATIVE, -1n - value) : head(UNSIGNED, value);
-  if (value instanceof Uint8Array) return concat([head(BYTES, value.length), value]);
+  if (typeof value === "bigint")
+    return value < 0n ? encodeHeader(NEGATIVE, -1n - value) : encodeHeader(UNSIGNED, value);
+  if (value instanceof Uint8Array) return concat([encodeHeader(BYTES, value.length), value]);
   if (Array.isArray(value)) return arrayOf(value.map(encode));
   if (typeof value !== "string") return Uint8Array.of(EMPTY_MAP);
   const bytes = utf8(value);
-  return concat([head(TEXT, bytes.length), bytes]);
+  return concat([encodeHeader(TEXT, bytes.length), bytes]);
 }
 
-function head(major: number, argument: bigint | number): Uint8Array {
-  const size = SMALLEST.filter((smallest) => argument >= smallest).length;
+function encodeHeader(major: number, argument: bigint | number): Uint8Array {
+  const size = SMALLEST_BY_WIDTH.filter((smallest) => argument >= smallest).length;
   if (size === 0) return Uint8Array.of((major << 5) | Number(argument));
   const width = (1 << (size - 1)) as 1 | 2 | 4 | 8;
   return concat([Uint8Array.of((major << 5) | (23 + size)), uint(argument, width)]);

@@ -50,9 +50,9 @@ function verifySeals(seals: Seal[], trust: Trust): SignerSet[] {
   for (const { head, next, value, proof } of seals) {
     const signers = sets.at(-1) as SignerSet;
     checkHead(head, signers, trust, Math.min(majority(signers), requiredMembers(signers, trust)));
-    const proven =
+    const isProven =
       next.version === signers.version + 1n && isValue(proof, NEXT_SIGNER_SET, value, head.block.stateRoot);
-    if (!proven) throw new Refused("signatures", `signer set ${next.version} is not proven`);
+    if (!isProven) throw new Refused("signatures", `signer set ${next.version} is not proven`);
     sets.push(next);
   }
   return sets;
@@ -68,7 +68,7 @@ export function newestSigners(trust: Trust): SignerSet {
 }
 
 /** Returns the trust file's seals or the bundle's, whichever list is longer. */
-function merge(bundleSeals: Seal[], trust: Trust): Seal[] {
+function longerSealChain(bundleSeals: Seal[], trust: Trust): Seal[] {
   const trusted = trustedSeals(trust);
   const conflictingSeal = bundleSeals.find(
     (it, index) => !equal(it.encoded, (trusted[index] ?? it).encoded),
@@ -88,19 +88,20 @@ export function checkSigners(
 ): { signers: SignerSet; root: Uint8Array; signedBy: Cosigner[]; replaced: Replacement | null } {
   const { block } = head;
   checkChannel(head, trust);
-  const seals = merge(bundleSeals, trust);
+  const seals = longerSealChain(bundleSeals, trust);
   const signerSets = verifySeals(seals, trust);
-  const position =
+  // Each seal leads to the next signer set. A short proof omits its seals, so the index comes from its block.
+  const signerSetIndex =
     bundleSeals.length || Math.max(0, Number(block.signerSetVersion - trust.signers.version));
-  const signers = signerSets[position];
+  const signers = signerSets[signerSetIndex];
   if (signers === undefined) throw new NeedsSeals(block.signerSetVersion, signerSets.length);
   seals
-    .slice(0, position)
+    .slice(0, signerSetIndex)
     .forEach((it, index) =>
       requireMembers(it.head, requiredMembers(signerSets[index] as SignerSet, trust)),
     );
   const { root, signedBy } = checkHead(head, signers, trust, requiredMembers(signers, trust));
-  const replacingSeal = trust.seals?.[position];
+  const replacingSeal = trust.seals?.[signerSetIndex];
   if (replacingSeal && (block.height >= replacingSeal.height || block.timeMs >= replacingSeal.timeMs)) {
     const replaced = `signer set ${signers.version} was replaced in block ${replacingSeal.height}`;
     throw new Refused("signatures", `${replaced}, and cannot sign for that or a later height or time`);
@@ -108,7 +109,7 @@ export function checkSigners(
   if (seals.some((it) => it.head.block.epoch > block.epoch && it.head.size <= head.size)) {
     throw new Refused("outdated", `a recovery abandoned this part of the log of epoch ${block.epoch}`);
   }
-  checkPin(signerSets.slice(0, position + 1), head.size, root, trust);
+  checkPin(signerSets.slice(0, signerSetIndex + 1), head.size, root, trust);
   return {
     signers,
     root,
@@ -117,6 +118,7 @@ export function checkSigners(
   };
 }
 
+/** Refuses a log that precedes or contradicts the pin: the log state that an earlier bundle proved. */
 function checkPin(sets: SignerSet[], size: bigint, root: Uint8Array, { pin, linked }: Trust): void {
   if (pin === null || linked?.some((it) => it.size === size && equal(it.root, root))) return;
   const outdatedError = (problem: string): Refused =>

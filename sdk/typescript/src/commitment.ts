@@ -73,21 +73,22 @@ export function readDisclosure(reader: CborReader): Disclosure {
   reader.array(5);
   const recordType = reader.oneOf(RECORD_TYPES);
   const schema = reader.bytes(32);
-  const leaves = reader.number();
-  if (!isPowerOfTwo(leaves) || leaves > MAX_FIELDS) reader.fail(`invalid number of leaves: ${leaves}`);
+  const leafCount = reader.number();
+  if (!isPowerOfTwo(leafCount) || leafCount > MAX_FIELDS)
+    reader.fail(`invalid number of leaves: ${leafCount}`);
   const disclosedFields = reader.list(() => readDisclosedField(reader));
-  checkOrder(disclosedFields, leaves, reader);
+  checkOrder(disclosedFields, leafCount, reader);
   const root = rootFrom(
     disclosedFields,
-    leaves,
+    leafCount,
     reader.list(() => reader.bytes(32)),
   );
   return {
     recordType,
     schema,
-    mostFields: leaves,
+    mostFields: leafCount,
     fields: new Map(disclosedFields.map(({ pointer, value }) => [pointer, value])),
-    commitment: commitment(recordType, schema, leaves, root ?? reader.fail("wrong number of hashes")),
+    commitment: commitment(recordType, schema, leafCount, root ?? reader.fail("wrong number of hashes")),
   };
 }
 
@@ -104,13 +105,13 @@ function readDisclosedField(reader: CborReader): DisclosedField {
 }
 
 /** Checks that the indices and pointers ascend, and that no field is nested in another. */
-function checkOrder(disclosedFields: DisclosedField[], leaves: number, reader: CborReader): void {
+function checkOrder(disclosedFields: DisclosedField[], leafCount: number, reader: CborReader): void {
   const last = disclosedFields.at(-1);
-  if (last === undefined || last.index >= leaves) reader.fail("fields of the record are expected");
+  if (last === undefined || last.index >= leafCount) reader.fail("fields of the record are expected");
   const pointers = new Set(disclosedFields.map(({ pointer }) => pointer));
-  disclosedFields.forEach(({ index, pointer }, at) => {
-    const before = disclosedFields[at - 1];
-    if (before && (before.index >= index || compare(utf8(before.pointer), utf8(pointer)) >= 0))
+  disclosedFields.forEach(({ index, pointer }, position) => {
+    const previous = disclosedFields[position - 1];
+    if (previous && (previous.index >= index || compare(utf8(previous.pointer), utf8(pointer)) >= 0))
       reader.fail("fields out of order");
     const names = pointer.split("/");
     if (names.some((_, length) => length > 0 && pointers.has(names.slice(0, length).join("/"))))
@@ -124,20 +125,20 @@ function checkOrder(disclosedFields: DisclosedField[], leaves: number, reader: C
  */
 function rootFrom(
   disclosedFields: DisclosedField[],
-  leaves: number,
+  leafCount: number,
   hashes: Uint8Array[],
 ): Uint8Array | null {
   let level = disclosedFields.map(({ index, leaf }) => ({ index, hash: leafHash(leaf) }));
   let usedHashes = 0;
-  for (let width = leaves; width > 1; width /= 2) {
+  for (let width = leafCount; width > 1; width /= 2) {
     const parentLevel: typeof level = [];
-    for (let at = 0; at < level.length; at += 1) {
-      const { index, hash } = level[at] as (typeof level)[0];
-      const next = level[at + 1];
+    for (let position = 0; position < level.length; position += 1) {
+      const { index, hash } = level[position] as (typeof level)[0];
+      const next = level[position + 1];
       const isPair = index % 2 === 0 && next?.index === index + 1;
       const sibling = isPair ? next.hash : hashes[usedHashes];
       if (sibling === undefined) return null;
-      if (isPair) at += 1;
+      if (isPair) position += 1;
       else usedHashes += 1;
       parentLevel.push({
         index: Math.floor(index / 2),
@@ -157,11 +158,11 @@ function fieldLeaf(salt: Uint8Array, pointer: string, value: Scalar): Uint8Array
 function commitment(
   recordType: RecordType,
   schema: Uint8Array,
-  leaves: number,
+  leafCount: number,
   root: Uint8Array,
 ): Uint8Array {
   const type = uint(RECORD_TYPES.indexOf(recordType), 1);
-  return tagged("precinto/record", type, schema, uint(leaves, 4), root);
+  return tagged("precinto/record", type, schema, uint(leafCount, 4), root);
 }
 
 function isPowerOfTwo(number: number): boolean {

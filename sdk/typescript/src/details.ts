@@ -30,8 +30,9 @@ export function checkDetails(details: Disclosure[], claims: Proven["claims"], tr
   const currentVersions = claims.flatMap((claim) => {
     if (claim.kind !== "listing") return [];
     const { contract, parts } = describeKey(claim.prefix, trust);
-    const [record, ...more] = claim.records;
-    if (parts[0] !== "r" || !record?.value || more.length > 0) return [];
+    const [record, ...otherRecords] = claim.records;
+    // The key component "r" marks the state entry that stores a record's newest version.
+    if (parts[0] !== "r" || !record?.value || otherRecords.length > 0) return [];
     const number = contract === "aeo-details" ? claim.versions?.[0]?.facts["number"] : undefined;
     return versionsOf(record).flatMap((version) => (version.withdrawn ? [] : { version, number }));
   });
@@ -47,10 +48,10 @@ export function checkDetails(details: Disclosure[], claims: Proven["claims"], tr
       return typeof value === "string" ? value : null;
     };
     const identifiers = [...fields.keys()].flatMap((pointer): Identifier[] => {
-      const item = /^(\/identifiers\/\d+)\/scheme$/.exec(pointer)?.[1];
+      const itemPointer = /^(\/identifiers\/\d+)\/scheme$/.exec(pointer)?.[1];
       const scheme = text(pointer);
-      const value = text(`${item}/value`);
-      return item && scheme !== null && value !== null ? [[scheme, value]] : [];
+      const value = text(`${itemPointer}/value`);
+      return itemPointer && scheme !== null && value !== null ? [[scheme, value]] : [];
     });
     return matches.flatMap(({ version, number }) =>
       typeof number === "string"

@@ -62,14 +62,14 @@ export function readFields(document: string): Map<string, Scalar> {
     throw new RefusedDocument([["", "not-json"]]);
   }
   const collector = new FieldCollector();
-  for (const token of tokens(document)) collector.take(token);
+  for (const token of tokens(document)) collector.addToken(token);
   const fields = [...collector.fields].map(([pointer, value]) => ({ pointer, value, key: utf8(pointer) }));
   const size = fields.reduce(
     (sum, { key, value }) => sum + key.length + (typeof value === "string" ? utf8(value).length : 0),
     0,
   );
-  if (fields.length > MAX_FIELDS) collector.refuse("", "many-fields");
-  else if (size > MAX_BYTES) collector.refuse("", "large");
+  if (fields.length > MAX_FIELDS) collector.addProblem("", "many-fields");
+  else if (size > MAX_BYTES) collector.addProblem("", "large");
   if (collector.problems.length > 0) throw new RefusedDocument(collector.problems);
   return new Map(
     fields.sort((a, b) => compare(a.key, b.key)).map(({ pointer, value }) => [pointer, value]),
@@ -111,29 +111,34 @@ interface OpenContainer {
 class FieldCollector {
   readonly fields = new Map<string, Scalar>();
   readonly problems: [string, Unfit][] = [];
-  readonly #open: OpenContainer[] = [];
+  readonly #openContainers: OpenContainer[] = [];
 
-  refuse(pointer: string, unfit: Unfit): void {
+  addProblem(pointer: string, unfit: Unfit): void {
     if (this.problems.length < MAX_PROBLEMS)
       this.problems.push([pointer.slice(0, MAX_POINTER_BYTES), unfit]);
   }
 
-  take(token: string): void {
+  addToken(token: string): void {
     if (token === "}" || token === "]") {
-      const { pointer, length } = this.#open.pop() as OpenContainer;
+      const { pointer, length } = this.#openContainers.pop() as OpenContainer;
       if (length === 0 && pointer !== null) this.fields.set(pointer, token === "}" ? {} : []);
       return;
     }
-    const container = this.#open.at(-1);
+    const container = this.#openContainers.at(-1);
     if (container?.names && container.name === null) {
       container.name = JSON.parse(token) as string;
       return;
     }
     const pointer = container === undefined ? "" : this.#nextPointer(container);
     if (token === "{" || token === "[") {
-      this.#open.push({ pointer, names: token === "{" ? new Set() : null, name: null, length: 0 });
+      this.#openContainers.push({
+        pointer,
+        names: token === "{" ? new Set() : null,
+        name: null,
+        length: 0,
+      });
     } else if (pointer !== null) {
-      this.#scalar(pointer, token);
+      this.#addScalar(pointer, token);
     }
   }
 
@@ -144,23 +149,23 @@ class FieldCollector {
     container.length += 1;
     if (pointer === null || this.fields.size > MAX_FIELDS) return null;
     if (name !== null && LONE_SURROGATE.test(name)) {
-      this.refuse(pointer, "half-character");
+      this.addProblem(pointer, "half-character");
       return null;
     }
     const escaped = name?.replaceAll("~", "~0").replaceAll("/", "~1") ?? `${container.length - 1}`;
     const childPointer = `${pointer}/${escaped}`;
     const unfit = fieldProblem(childPointer, null) ?? (names?.has(escaped) ? "repeated" : null);
     names?.add(escaped);
-    if (unfit !== null) this.refuse(childPointer, unfit);
+    if (unfit !== null) this.addProblem(childPointer, unfit);
     return unfit === null ? childPointer : null;
   }
 
-  #scalar(pointer: string, token: string): void {
+  #addScalar(pointer: string, token: string): void {
     const isNumber = /^[-0-9]/.test(token);
     // -0 becomes 0.
     const value = isNumber ? Number(token) + 0 : (JSON.parse(token) as Scalar);
     const unfit = (isNumber ? numberProblem(token) : textProblem(value)) ?? fieldProblem(pointer, value);
-    if (unfit !== null) this.refuse(pointer, unfit);
+    if (unfit !== null) this.addProblem(pointer, unfit);
     else this.fields.set(pointer, value);
   }
 }

@@ -17,19 +17,19 @@ const ORDER = Point.Fn.ORDER;
  */
 export function isSigned(message: Uint8Array, signature: Uint8Array, key: Uint8Array): boolean {
   if (signature.length !== 64) return false;
-  const commitment = point(signature.subarray(0, 32));
-  const author = point(key);
+  const pointR = point(signature.subarray(0, 32));
+  const pointA = point(key);
   const s = littleEndian(signature.subarray(32));
-  if (commitment === null || author === null || s >= ORDER) return false;
+  if (pointR === null || pointA === null || s >= ORDER) return false;
   const k = littleEndian(sha512(concat([signature.subarray(0, 32), key, message]))) % ORDER;
-  return commitment.add(author.multiplyUnsafe(k)).equals(Point.BASE.multiplyUnsafe(s));
+  return pointR.add(pointA.multiplyUnsafe(k)).equals(Point.BASE.multiplyUnsafe(s));
 }
 
 /** The point with this canonical encoding; null if there is none or it is of small order. */
 export function point(bytes: Uint8Array): Point | null {
   try {
-    const found = Point.fromBytes(bytes, false);
-    return found.isSmallOrder() ? null : found;
+    const decoded = Point.fromBytes(bytes, false);
+    return decoded.isSmallOrder() ? null : decoded;
   } catch {
     return null;
   }

@@ -19,6 +19,7 @@ export function eventSubject(topic: string, payload: Uint8Array): EventSubject |
   const [contract] = topic.split(".");
   return unlessRefused((): EventSubject | null => {
     reader.array(1, Infinity);
+    // The events about the destruction or erasure of records are not about one agreement.
     if (contract === "agreements" && !/destroyed|eras/.test(topic))
       return { kind: "agreement", id: reader.text() };
     if (contract === "reference-tables")

@@ -37,8 +37,9 @@ const FIELD_NAMES = [
 /** A field in which a document differs from the notarized record. */
 export interface Difference {
   pointer: string;
-  /** Undefined if the field is absent. */
+  /** The value in the notarized record; undefined if the field is absent. */
   notarized: Scalar | undefined;
+  /** The value in the checked document; undefined if the field is absent. */
   found: Scalar | undefined;
 }
 
@@ -72,24 +73,24 @@ function rawProperties(json: string): Map<string, string> {
     refuse("the file is not valid JSON");
   }
   if (!json.trimStart().startsWith("{")) refuse("the file is not a JSON object");
-  const found = new Map<string, string>();
+  const properties = new Map<string, string>();
   let depth = 0;
   let start = 0;
   let name: string | undefined;
   for (const { 0: token, index } of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/g)) {
     if (depth === 1 && (token === "," || token === "}")) {
-      if (name !== undefined) found.set(name, json.slice(start, index));
+      if (name !== undefined) properties.set(name, json.slice(start, index));
       name = undefined;
     } else if (depth === 1 && token === ":") start = index + 1;
     else if (depth === 1 && name === undefined) {
       name = JSON.parse(token) as string;
-      if (found.has(name) || !FIELD_NAMES.includes(name))
+      if (properties.has(name) || !FIELD_NAMES.includes(name))
         refuse(`the field ${token.slice(0, 64)} is unknown or repeated`);
     }
     if (token === "{" || token === "[") depth += 1;
     else if (token === "}" || token === "]") depth -= 1;
   }
-  return found;
+  return properties;
 }
 
 /**

@@ -6,25 +6,25 @@ import { Refused } from "./refused.js";
  */
 export class Fields {
   readonly #fields: Record<string, unknown>;
-  readonly #where: string;
+  readonly #path: string;
 
   /**
-   * @param where the object's path, which precedes a field's name in error messages
-   * @param known the allowed field names; null allows any name
+   * @param path the object's path, which precedes a field's name in error messages
+   * @param allowedNames the allowed field names; null allows any name
    */
-  constructor(value: unknown, where: string, known: readonly string[] | null) {
-    this.#where = where;
+  constructor(value: unknown, path: string, allowedNames: readonly string[] | null) {
+    this.#path = path;
     if (typeof value !== "object" || value === null || Array.isArray(value)) {
-      throw new Refused("trust", `${where || "the trust file"}: an object is expected`);
+      throw new Refused("trust", `${path || "the trust file"}: an object is expected`);
     }
     this.#fields = value as Record<string, unknown>;
-    const unknown = this.names().find((name) => known !== null && !known.includes(name));
+    const unknown = this.names().find((name) => allowedNames !== null && !allowedNames.includes(name));
     if (unknown !== undefined)
-      this.#fail(unknown, `unknown field; the valid fields are ${known?.join(", ")}`);
+      this.#fail(unknown, `unknown field; the valid fields are ${allowedNames?.join(", ")}`);
   }
 
   #fail(name: string, problem: string): never {
-    throw new Refused("trust", `${this.#where}${name}: ${problem}`);
+    throw new Refused("trust", `${this.#path}${name}: ${problem}`);
   }
 
   names(): string[] {
@@ -62,9 +62,11 @@ export class Fields {
     }
   }
 
-  /** Reads a list of objects, which may have only the fields in `known`. */
-  objects(name: string, known: readonly string[]): Fields[] {
-    return this.list(name).map((it, at) => new Fields(it, `${this.#where}${name}[${at}].`, known));
+  /** Reads a list of objects, which may have only the fields in `allowedNames`. */
+  objects(name: string, allowedNames: readonly string[]): Fields[] {
+    return this.list(name).map(
+      (it, index) => new Fields(it, `${this.#path}${name}[${index}].`, allowedNames),
+    );
   }
 
   list(name: string): unknown[] {
@@ -72,7 +74,7 @@ export class Fields {
     return Array.isArray(value) ? value : this.#fail(name, "a list is expected");
   }
 
-  fields(name: string, known: readonly string[] | null = null): Fields {
-    return new Fields(this.#fields[name], `${this.#where}${name}.`, known);
+  fields(name: string, allowedNames: readonly string[] | null = null): Fields {
+    return new Fields(this.#fields[name], `${this.#path}${name}.`, allowedNames);
   }
 }

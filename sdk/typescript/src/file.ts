@@ -70,6 +70,7 @@ export async function checkFile(
       kind = "record";
       return { kind, result: "verified", ...verifyExported(text, trust) };
     }
+    // `unscanned` decodes the text of QR codes, and returns any other file unchanged.
     const proof = unscanned(bytes);
     // An unrecognized `.precinto` file is treated as a damaged proof, unless its name starts with "._".
     // macOS uses that prefix for metadata files.

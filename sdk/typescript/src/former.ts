@@ -28,10 +28,10 @@ export function hasLeft(removal: Removal | undefined, ...times: bigint[]): remov
 export function formerMember(prefix: Uint8Array, records: StateRecord[]): FormerMember | null {
   const key = parseKey(prefix);
   if (key?.contract !== GOVERNANCE) return null;
-  const [kind, member, ...deeper] = key.components.map((it) =>
+  const [kind, member, ...extraComponents] = key.components.map((it) =>
     new TextDecoder("utf-8", { ignoreBOM: true }).decode(it),
   );
-  if (kind !== "former-member" || member === undefined || deeper.length > 0) return null;
+  if (kind !== "former-member" || member === undefined || extraComponents.length > 0) return null;
   const record = records.find((it) => equal(it.key, prefix));
   if (record === undefined) return { member, removedMs: null };
   return decode(record.value ?? new Uint8Array(), "a former member", (reader) => {

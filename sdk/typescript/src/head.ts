@@ -91,14 +91,14 @@ function cosigners({ cosignatures }: Head, { signers }: SignerSet): Signer[] {
   const refuse = (problem: string): never => {
     throw new Refused("signatures", problem);
   };
-  const found = cosignatures.map(({ node }, index) => {
-    const before = cosignatures[index - 1];
-    if (before !== undefined && before.node >= node) refuse("the signatures are not in order");
+  const headSigners = cosignatures.map(({ node }, index) => {
+    const previous = cosignatures[index - 1];
+    if (previous !== undefined && previous.node >= node) refuse("the signatures are not in order");
     return signers.find((it) => it.node === node) ?? refuse(`${signerName(node)} is not in the signer set`);
   });
-  const members = new Set(found.map(({ member }) => member));
-  if (members.size < found.length) refuse("two signatures are from the same member");
-  return found;
+  const members = new Set(headSigners.map(({ member }) => member));
+  if (members.size < headSigners.length) refuse("two signatures are from the same member");
+  return headSigners;
 }
 
 /**

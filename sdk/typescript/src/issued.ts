@@ -9,8 +9,8 @@ import type { LogEntry, StateRecord } from "./listing.js";
 import { parseKey } from "./state.js";
 
 const DAY_MS = 86_400_000n;
-/** First components of the keys of documents and of their histories. */
-const KEYS = ["d", "h"];
+/** The first key components: "d" for a document, and "h" for its history. */
+const KEY_KINDS = ["d", "h"];
 export const DOCUMENT_KINDS = [
   "certificate-of-origin",
   "ata-carnet",
@@ -101,10 +101,10 @@ export function documents(
 ): Documents | null {
   const key = parseKey(prefix);
   if (key === null || key.contract !== contract) return null;
-  const [kind, digest, ...deeper] = key.components;
+  const [kind, digest, ...extraComponents] = key.components;
   // Ignore prefixes longer than a document's key. Nothing is stored there, so an empty listing would not prove that the
   // document is absent.
-  if (!KEYS.includes(new TextDecoder().decode(kind)) || deeper.length > 0) return null;
+  if (!KEY_KINDS.includes(new TextDecoder().decode(kind)) || extraComponents.length > 0) return null;
   const found = records.map(({ value, entries }) =>
     value === null
       ? decode(entries?.at(-1)?.payload ?? new Uint8Array(), "a document's history", readChange)
@@ -121,9 +121,9 @@ function readChange(reader: CborReader): IssuedDocument {
 
 function readDocument(reader: CborReader): IssuedDocument {
   const fieldCount = reader.array(9, 12);
-  const hash = (): string => toHex(reader.bytes(32));
+  const readHash = (): string => toHex(reader.bytes(32));
   return {
-    digest: hash(),
+    digest: readHash(),
     kind: reader.oneOf(DOCUMENT_KINDS),
     issuer: reader.text(),
     validFrom: reader.number(),
@@ -131,17 +131,17 @@ function readDocument(reader: CborReader): IssuedDocument {
     status: reader.oneOf(STATUSES),
     title: reader.nullable(() => {
       reader.array(3);
-      const holder = hash();
+      const holder = readHash();
       return {
         holder: /^0+$/.test(holder) ? null : holder,
         number: reader.number(),
         sinceMs: reader.u64(),
       };
     }),
-    transaction: hash(),
+    transaction: readHash(),
     issuedMs: reader.u64(),
     reason: reader.optional(9, fieldCount, () => reader.oneOf(REASONS)),
-    replaces: reader.optional(10, fieldCount, hash),
-    replacedBy: reader.optional(11, fieldCount, hash),
+    replaces: reader.optional(10, fieldCount, readHash),
+    replacedBy: reader.optional(11, fieldCount, readHash),
   };
 }

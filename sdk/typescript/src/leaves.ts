@@ -56,8 +56,8 @@ export function readBlockLeaf(reader: CborReader): BlockLeaf {
     reader.u64(); // term
     reader.bytes(32); // leader signature digest
     const stateRoot = reader.bytes(32);
-    reader.u64(); // committed
-    reader.u64(); // rejected
+    reader.u64(); // number of committed transactions
+    reader.u64(); // number of rejected transactions
     const signerSetVersion = reader.u64();
     const signerSetHash = reader.bytes(32);
     reader.u64(); // protocol version
@@ -83,12 +83,12 @@ export function readOutcomeLeaf(reader: CborReader): OutcomeLeaf {
 
 function readLeaf<T>(
   reader: CborReader,
-  fields: number,
+  fieldCount: number,
   kind: number,
   read: () => T,
 ): T & { encoded: Uint8Array } {
   const [leaf, encoded] = reader.encoded(() => {
-    reader.array(fields);
+    reader.array(fieldCount);
     if (reader.number() !== VERSION || reader.number() !== kind)
       reader.fail("unexpected leaf version or kind");
     return read();

@@ -65,7 +65,7 @@ export async function verifyList(
   trust: Trust,
   { lookupKey, onProgress, onPart, signal }: ListOptions = {},
 ): Promise<ProvenList> {
-  const pause = pacer(signal);
+  const pause = createPause(signal);
   const { body, hasDetails } = await readBody(file, pause);
   const reader = new CborReader(body, "the list", "malformed");
   const question = readQuestion(reader);
@@ -76,23 +76,26 @@ export async function verifyList(
   // One part at a time, so that the decoded listings of only one part are in memory.
   while (heads.length < partCount) {
     const fieldCount = reader.array(2, hasDetails ? 3 : 2);
-    const part = Array.from({ length: reader.array(1, MAX_ROWS) }, () => readRow(reader, lookupKey));
-    if (rows.length + part.length > MAX_ROWS) reader.fail(`at most ${MAX_ROWS} rows are expected`);
+    const partRows = Array.from({ length: reader.array(1, MAX_ROWS) }, () => readRow(reader, lookupKey));
+    if (rows.length + partRows.length > MAX_ROWS) reader.fail(`at most ${MAX_ROWS} rows are expected`);
     const bundle = readBundle(reader);
     const details = reader.optional(2, fieldCount, () => reader.list(() => readDisclosure(reader)));
     const proven = checkBundle(bundle, details ?? [], trust);
-    const { claims, disclosed, question: none, answer, holders, ...head } = proven;
+    // Retain only the head. The other fields are named here just to leave them out.
+    const { claims, disclosed, question: bundleQuestion, answer, holders, ...head } = proven;
     const query = { ...question, knownMs: min(question.knownMs, head.timeMs) };
-    rows.push(...part.map(rowDecider(proven, query, trust.contracts.get("aeo"), lookupKey !== undefined)));
+    rows.push(
+      ...partRows.map(rowDecider(proven, query, trust.contracts.get("aeo"), lookupKey !== undefined)),
+    );
     head.removals.forEach((removal, member) => removals.set(member, removal));
     heads.push(head);
-    onPart?.(proven, part);
+    onPart?.(proven, partRows);
     onProgress?.(heads.length, partCount);
     await pause();
   }
   reader.end();
   const earliest = heads.reduce((first, it) => (it.timeMs < first.timeMs ? it : first));
-  const epoch = heads.reduce((most, it) => (it.epoch > most ? it.epoch : most), 0n);
+  const epoch = heads.reduce((highest, it) => (it.epoch > highest ? it.epoch : highest), 0n);
   return {
     ...question,
     ...earliest,
@@ -109,12 +112,12 @@ const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
  * Returns a function that yields to the event loop at most once per `PAUSE_AFTER_MS`, so that a page stays
  * responsive.
  */
-function pacer(signal: AbortSignal | undefined): () => Promise<void> {
-  let last = Date.now();
+function createPause(signal: AbortSignal | undefined): () => Promise<void> {
+  let lastPauseMs = Date.now();
   return async () => {
-    if (Date.now() - last >= PAUSE_AFTER_MS) {
+    if (Date.now() - lastPauseMs >= PAUSE_AFTER_MS) {
       await new Promise((resolve) => setTimeout(resolve));
-      last = Date.now();
+      lastPauseMs = Date.now();
     }
     signal?.throwIfAborted();
   };
@@ -159,7 +162,7 @@ function readQuestion(reader: CborReader): ListQuestion {
 }
 
 function readRow(reader: CborReader, lookupKey: Uint8Array | undefined): Row {
-  const pair = (): [string, string] => {
+  const readTextPair = (): [string, string] => {
     reader.array(2);
     return [reader.text(), reader.text()];
   };
@@ -169,9 +172,9 @@ function readRow(reader: CborReader, lookupKey: Uint8Array | undefined): Row {
   const subjects = Array.from({ length: reader.array(0, MAX_SUBJECTS) }, () => {
     const length = reader.array(1, 2);
     const tag = toHex(reader.bytes(32));
-    const identifier = reader.optional(1, length, pair);
+    const identifier = reader.optional(1, length, readTextPair);
     if (lookupKey && identifier) checkTag(lookupKey, tag, identifier);
     return { tag, identifier };
   });
-  return { entry, match, subjects, only: reader.optional(3, fieldCount, pair) };
+  return { entry, match, subjects, only: reader.optional(3, fieldCount, readTextPair) };
 }

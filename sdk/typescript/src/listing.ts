@@ -74,14 +74,14 @@ export interface LogEntry {
 
 export interface ListingClaim {
   prefix: Uint8Array;
-  found: { absence: Path } | { records: (Leaf & StateRecord)[]; steps: Step[] };
+  proof: { absence: Path } | { records: (Leaf & StateRecord)[]; steps: Step[] };
 }
 
 export function readListingClaim(reader: CborReader): ListingClaim {
   reader.array(2);
   return {
     prefix: readKey(reader),
-    found: reader.variant<ListingClaim["found"]>(
+    proof: reader.variant<ListingClaim["proof"]>(
       [1, () => ({ absence: readPath(reader) })],
       [2, () => ({ records: reader.list(() => readRecord(reader)), steps: readSteps(reader) })],
     ),
@@ -130,17 +130,17 @@ function readLogEntry(reader: CborReader): LogEntry {
  * @param contracts the ids of the known contracts, by name
  */
 export function checkListing(
-  { prefix, found }: ListingClaim,
+  { prefix, proof }: ListingClaim,
   stateRoot: Uint8Array,
   contracts: ReadonlyMap<string, number>,
 ): ProvenListing {
-  const proven =
-    "absence" in found
-      ? isAbsent(found.absence, prefix, stateRoot)
-      : isCompleteListing(found.records, found.steps, prefix, stateRoot);
-  if (!proven) throw new Refused("unproven", `the listing of ${toHex(prefix)} does not match the state`);
+  const isProven =
+    "absence" in proof
+      ? isAbsent(proof.absence, prefix, stateRoot)
+      : isCompleteListing(proof.records, proof.steps, prefix, stateRoot);
+  if (!isProven) throw new Refused("unproven", `the listing of ${toHex(prefix)} does not match the state`);
   const records =
-    "absence" in found ? [] : found.records.map(({ key, value, entries }) => ({ key, value, entries }));
+    "absence" in proof ? [] : proof.records.map(({ key, value, entries }) => ({ key, value, entries }));
   return listingOf(prefix, records, contracts);
 }
 
@@ -172,9 +172,9 @@ export function listingOf(
  */
 export function describeKey(key: Uint8Array, trust: Trust): { contract: string | null; parts: string[] } {
   const parsed = parseKey(key);
-  const printable = (part: Uint8Array): boolean => part.every((byte) => byte >= 0x20 && byte < 0x7f);
+  const isPrintable = (part: Uint8Array): boolean => part.every((byte) => byte >= 0x20 && byte < 0x7f);
   return {
     contract: [...trust.contracts].find(([, id]) => id === parsed?.contract)?.[0] ?? null,
-    parts: parsed?.components.map((it) => (printable(it) ? String.fromCharCode(...it) : toHex(it))) ?? [],
+    parts: parsed?.components.map((it) => (isPrintable(it) ? String.fromCharCode(...it) : toHex(it))) ?? [],
   };
 }

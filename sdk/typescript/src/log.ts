@@ -58,9 +58,10 @@ export function rootOf(leaves: readonly Uint8Array[]): Uint8Array {
   /** Roots of complete subtrees, largest first. */
   const roots: Uint8Array[] = [];
   leaves.forEach((leaf, index) => {
-    let completed = 0;
-    for (let rest = index; rest % 2 === 1; rest = (rest - 1) / 2) completed++;
-    const siblings = roots.splice(roots.length - completed);
+    // Each trailing 1 bit of the index stands for a complete subtree that merges with the new leaf.
+    let mergeCount = 0;
+    for (let rest = index; rest % 2 === 1; rest = (rest - 1) / 2) mergeCount++;
+    const siblings = roots.splice(roots.length - mergeCount);
     roots.push(siblings.reduceRight((right, left) => nodeHash(left, right), leafHash(leaf)));
   });
   return roots.length === 0

@@ -41,9 +41,10 @@ export function movements(
 ): Movements | null {
   const key = parseKey(prefix);
   if (key === null || key.contract !== contract) return null;
-  const [kind, digest, ...deeper] = key.components;
-  if (text(kind) !== "m" || !digest || deeper.length > 0) return null;
-  const found: Movement[] = [];
+  // A carnet's movements are stored under ["m", digest], and the notes on them under ["m", digest, "n"].
+  const [kind, digest, ...extraComponents] = key.components;
+  if (text(kind) !== "m" || !digest || extraComponents.length > 0) return null;
+  const crossings: Movement[] = [];
   // Records are in key order, so each movement is read before its notes (voucher number, late crossing or
   // cancellation).
   for (const record of records) {
@@ -51,20 +52,21 @@ export function movements(
     const read =
       keySuffix?.length === 0 ? readMovement : keySuffix?.map(text).join() === "n" ? readNote : null;
     if (read === null || record.entries === null) return null;
-    for (const entry of record.entries) decode(entry.payload, "a movement", (it) => read(it, entry, found));
+    for (const entry of record.entries)
+      decode(entry.payload, "a movement", (it) => read(it, entry, crossings));
   }
-  return { digest: toHex(digest), found };
+  return { digest: toHex(digest), found: crossings };
 }
 
 const text = (bytes?: Uint8Array): string => new TextDecoder().decode(bytes);
 
-function readMovement(reader: CborReader, { timeMs }: LogEntry, found: Movement[]): void {
+function readMovement(reader: CborReader, { timeMs }: LogEntry, crossings: Movement[]): void {
   reader.array(2);
   const member = reader.text();
   reader.array(4);
-  reader.bytes(32);
-  found.push({
-    number: found.length + 1,
+  reader.bytes(32); // the carnet's digest
+  crossings.push({
+    number: crossings.length + 1,
     member,
     movement: reader.oneOf(KINDS),
     day: reader.number(),
@@ -79,9 +81,9 @@ function readMovement(reader: CborReader, { timeMs }: LogEntry, found: Movement[
   });
 }
 
-function readNote(reader: CborReader, { timeMs }: LogEntry, found: Movement[]): void {
+function readNote(reader: CborReader, { timeMs }: LogEntry, crossings: Movement[]): void {
   const readTargetMovement = (): Movement =>
-    found[reader.number() - 1] ?? reader.fail("a note names no movement");
+    crossings[reader.number() - 1] ?? reader.fail("a note names no movement");
   reader.variant<Movement>(
     [2, () => Object.assign(readTargetMovement(), { voucher: reader.number() })],
     [1, () => Object.assign(readTargetMovement(), { late: true })],

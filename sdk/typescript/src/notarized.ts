@@ -10,8 +10,8 @@ import { unlessRefused } from "./refused.js";
 import { parseKey } from "./state.js";
 
 /** The first key components: "h" for a record's history, and "r" for its newest version. */
-const KINDS = ["h", "r"];
-const REASONS = ["mistake", "duplicate", "overturned", "rights"] as const;
+const KEY_KINDS = ["h", "r"];
+const WITHDRAWAL_REASONS = ["mistake", "duplicate", "overturned", "rights"] as const;
 const CATEGORIES = [
   "valuation",
   "classification",
@@ -38,8 +38,8 @@ const FACT_DECODERS: Record<string, (reader: CborReader) => Facts> = {
   "control-results": readControlFacts,
   "reference-data": readReferenceFacts,
   "aeo-details": readOperatorFacts,
-  "document-details": readKind(DOCUMENT_KINDS),
-  "table-details": readKind([
+  "document-details": kindDecoder(DOCUMENT_KINDS),
+  "table-details": kindDecoder([
     "codes",
     "nomenclature",
     "duties",
@@ -71,7 +71,7 @@ export interface RecordVersion {
   facts: Facts;
   recordedMs: bigint;
   /** The reason why the record was withdrawn; null if it was not. */
-  withdrawn: (typeof REASONS)[number] | null;
+  withdrawn: (typeof WITHDRAWAL_REASONS)[number] | null;
 }
 
 /** Decodes the record versions in a listing; null if the listing is of something else. */
@@ -83,7 +83,7 @@ export function versions(
   const key = parseKey(prefix);
   const contract = Object.keys(FACT_DECODERS).find((name) => contracts.get(name) === key?.contract);
   const kind = key?.components[0];
-  if (contract === undefined || !kind || !KINDS.includes(new TextDecoder().decode(kind))) return null;
+  if (contract === undefined || !kind || !KEY_KINDS.includes(new TextDecoder().decode(kind))) return null;
   return records.flatMap((record) => versionsOf(record, FACT_DECODERS[contract]));
 }
 
@@ -105,7 +105,7 @@ function readVersion(reader: CborReader, readFacts: (reader: CborReader) => Fact
   const facts = readFacts(reader);
   reader.list(() => reader.text()); // endorsing members
   const recordedMs = reader.u64();
-  const withdrawn = reader.optional(9, fieldCount, () => reader.oneOf(REASONS));
+  const withdrawn = reader.optional(9, fieldCount, () => reader.oneOf(WITHDRAWAL_REASONS));
   reader.optional(10, fieldCount, () => reader.bytes(16)); // pseudonym of the approver
   // The ledger stores a model's approval as a new version whose status is still "candidate". So a candidate version
   // after the first is an approval, unless it is a withdrawal.
@@ -141,7 +141,7 @@ function readReferenceFacts(reader: CborReader): Facts {
  * Returns the decoder for the details of a document or a reference table, whose only public fact is the
  * kind.
  */
-function readKind(kinds: readonly string[]): (reader: CborReader) => Facts {
+function kindDecoder(kinds: readonly string[]): (reader: CborReader) => Facts {
   return (reader) => {
     reader.array(1);
     return { kind: reader.oneOf(kinds) };

@@ -73,7 +73,7 @@ export function readQuestion(reader: CborReader): Question {
     reader.array(2);
     return { tag, identifier: [reader.text(), reader.text()] };
   }
-  const benefit = (): Subject => ({
+  const readBenefit = (): Subject => ({
     kind: "benefit",
     ...readOperator(),
     party: reader.text(),
@@ -90,7 +90,7 @@ export function readQuestion(reader: CborReader): Question {
     subject: reader.variant<Subject>(
       [2, () => ({ kind: "operator", ...readOperator(), party: reader.text() })],
       [2, () => ({ kind: "authorization", issuer: reader.text(), number: reader.text() })],
-      [6, benefit],
+      [6, readBenefit],
       [1, () => ({ kind: "document", digest: toHex(reader.bytes(32)) })],
       // For a common table, the query has the owner "common", as in the API. Convert it to the empty string, which the
       // state uses.
@@ -105,7 +105,7 @@ export function readQuestion(reader: CborReader): Question {
  * @param hasKey whether the question's tag was checked with the lookup key
  */
 export function answerOf(proven: Proven, question: Question, hasKey = false): Answer {
-  const { result, authorization = null, version = null } = find(proven, question);
+  const { result, authorization = null, version = null } = evaluateQuestion(proven, question);
   const isUnproven = result === "unproven" || result === "issuer-unproven";
   const holder = authorization && holderOf(proven.holders, authorization);
   return {
@@ -123,7 +123,7 @@ export function authorizationsOf({ claims }: Proven): Authorization[] {
   return claims.flatMap((it) => (it.kind === "listing" && it.authorizations?.found) || []);
 }
 
-function find(proven: Proven, question: Question): PartialAnswer {
+function evaluateQuestion(proven: Proven, question: Question): PartialAnswer {
   const { subject, effectiveMs, knownMs } = question;
   const listings = proven.claims.filter((it) => it.kind === "listing");
   const findByNumber = (issuer: string, number: string | null | undefined): Authorization | undefined =>
@@ -140,14 +140,14 @@ function find(proven: Proven, question: Question): PartialAnswer {
       return direct ? bestAuthorization([...direct, ...aliased], question) : { result: "unproven" };
     }
     case "authorization": {
-      const found = findByNumber(subject.issuer, subject.number);
-      return found ? bestAuthorization([found], question) : { result: "unproven" };
+      const authorization = findByNumber(subject.issuer, subject.number);
+      return authorization ? bestAuthorization([authorization], question) : { result: "unproven" };
     }
     case "benefit": {
       const [decision] = benefits(proven, { ...subject, effectiveMs, knownMs });
       if (!decision || !(decision.complete || decision.reason === "due")) return { result: "unproven" };
-      const last = decision.results.filter((it) => it.reason === decision.reason).at(-1);
-      return { result: decision.reason, authorization: findByNumber(subject.issuer, last?.number) };
+      const best = decision.results.filter((it) => it.reason === decision.reason).at(-1);
+      return { result: decision.reason, authorization: findByNumber(subject.issuer, best?.number) };
     }
     case "document": {
       const listing = listings.find((it) => it.documents?.digest === subject.digest && isHistory(it));
@@ -169,6 +169,7 @@ function isHistory({ prefix }: ProvenListing): boolean {
   return new TextDecoder().decode(parseKey(prefix)?.components[0]) === "h";
 }
 
+/** Selects the authorization that decides the answer. Valid ones come first, then the latest start of validity. */
 function bestAuthorization(all: Authorization[], { effectiveMs, knownMs }: Question): PartialAnswer {
   const candidates = all.flatMap((authorization) => {
     const status = authorization.standing(effectiveMs, knownMs);
@@ -181,12 +182,13 @@ function bestAuthorization(all: Authorization[], { effectiveMs, knownMs }: Quest
       compare(utf8(a.authorization.member), utf8(b.authorization.member)) ||
       compare(utf8(a.authorization.number), utf8(b.authorization.number)),
   );
-  const last = candidates.at(-1);
-  return last
-    ? { result: last.standing, authorization: last.authorization }
+  const best = candidates.at(-1);
+  return best
+    ? { result: best.standing, authorization: best.authorization }
     : { result: "no-authorization" };
 }
 
+/** Returns the kind of evidence that links the query's subject to the authorization; null if there is none. */
 function tieOf(
   question: Question,
   authorization: Authorization,

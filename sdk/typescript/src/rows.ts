@@ -14,7 +14,7 @@ import {
   acceptedMs,
   type BenefitReason,
   evaluate,
-  governingAmong,
+  withholdingLogsFor,
   inputsOf,
   aliasResolvesTo,
   REASONS,
@@ -36,10 +36,13 @@ export interface ListQuestion {
   role: Terms["roles"][number] | null;
 }
 
+/** A row as the file claims it, before its result is decided. `ProvenRow` explains `entry` and `match`. */
 export interface Row {
   entry: string;
   match: string;
+  /** The lookup tags to which the node matched the entry, each with its identifier if the file has it. */
   subjects: { tag: string; identifier: Identifier | null }[];
+  /** If set, restricts the row to this one authorization. */
   only: [issuer: string, number: string] | null;
 }
 
@@ -96,17 +99,18 @@ interface Candidate {
 /** Returns a reason's index in `REASONS`, where higher is closer to eligibility; -1 if it is not listed. */
 const rank = (reason: RowReason): number => REASONS.indexOf(reason as BenefitReason);
 
+/** Orders candidates so that the one closest to eligibility comes last. */
 function compareCandidates(a: Candidate, b: Candidate): number {
-  const keys = ({ reason, status }: Candidate): number[] => [
+  const sortKeys = ({ reason, status }: Candidate): number[] => [
     rank(reason) > rank("unknown-operator") ? rank(reason) : -1,
     Number(status.standing === "valid"),
     rank(reason),
     status.validFrom,
   ];
-  const other = keys(b);
+  const keysOfB = sortKeys(b);
   return (
-    keys(a)
-      .map((key, index) => key - (other[index] as number))
+    sortKeys(a)
+      .map((key, index) => key - (keysOfB[index] as number))
       .find((it) => it !== 0) ??
     (compare(utf8(a.authorization.member), utf8(b.authorization.member)) ||
       compare(utf8(a.authorization.number), utf8(b.authorization.number)))
@@ -117,17 +121,18 @@ function compareCandidates(a: Candidate, b: Candidate): number {
  * Returns the function that decides the rows of one part.
  *
  * @param aeo the id of contract aeo, if the trust file has it
- * @param hasKey whether the subjects' identifiers were checked with the lookup key
+ * @param hasLookupKey whether the subjects' identifiers were checked with the lookup key
  */
 export function rowDecider(
   { claims, removals, signers, holders }: Proven,
   { party, effectiveMs, knownMs, type, role }: ListQuestion,
   aeo: number | undefined,
-  hasKey: boolean,
+  hasLookupKey: boolean,
 ): (row: Row) => ProvenRow {
   const listings = claims.filter((it) => it.kind === "listing");
   const inputs = inputsOf(listings);
   const { histories, aliases } = inputs;
+  // The key component "m" is the prefix of all arrangements.
   const prefix = aeo === undefined ? null : stateKey(aeo, "m");
   const arrangementListing = listings.find((it) => prefix && equal(it.prefix, prefix));
   const partyArrangements = arrangements(arrangementListing?.records ?? []).filter((it) =>
@@ -138,30 +143,33 @@ export function rowDecider(
     !signers.signers.some((it) => it.member === party) &&
     !listings.some((it) => it.formerMember?.member === party);
   const query = { effectiveMs, knownMs, removals, ...(type && { type }), ...(role && { role }) };
-  const proposed = partyArrangements.filter((it) => acceptedMs(it, it.proposedBy, query) !== undefined);
+  const knownArrangements = partyArrangements.filter(
+    (it) => acceptedMs(it, it.proposedBy, query) !== undefined,
+  );
 
   /**
    * Returns the authorizations that a lookup tag resolves to for the party; null if the bundle lacks a
    * required listing.
    */
   function resolveTag(tag: string): Authorization[] | null {
-    const declared = aliases.get(tag);
+    const declaredAliases = aliases.get(tag);
     const direct = histories.get(tag);
-    if (!declared || !direct || declared.some((it) => !histories.has(it.operator))) return null;
+    if (!declaredAliases || !direct || declaredAliases.some((it) => !histories.has(it.operator)))
+      return null;
     return direct.concat(
-      declared.flatMap((alias) =>
+      declaredAliases.flatMap((alias) =>
         (histories.get(alias.operator) ?? []).filter((it) => aliasResolvesTo(alias, party, it, knownMs)),
       ),
     );
   }
 
-  function reasonOf(authorization: Authorization, governing: Withholding[][]): RowReason {
+  function reasonOf(authorization: Authorization, withholdingLogs: Withholding[][]): RowReason {
     if (authorization.member === party) return "own-authorization";
-    return proposed
+    return knownArrangements
       .filter((mra) => mra.parties.includes(authorization.member))
       .flatMap(
         (mra): RowReason[] | RowReason =>
-          evaluate(mra, [party, authorization.member], authorization, query, governing)?.reason ?? [],
+          evaluate(mra, [party, authorization.member], authorization, query, withholdingLogs)?.reason ?? [],
       )
       .reduce((best, it) => (rank(it) > rank(best) ? it : best), "no-arrangement");
   }
@@ -179,33 +187,34 @@ export function rowDecider(
         return status ? [{ authorization, status }] : [];
       });
     const tags = subjects.map((it) => it.tag);
-    const others = recorded.map((it) => it.authorization);
-    const governing = (authorization: Authorization): Withholding[][] =>
-      governingAmong(inputs, authorization, { party, knownMs, tags }, others);
+    const authorizations = recorded.map((it) => it.authorization);
+    const withholdingLogs = (authorization: Authorization): Withholding[][] =>
+      withholdingLogsFor(inputs, authorization, { party, knownMs, tags }, authorizations);
     const candidates = recorded.map((it) => ({
       ...it,
-      reason: reasonOf(it.authorization, governing(it.authorization)),
+      reason: reasonOf(it.authorization, withholdingLogs(it.authorization)),
     }));
     const isIssuerUnproven = candidates.some((it) => it.authorization.issuerLeft === "unproven");
     if (!arrangementListing || resolvedBySubject.includes(null) || isIssuerUnproven || isPartyUnproven) {
       return { ...emptyResult, proven: false, reason: "unproven" };
     }
-    const deciding = candidates.sort(compareCandidates).at(-1);
-    const verifiedIdentifiers = hasKey &&
+    const bestCandidate = candidates.sort(compareCandidates).at(-1);
+    const verifiedIdentifiers = hasLookupKey &&
       !only && { identifiers: subjects.map((it) => it.identifier).filter((it) => it !== null) };
-    if (!deciding)
+    if (!bestCandidate)
       return { ...emptyResult, proven: true, reason: "no-authorization", ...verifiedIdentifiers };
-    const { authorization, status, reason } = deciding;
+    const { authorization, status, reason } = bestCandidate;
     const authorizationSummary = {
       issuer: authorization.member,
       number: authorization.number,
       standing: status.standing,
     };
     const holder = holderOf(holders, authorization);
-    const evidence = tieOf(row, deciding, holder, hasKey);
+    const evidence = tieOf(row, bestCandidate, holder, hasLookupKey);
     const fallbackIdentifiers = evidence.identifiers.length === 0 && verifiedIdentifiers;
     const withheld =
-      reason === "withheld" && decidingWithholding(authorization, party, query, governing(authorization));
+      reason === "withheld" &&
+      decidingWithholding(authorization, party, query, withholdingLogs(authorization));
     const result = {
       entry,
       match,
@@ -220,17 +229,19 @@ export function rowDecider(
   };
 }
 
+/** Returns the kind of evidence that links a row's entry to the authorization, with the identifier that matched. */
 function tieOf(
   { entry, subjects, only }: Row,
   { authorization, status }: Candidate,
   holder: Holder | null,
-  hasKey: boolean,
+  hasLookupKey: boolean,
 ): Pick<ProvenRow, "tie" | "identifiers"> {
   if (only) return { tie: matchesNumber(entry, only[1]) ? "number" : null, identifiers: [] };
   const matchingSubjects = subjects.flatMap(({ tag, identifier }) =>
     identifier && matchesIdentifier(entry, ...identifier) ? [{ tag, identifier }] : [],
   );
-  if (hasKey && matchingSubjects.length === subjects.length) return { tie: "lookup-key", identifiers: [] };
+  if (hasLookupKey && matchingSubjects.length === subjects.length)
+    return { tie: "lookup-key", identifiers: [] };
   const [scheme, value] = status.terms.identifier ?? [];
   const published = matchingSubjects.find(
     ({ tag, identifier }) =>

@@ -9,6 +9,7 @@ const MAX_KEY_BYTES = 128;
 
 /** The entry under a key: a plain value or a record log, and its digest. */
 export interface Entry {
+  /** 0 for a plain value, 1 for a record log. */
   kind: 0 | 1;
   digest: Uint8Array;
 }
@@ -32,6 +33,7 @@ export type Path = { leaf: Leaf; steps: Step[] } | null;
 export function stateKey(contract: number, ...components: (string | Uint8Array)[]): Uint8Array {
   const escaped = components.flatMap((component) => {
     const bytes = typeof component === "string" ? utf8(component) : component;
+    // A zero byte is escaped as `00 ff`, and `00 01` ends the component.
     return [...[...bytes].flatMap((byte) => (byte === 0 ? [0, 0xff] : [byte])), 0, 1];
   });
   return concat([uint(contract, 4), Uint8Array.from(escaped)]);
@@ -137,14 +139,14 @@ export function isCompleteListing(
   root: Uint8Array,
 ): boolean {
   const inOrder = leaves.every(({ key }, index) => {
-    const before = leaves[index - 1];
-    return startsWith(key, prefix) && (before === undefined || compare(before.key, key) < 0);
+    const previous = leaves[index - 1];
+    return startsWith(key, prefix) && (previous === undefined || compare(previous.key, key) < 0);
   });
   return (
     leaves.length > 0 &&
     inOrder &&
     steps.every(({ bit }) => bit < 8 * prefix.length) &&
-    isRoot(hashToRoot(subtree(leaves), steps, prefix), root)
+    isRoot(hashToRoot(subtreeHash(leaves), steps, prefix), root)
   );
 }
 
@@ -160,26 +162,31 @@ function hashToRoot(from: Uint8Array, steps: readonly Step[], key: Uint8Array): 
   if (steps.some(({ bit }, index) => index > 0 && bit <= (steps[index - 1] as Step).bit)) return null;
   return steps.reduceRight(
     (hash, { bit, count, sibling }) =>
-      bitOf(key, bit) === 0 ? branch(bit, count, hash, sibling) : branch(bit, count, sibling, hash),
+      bitOf(key, bit) === 0 ? branchHash(bit, count, hash, sibling) : branchHash(bit, count, sibling, hash),
     from,
   );
 }
 
 /** Computes the hash of the subtree with exactly these leaves. The list must be sorted and not empty. */
-function subtree(leaves: readonly Leaf[]): Uint8Array {
+function subtreeHash(leaves: readonly Leaf[]): Uint8Array {
   const first = leaves[0] as Leaf;
   if (leaves.length === 1) return leafHash(first);
   // The keys are sorted, so no pair of keys differs at an earlier bit than the first and the last key.
   const bit = firstDifference(first.key, (leaves[leaves.length - 1] as Leaf).key);
   const middle = leaves.findIndex(({ key }) => bitOf(key, bit) === 1);
-  return branch(bit, leaves.length, subtree(leaves.slice(0, middle)), subtree(leaves.slice(middle)));
+  return branchHash(
+    bit,
+    leaves.length,
+    subtreeHash(leaves.slice(0, middle)),
+    subtreeHash(leaves.slice(middle)),
+  );
 }
 
 function leafHash({ key, entry }: Leaf): Uint8Array {
   return tagged("precinto/state-leaf", uint(entry.kind, 1), uint(key.length, 2), key, entry.digest);
 }
 
-function branch(bit: number, count: bigint | number, left: Uint8Array, right: Uint8Array): Uint8Array {
+function branchHash(bit: number, count: bigint | number, left: Uint8Array, right: Uint8Array): Uint8Array {
   return tagged("precinto/state-node", uint(bit, 2), uint(count, 8), left, right);
 }
 

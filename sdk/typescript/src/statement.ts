@@ -10,7 +10,7 @@ const EMPTY_MAP = Uint8Array.of(0xa0);
  * The bytes of the protected header that precede the key id. The whole header is `{ 1: -8, 3: content type,
  * 4: key id, 15: { 1: issuer, 2: subject } }`.
  */
-const PROTECTED = concat([
+const PROTECTED_HEADER_START = concat([
   Uint8Array.of(0xa4, 0x01, 0x27, 0x03),
   encode("application/precinto-call+cbor"),
   Uint8Array.of(0x04),
@@ -55,7 +55,7 @@ export function readStatement(bytes: Uint8Array): Statement {
  * (RFC 9943).
  */
 function readHeader(reader: CborReader, contract: string): void {
-  reader.literal(PROTECTED, "algorithm, content type and key id");
+  reader.literal(PROTECTED_HEADER_START, "algorithm, content type and key id");
   const author = toHex(reader.bytes(32));
   reader.literal(CLAIMS, "claims");
   if (reader.text() !== author) reader.fail("the key id is expected as issuer");
@@ -64,7 +64,7 @@ function readHeader(reader: CborReader, contract: string): void {
 }
 
 function readCall(reader: CborReader): Omit<Statement, "id" | "signed" | "signature"> {
-  const fields = reader.array(7, 8);
+  const fieldCount = reader.array(7, 8);
   reader.bytes(32); // channel
   const contract = readName(reader);
   const contractVersion = reader.number();
@@ -78,7 +78,7 @@ function readCall(reader: CborReader): Omit<Statement, "id" | "signed" | "signat
     method,
     args,
     expiresMs,
-    onBehalf: fields === 8 ? readOfficer(reader) : null,
+    onBehalf: fieldCount === 8 ? readOfficer(reader) : null,
   };
 }
 

@@ -64,7 +64,7 @@ export function tableHistory(
 }
 
 function readVersion(reader: CborReader): TableVersion {
-  const fields = reader.array(5, 6);
+  const fieldCount = reader.array(5, 6);
   reader.text(); // owner
   reader.text(); // name
   const number = reader.u64();
@@ -77,7 +77,7 @@ function readVersion(reader: CborReader): TableVersion {
     rows: reader.number(),
     source: reader.text(),
     publishedMs: reader.u64(),
-    withdrawn: reader.optional(5, fields, () => {
+    withdrawn: reader.optional(5, fieldCount, () => {
       reader.array(2);
       return { recordedMs: reader.u64(), reason: reader.text() };
     }),

@@ -35,7 +35,7 @@ export interface TransactionClaim extends InclusionProof {
   /**
    * The block that executed the transaction, with its inclusion proof; null if this is the head's block.
    */
-  included: (InclusionProof & { block: BlockLeaf }) | null;
+  includedBlock: (InclusionProof & { block: BlockLeaf }) | null;
   key: Uint8Array;
   statement: Uint8Array;
 }
@@ -45,7 +45,7 @@ export function readTransactionClaim(reader: CborReader): TransactionClaim {
   return {
     ...readInclusionProof(reader),
     outcome: readOutcomeLeaf(reader),
-    included: reader.nullable(() => {
+    includedBlock: reader.nullable(() => {
       reader.array(3);
       return { ...readInclusionProof(reader), block: readBlockLeaf(reader) };
     }),
@@ -61,7 +61,7 @@ export function checkTransaction(
   size: bigint,
   root: Uint8Array,
 ): ProvenTransaction {
-  const { outcome, included, key } = claim;
+  const { outcome, includedBlock, key } = claim;
   const transaction = toHex(outcome.transaction);
   const refuse = (problem: string): never => {
     throw new Refused("unproven", `transaction ${transaction}: ${problem}`);
@@ -72,9 +72,10 @@ export function checkTransaction(
   };
 
   if (!isInLog(outcome.encoded, claim)) refuse("its outcome is not in the log");
-  if (included && !isInLog(included.block.encoded, included)) refuse("its block is not in the log");
-  if (included && included.block.height === head.height) refuse("its block is included twice");
-  const block = included?.block ?? head;
+  if (includedBlock && !isInLog(includedBlock.block.encoded, includedBlock))
+    refuse("its block is not in the log");
+  if (includedBlock && includedBlock.block.height === head.height) refuse("its block is included twice");
+  const block = includedBlock?.block ?? head;
   if (block.height !== outcome.height) refuse("it was executed in a different block");
 
   const statement = readStatement(claim.statement);

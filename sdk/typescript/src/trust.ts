@@ -8,7 +8,7 @@ import { FIRST_ROOT_SIGNER, type Signer, type SignerSet, signerSetHash } from ".
 /**
  * The first byte of a genesis: the CBOR header of an array with 8 elements. No UTF-8 text starts with it.
  */
-const GENESIS = 0x88;
+const GENESIS_FIRST_BYTE = 0x88;
 const NEWEST_PROTOCOL = 3;
 
 export interface Trust {
@@ -55,7 +55,7 @@ export interface Pin {
 
 /** Reads a trust file or a network's genesis (`genesis.cbor`). The format is detected from the content. */
 export function readTrust(file: Uint8Array): Trust {
-  return file[0] === GENESIS
+  return file[0] === GENESIS_FIRST_BYTE
     ? decode(file, "the genesis", (reader) => fromGenesis(reader, file), "trust")
     : fromJson(new TextDecoder().decode(file));
 }
@@ -142,11 +142,11 @@ function fromGenesis(reader: CborReader, genesis: Uint8Array): Trust {
   const members = reader.list(() => readMember(reader));
   const nodes = reader.list(() => readNode(reader));
   const membersWithNodes = new Set(nodes.map(({ member }) => member));
-  const roots = members
+  const rootSigners = members
     .filter(({ member }) => membersWithNodes.has(member))
     .map((root, index) => ({ node: FIRST_ROOT_SIGNER + BigInt(index), ...root }));
-  const signers = version === 1 ? nodes : [...nodes, ...roots];
-  reader.list(() => readIdentity(reader));
+  const signers = version === 1 ? nodes : [...nodes, ...rootSigners];
+  reader.list(() => skipIdentity(reader));
   const contracts = new Map(reader.list(() => readContract(reader)));
   const parameters = new Map(reader.list(() => readParameter(reader)));
   const attestMembers = parameters.get("attest-members") ?? null;
@@ -181,7 +181,7 @@ function readNode(reader: CborReader): Signer {
   return { node, member, key };
 }
 
-function readIdentity(reader: CborReader): void {
+function skipIdentity(reader: CborReader): void {
   reader.array(6);
   reader.bytes(32); // public key
   reader.text(); // member

@@ -1,6 +1,6 @@
 /** Builds the description of a checked file. Both the offline page and the explorer render it. */
 import { decidingWithholding } from "../aeo.js";
-import { type BenefitReason, benefits, governingOf, inputsOf } from "../benefit.js";
+import { type BenefitReason, benefits, withholdingLogsForBenefit, inputsOf } from "../benefit.js";
 import type { Proven } from "../bundle.js";
 import { toHex } from "../bytes.js";
 import { AlteredRecord, type Exported } from "../exported.js";
@@ -26,9 +26,9 @@ import * as records from "./records.js";
 import type { MessageKey, Words } from "./words.js";
 
 /** The maximum number of subjects, and of results, listed in a description's summary. */
-const MAX_NAMED = 3;
+const MAX_SUMMARY_ITEMS = 3;
 
-const EMPTY = {
+const EMPTY_DESCRIPTION = {
   subject: "",
   question: "",
   notices: [],
@@ -45,81 +45,91 @@ const EMPTY = {
  *
  * @param asked an alternative query for the sections. The verdict always answers the stored query.
  */
-export function describe(checked: Checked, trust: Trust, w: Words, asked: Asked = {}): Description {
+export function describe(checked: Checked, trust: Trust, words: Words, asked: Asked = {}): Description {
   if (checked.result === "verified") {
     return checked.list
-      ? describeList(w, checked.list)
-      : describeProof(w, checked.proven, checked.exported, trust, asked);
+      ? describeList(words, checked.list)
+      : describeProof(words, checked.proven, checked.exported, trust, asked);
   }
   const problem = checked.error?.message ?? "";
   if (checked.result === "not-checked") {
-    const detail = w.t(`cause.${checked.cause}`, { size: MAX_MEGABYTES });
-    const signed = w.t(`advice.${checked.cause}`);
-    return { ...EMPTY, verdict: w.answer("result.not-checked", "suspended", detail), signed, problem };
+    const detail = words.t(`cause.${checked.cause}`, { size: MAX_MEGABYTES });
+    // For a file that is not verified, the field `signed` holds advice to the reader instead of the signers.
+    const signed = words.t(`advice.${checked.cause}`);
+    return {
+      ...EMPTY_DESCRIPTION,
+      verdict: words.answer("result.not-checked", "suspended", detail),
+      signed,
+      problem,
+    };
   }
   const { result, error } = checked;
   const { reason } = error;
   const isRefused = result === "refused";
   const advice =
     reason === "malformed" || reason === "signatures" || reason === "unproven" ? "forged" : reason;
-  const cause = w.t(error instanceof AlteredRecord ? "cause.altered" : `cause.${reason}`);
-  const detail = joined([isRefused && w.t("provesNothing"), cause], " ");
+  const cause = words.t(error instanceof AlteredRecord ? "cause.altered" : `cause.${reason}`);
+  const detail = joined([isRefused && words.t("provesNothing"), cause], " ");
   return {
-    ...EMPTY,
-    verdict: w.answer(`result.${result}`, isRefused ? "ended" : "suspended", detail),
-    signed: w.t(`advice.${advice}`),
+    ...EMPTY_DESCRIPTION,
+    verdict: words.answer(`result.${result}`, isRefused ? "ended" : "suspended", detail),
+    signed: words.t(`advice.${advice}`),
     problem,
-    sections: error instanceof AlteredRecord ? [records.differences(w, error.differences)] : [],
+    sections: error instanceof AlteredRecord ? [records.differences(words, error.differences)] : [],
   };
 }
 
 /**
  * Describes the parts that every verified file has: its signers, the warnings about them, and its limits.
  */
-function describeHead(w: Words, head: ProvenHead, effectiveMs: bigint, limits: MessageKey[]) {
+function describeHead(words: Words, head: ProvenHead, effectiveMs: bigint, limits: MessageKey[]) {
   const { epoch, signedBy, signersReplaced, removals, timeMs } = head;
   const notices = [...removals].map(([id, removal]) =>
     removal === "unproven"
-      ? w.t("memberUnproven", { member: w.member(id) })
-      : w.t("memberLeft", { member: w.member(id), time: w.time(removal) }),
+      ? words.t("memberUnproven", { member: words.member(id) })
+      : words.t("memberLeft", { member: words.member(id), time: words.time(removal) }),
   );
-  if (signersReplaced) notices.unshift(w.t("signersReplaced", { time: w.time(signersReplaced.timeMs) }));
-  if (epoch > 0n) notices.push(w.t("recovered"));
-  if (effectiveMs > timeMs) notices.push(w.t("future"));
-  const members = w.list(signedBy.map((it) => w.member(it.member)));
-  const time = w.time(timeMs);
+  if (signersReplaced)
+    notices.unshift(words.t("signersReplaced", { time: words.time(signersReplaced.timeMs) }));
+  if (epoch > 0n) notices.push(words.t("recovered"));
+  if (effectiveMs > timeMs) notices.push(words.t("future"));
+  const members = words.list(signedBy.map((it) => words.member(it.member)));
+  const time = words.time(timeMs);
   return {
-    ...EMPTY,
-    signed: w.t("signedBy", { members, time }),
+    ...EMPTY_DESCRIPTION,
+    signed: words.t("signedBy", { members, time }),
     notices,
-    limits: [w.t("limit.later", { time }), w.t("limit.true"), ...limits.map((it) => w.t(it))],
-    fingerprints: facts([w.t("block"), w.count(head.height)], [w.t("root"), code(toHex(head.root))]),
+    limits: [words.t("limit.later", { time }), words.t("limit.true"), ...limits.map((it) => words.t(it))],
+    fingerprints: facts(
+      [words.t("block"), words.count(head.height)],
+      [words.t("root"), code(toHex(head.root))],
+    ),
   };
 }
 
 /** Formats the times of a query. The recorded time is shown only if it is before the time of the proof. */
-function formatTimes(w: Words, { effectiveMs, knownMs }: operators.Times, provenMs: bigint): string {
-  const times = { effective: w.time(effectiveMs), known: w.time(knownMs) };
-  return w.t(knownMs < provenMs ? "when.known" : "when", times);
+function formatTimes(words: Words, { effectiveMs, knownMs }: operators.Times, provenMs: bigint): string {
+  const times = { effective: words.time(effectiveMs), known: words.time(knownMs) };
+  return words.t(knownMs < provenMs ? "when.known" : "when", times);
 }
 
-function describeList(w: Words, list: ProvenList): Description {
+function describeList(words: Words, list: ProvenList): Description {
   const { party, type, role, rows } = list;
-  const head = describeHead(w, list, list.effectiveMs, [
+  const head = describeHead(words, list, list.effectiveMs, [
     "limit.question",
     "list.limit.reading",
     "list.limit.complete",
   ]);
-  const { verdict, notices, section } = checkedList(w, list);
+  const { verdict, notices, section } = checkedList(words, list);
   return {
     ...head,
     verdict,
-    subject: w.t("list.subject", { count: w.count(rows.length) }),
-    question: w.t("question.list", {
-      party: w.member(party),
-      type: type ?? w.t("any"),
-      role: w.t(role ? `role.${role}` : "any"),
-      when: formatTimes(w, list, list.timeMs),
+    subject: words.t("list.subject", { count: words.count(rows.length) }),
+    question: words.t("question.list", {
+      party: words.member(party),
+      type: type ?? words.t("any"),
+      role: words.t(role ? `role.${role}` : "any"),
+      when: formatTimes(words, list, list.timeMs),
     }),
     notices: [...head.notices, ...notices],
     sections: [section],
@@ -127,7 +137,7 @@ function describeList(w: Words, list: ProvenList): Description {
 }
 
 function describeProof(
-  w: Words,
+  words: Words,
   proven: Proven,
   exported: Exported | undefined,
   trust: Trust,
@@ -141,21 +151,21 @@ function describeProof(
   };
   const limits: MessageKey[] = question ? ["limit.question"] : [];
   if (listings.some((it) => it.authorizations)) limits.push("limit.tag");
-  const head = describeHead(w, proven, storedTimes.effectiveMs, limits);
-  const sections = sectionsOf(w, proven, exported, trust, { ...question?.subject, ...storedTimes });
-  const lead =
+  const head = describeHead(words, proven, storedTimes.effectiveMs, limits);
+  const sections = sectionsOf(words, proven, exported, trust, { ...question?.subject, ...storedTimes });
+  const storedSummary =
     question && answer
-      ? summarizeQuestion(w, proven, question, answer)
-      : summarizeSections(w, proven, sections.answers);
+      ? summarizeQuestion(words, proven, question, answer)
+      : summarizeSections(words, proven, sections.answers);
   const hasTimes = listings.some(
     (it) => it.authorizations?.found.length || it.documents?.found.length || it.table,
   );
   const description = {
     ...head,
-    ...lead,
-    // Retired keys could have signed anything, so their verdict is never green.
-    ...(proven.signersReplaced && { verdict: withoutGreen(lead.verdict) }),
-    notices: [...head.notices, ...lead.notices],
+    ...storedSummary,
+    // Retired keys could have signed anything, so the verdict never gets the green `valid` tone.
+    ...(proven.signersReplaced && { verdict: withoutValidTone(storedSummary.verdict) }),
+    notices: [...head.notices, ...storedSummary.notices],
     asks: hasTimes ? storedTimes : {},
     asksScope: listings.some((it) => it.arrangement),
     sections: sections.all,
@@ -168,73 +178,78 @@ function describeProof(
   };
   const changedQuery = { ...storedTimes, ...scope, ...asked };
   if (changedQuery.knownMs > timeMs) changedQuery.knownMs = timeMs;
-  const { all, answers } = sectionsOf(w, proven, exported, trust, changedQuery);
+  const { all, answers } = sectionsOf(words, proven, exported, trust, changedQuery);
   const changedQuestion = question && {
     ...changedQuery,
     subject: { ...question.subject, ...changedQuery },
   };
   const summary = changedQuestion
-    ? summarizeQuestion(w, proven, changedQuestion, answerOf(proven, changedQuestion))
-    : summarizeSections(w, proven, answers);
-  const texts = [changedQuestion ? summary.question : formatTimes(w, changedQuery, timeMs)];
-  if (changedQuery.effectiveMs > timeMs) texts.push(w.t("future"));
+    ? summarizeQuestion(words, proven, changedQuestion, answerOf(proven, changedQuestion))
+    : summarizeSections(words, proven, answers);
+  const texts = [changedQuestion ? summary.question : formatTimes(words, changedQuery, timeMs)];
+  if (changedQuery.effectiveMs > timeMs) texts.push(words.t("future"));
   return {
     ...description,
-    sections: [{ title: w.t("yourQuestion"), verdict: summary.verdict, texts }, ...all],
+    sections: [{ title: words.t("yourQuestion"), verdict: summary.verdict, texts }, ...all],
   };
 }
 
-const withoutGreen = (cell: Cell): Cell => (cell.tone === "valid" ? { ...cell, tone: "neutral" } : cell);
+const withoutValidTone = (cell: Cell): Cell =>
+  cell.tone === "valid" ? { ...cell, tone: "neutral" } : cell;
 
 type Summary = Pick<Description, "verdict" | "subject" | "question" | "notices">;
 
-function summarizeQuestion(w: Words, proven: Proven, question: Question, answer: Answer): Summary {
+function summarizeQuestion(words: Words, proven: Proven, question: Question, answer: Answer): Summary {
   const { subject } = question;
   const { authorization, tie } = answer;
-  const subjectName = subjectOf(w, subject);
+  const subjectName = subjectOf(words, subject);
   const values = {
     subject: subjectName,
-    when: formatTimes(w, question, proven.timeMs),
-    ...("party" in subject && { party: w.member(subject.party) }),
+    when: formatTimes(words, question, proven.timeMs),
+    ...("party" in subject && { party: words.member(subject.party) }),
     ...(subject.kind === "benefit" && {
       mra: clip(subject.mra),
-      issuer: w.member(subject.issuer),
+      issuer: words.member(subject.issuer),
       type: subject.type,
-      role: w.t(`role.${subject.role}`),
+      role: words.t(`role.${subject.role}`),
     }),
   };
   const inputs = inputsOf(proven.claims.filter((it) => it.kind === "listing"));
-  const governing =
+  const withholdingLogs =
     authorization && subject.kind === "benefit"
-      ? governingOf(inputs, authorization, subject, question)
+      ? withholdingLogsForBenefit(inputs, authorization, subject, question)
       : [];
   const decision =
     authorization && "party" in subject
-      ? decidingWithholding(authorization, subject.party, question, governing)
+      ? decidingWithholding(authorization, subject.party, question, withholdingLogs)
       : undefined;
   const isStatus = subject.kind === "authorization" || subject.kind === "document";
   return {
-    verdict: verdictOf(w, proven, question, answer),
-    subject: authorization ? operators.operatorName(w, proven, authorization, question) : subjectName,
-    question: w.t(isStatus ? "question.status" : `question.${subject.kind}`, values),
+    verdict: verdictOf(words, proven, question, answer),
+    subject: authorization ? operators.operatorName(words, proven, authorization, question) : subjectName,
+    question: words.t(isStatus ? "question.status" : `question.${subject.kind}`, values),
     notices: [
-      ...(decision?.action === "withhold" ? [operators.withheldText(w, decision)] : []),
-      ...atProof(w, proven, question),
-      ...("tag" in subject && !tie ? [w.t("untied", { identifier: subjectName })] : []),
+      ...(decision?.action === "withhold" ? [operators.withheldText(words, decision)] : []),
+      ...changedAnswerNotices(words, proven, question),
+      ...("tag" in subject && !tie ? [words.t("untied", { identifier: subjectName })] : []),
     ],
   };
 }
 
 /** States the answer to the same question at the time of the proof, if that answer differs. */
-function atProof(w: Words, proven: Proven, question: Question): string[] {
-  const answer = oneLine(w, proven, { ...question, effectiveMs: proven.timeMs, knownMs: proven.timeMs });
-  return answer === oneLine(w, proven, question) ? [] : [w.t("atProof", { answer })];
+function changedAnswerNotices(words: Words, proven: Proven, question: Question): string[] {
+  const answer = oneLineAnswer(words, proven, {
+    ...question,
+    effectiveMs: proven.timeMs,
+    knownMs: proven.timeMs,
+  });
+  return answer === oneLineAnswer(words, proven, question) ? [] : [words.t("atProof", { answer })];
 }
 
 /** The answer to a question in one line. */
-export function oneLine(w: Words, proven: Proven, question: Question): string {
-  const { text, detail } = verdictOf(w, proven, question, answerOf(proven, question));
-  // The detail of a status only repeats the status.
+export function oneLineAnswer(words: Words, proven: Proven, question: Question): string {
+  const { text, detail } = verdictOf(words, proven, question, answerOf(proven, question));
+  // Only benefits and tables need the verdict's detail line. For a status, that line repeats the verdict.
   return joined([text, ["benefit", "table"].includes(question.subject.kind) && detail], " – ");
 }
 
@@ -249,59 +264,63 @@ function isNeverIssued({ claims }: Proven, subject: Subject): boolean {
   );
 }
 
-function subjectOf(w: Words, subject: Subject): string {
-  if ("tag" in subject) return w.identifier(subject.identifier);
-  if (subject.kind === "table") return records.tableName(w, subject);
-  if (subject.kind === "document") return `${w.t("file.document")} ${subject.digest}`;
-  return w.t("authorization", { number: clip(subject.number), member: w.member(subject.issuer) });
+function subjectOf(words: Words, subject: Subject): string {
+  if ("tag" in subject) return words.identifier(subject.identifier);
+  if (subject.kind === "table") return records.tableName(words, subject);
+  if (subject.kind === "document") return `${words.t("file.document")} ${subject.digest}`;
+  return words.t("authorization", { number: clip(subject.number), member: words.member(subject.issuer) });
 }
 
 function verdictOf(
-  w: Words,
+  words: Words,
   proven: Proven,
   { subject, effectiveMs, knownMs }: Question,
   answer: Answer,
 ): Cell {
   const { result, authorization, version } = answer;
-  if (result === "unproven") return w.answer("unproven", "suspended", w.t("lacksData"));
-  if (subject.kind === "benefit") return operators.eligibility(w, result as BenefitReason);
-  if (subject.kind === "table") return records.inForce(w, version);
-  if (isNeverIssued(proven, subject)) return w.answer("noDocument", "ended", w.t("neverIssued"));
+  if (result === "unproven") return words.answer("unproven", "suspended", words.t("lacksData"));
+  if (subject.kind === "benefit") return operators.eligibility(words, result as BenefitReason);
+  if (subject.kind === "table") return records.inForce(words, version);
+  if (isNeverIssued(proven, subject)) return words.answer("noDocument", "ended", words.t("neverIssued"));
   if (subject.kind === "document")
-    return records.documentStatus(w, result as DocumentStanding | "no-document");
+    return records.documentStatus(words, result as DocumentStanding | "no-document");
   return authorization
-    ? operators.status(w, authorization.standing(effectiveMs, knownMs))
-    : w.answer("noAuthorization", "ended");
+    ? operators.status(words, authorization.standing(effectiveMs, knownMs))
+    : words.answer("noAuthorization", "ended");
 }
 
 /**
  * Builds the summary of a file that stores no query, from its sections' results at the time of the proof.
  */
-function summarizeSections(w: Words, proven: Proven, answers: Section[]): Summary {
-  const brief = (all: string[]): string =>
-    joined([...all.slice(0, MAX_NAMED), all.length > MAX_NAMED && "…"], "; ");
+function summarizeSections(words: Words, proven: Proven, answers: Section[]): Summary {
+  const abbreviate = (all: string[]): string =>
+    joined([...all.slice(0, MAX_SUMMARY_ITEMS), all.length > MAX_SUMMARY_ITEMS && "…"], "; ");
   const verdicts = answers.flatMap((it) => it.verdict ?? []);
   const proofTimes = { effectiveMs: proven.timeMs, knownMs: proven.timeMs };
-  const names = authorizationsOf(proven).map((it) => operators.operatorName(w, proven, it, proofTimes));
-  const digests = proven.claims.flatMap((it) => (it.kind === "listing" && it.documents?.found) || []);
-  const subjects = new Set([...answers.map((it) => it.title), ...names, ...digests.map((it) => it.digest)]);
-  const combinedVerdict: Cell = { text: brief(verdicts.map((it) => it.text)), tone: "neutral" };
-  const defaultVerdict = w.answer(
+  const names = authorizationsOf(proven).map((it) => operators.operatorName(words, proven, it, proofTimes));
+  const documents = proven.claims.flatMap((it) => (it.kind === "listing" && it.documents?.found) || []);
+  const subjects = new Set([
+    ...answers.map((it) => it.title),
+    ...names,
+    ...documents.map((it) => it.digest),
+  ]);
+  const combinedVerdict: Cell = { text: abbreviate(verdicts.map((it) => it.text)), tone: "neutral" };
+  const defaultVerdict = words.answer(
     "result.verified",
     "neutral",
-    proven.claims.length > 0 ? "" : w.t("onlyLedger"),
+    proven.claims.length > 0 ? "" : words.t("onlyLedger"),
   );
   return {
     verdict: verdicts.length > 1 ? combinedVerdict : (verdicts[0] ?? defaultVerdict),
-    subject: brief([...subjects]),
-    question: w.t("noQuestion"),
+    subject: abbreviate([...subjects]),
+    question: words.t("noQuestion"),
     notices: [],
   };
 }
 
 /** Returns all sections of a proof. `answers` is the subset that states the proof's result. */
 export function sectionsOf(
-  w: Words,
+  words: Words,
   proven: Proven,
   exported: Exported | undefined,
   trust: Trust,
@@ -309,37 +328,42 @@ export function sectionsOf(
 ): { all: Section[]; answers: Section[] } {
   // If the proof stores a query, show no sections for its records. They are included only to prove the holders'
   // details.
-  const shown = proven.question ? [] : records.recordsOf(proven, exported, trust);
+  const shownRecords = proven.question ? [] : records.recordsOf(proven, exported, trust);
   const claims = proven.claims.flatMap((claim): Section | Section[] => {
-    if (claim.kind === "transaction") return records.transaction(w, claim);
+    if (claim.kind === "transaction") return records.transaction(words, claim);
     if (claim.formerMember || claim.versions?.length) return [];
-    if (claim.arrangement) return operators.arrangement(w, claim.arrangement, asked.knownMs);
-    if (claim.aliases) return operators.aliases(w, claim.aliases, asked.knownMs);
+    if (claim.arrangement) return operators.arrangement(words, claim.arrangement, asked.knownMs);
+    if (claim.aliases) return operators.aliases(words, claim.aliases, asked.knownMs);
     if (claim.authorizations) {
       // Hide the empty listing of an alias. Its text "no authorization" would seem to contradict the
       // verdict.
       if (claim.authorizations.found.length === 0 && proven.answer?.authorization) return [];
-      const issued = operators.authorizations(w, proven, claim.authorizations, asked);
-      return [...issued, ...operators.withholdings(w, claim.authorizations, asked.knownMs)];
+      const issued = operators.authorizations(words, proven, claim.authorizations, asked);
+      return [...issued, ...operators.withholdings(words, claim.authorizations, asked.knownMs)];
     }
     // Omit the section of a document that was never issued, because the verdict already says so.
     if (proven.question && isNeverIssued({ ...proven, claims: [claim] }, proven.question.subject))
       return [];
-    if (claim.documents) return records.documents(w, claim, asked, proven.timeMs);
-    if (claim.movements) return records.movements(w, claim.movements, asked.knownMs);
-    if (claim.table) return records.table(w, claim.table, asked);
+    if (claim.documents) return records.documents(words, claim, asked, proven.timeMs);
+    if (claim.movements) return records.movements(words, claim.movements, asked.knownMs);
+    if (claim.table) return records.table(words, claim.table, asked);
     const { contract, parts } = describeKey(claim.prefix, trust);
     const key = code(joined([contract, ...parts], " / "));
     return {
-      title: w.t("otherRecords"),
-      texts: contract ? [] : [w.t("unknownContract")],
-      facts: facts([w.t("key"), key], [w.t("recordCount"), w.count(claim.records.length)]),
+      title: words.t("otherRecords"),
+      texts: contract ? [] : [words.t("unknownContract")],
+      facts: facts([words.t("key"), key], [words.t("recordCount"), words.count(claim.records.length)]),
     };
   });
-  const inputs = [...shown.flatMap((it) => records.record(w, it, exported !== undefined)), ...claims];
-  const decisions = benefits(proven, asked).map((it) => operators.benefit(w, it));
+  const inputs = [
+    ...shownRecords.flatMap((it) => records.record(words, it, exported !== undefined)),
+    ...claims,
+  ];
+  const decisions = benefits(proven, asked).map((it) => operators.benefit(words, it));
   if (decisions.length === 0) return { all: inputs, answers: inputs.filter((it) => it.verdict) };
-  // A valid authorization alone gives no benefit, so only eligibility is green.
-  const plain = inputs.map((it) => (it.verdict ? { ...it, verdict: withoutGreen(it.verdict) } : it));
-  return { all: [...decisions, ...plain], answers: decisions };
+  // A valid authorization alone gives no benefit, so only eligibility gets the green `valid` tone.
+  const neutralInputs = inputs.map((it) =>
+    it.verdict ? { ...it, verdict: withoutValidTone(it.verdict) } : it,
+  );
+  return { all: [...decisions, ...neutralInputs], answers: decisions };
 }

@@ -15,8 +15,8 @@ const GROUPS = ["eligible", "ineligible", "unproven"] as const;
 const groupOf = ({ proven, reason }: ProvenRow): (typeof GROUPS)[number] =>
   !proven ? "unproven" : reason === "due" ? "eligible" : "ineligible";
 
-function explanation(w: Words, { reason, withheld }: ProvenRow): string {
-  if (withheld) return withheldText(w, withheld);
+function explanation(words: Words, { reason, withheld }: ProvenRow): string {
+  if (withheld) return withheldText(words, withheld);
   switch (reason) {
     case "due":
       return "";
@@ -25,61 +25,61 @@ function explanation(w: Words, { reason, withheld }: ProvenRow): string {
     case "no-authorization":
     case "own-authorization":
     case "no-arrangement":
-      return w.t(`list.reason.${reason}`);
+      return words.t(`list.reason.${reason}`);
     default:
-      return w.t(`reason.${reason}`);
+      return words.t(`reason.${reason}`);
   }
 }
 
 /** A row's result in one line. */
-export const rowAnswer = (w: Words, { withheld, ...row }: ProvenRow): string =>
-  joined([w.t(groupOf(row)), explanation(w, row)], " – ");
+export const rowAnswer = (words: Words, { withheld, ...row }: ProvenRow): string =>
+  joined([words.t(groupOf(row)), explanation(words, row)], " – ");
 
-function tableRow(w: Words, row: ProvenRow, index: number): Cell[] {
+function tableRow(words: Words, row: ProvenRow, index: number): Cell[] {
   const { entry, authorization, holder, tie, identifiers } = row;
   const group = groupOf(row);
-  const shown = identifiers.length > 0 ? identifiers : (holder?.identifiers ?? []);
+  const shownIdentifiers = identifiers.length > 0 ? identifiers : (holder?.identifiers ?? []);
   const detail = authorization && [
-    w.member(authorization.issuer),
-    w.t(`standing.${authorization.standing}`),
-    ...shown.map((it) => w.identifier(it)),
+    words.member(authorization.issuer),
+    words.t(`standing.${authorization.standing}`),
+    ...shownIdentifiers.map((it) => words.identifier(it)),
   ];
   return cells(
     `${index + 1}. ${clip(entry)}`,
-    { text: w.t(group), tone: TONES[group], detail: explanation(w, row) },
+    { text: words.t(group), tone: TONES[group], detail: explanation(words, row) },
     {
       text: joined([authorization?.number, holder?.name && clip(holder.name)]),
       detail: joined(detail ?? []),
     },
-    tie ? w.t(`list.tie.${tie}`) : row.proven ? "–" : "",
+    tie ? words.t(`list.tie.${tie}`) : row.proven ? "–" : "",
   );
 }
 
 /** Returns the totals, their explanatory notes, and the rows. */
 export function checkedList(
-  w: Words,
+  words: Words,
   list: ProvenList,
 ): { verdict: Cell; notices: string[]; section: Section } {
   const count = (test: (row: ProvenRow) => unknown): number => list.rows.filter(test).length;
   const totals = Object.fromEntries(
-    GROUPS.map((group) => [group, w.count(count((it) => groupOf(it) === group))]),
+    GROUPS.map((group) => [group, words.count(count((it) => groupOf(it) === group))]),
   );
   const unlinkedCount = count((it) => it.proven && !it.tie);
   const noAuthorizationCount = count((it) => it.reason === "no-authorization");
-  const rows = list.rows.map((it, index) => tableRow(w, it, index));
+  const rows = list.rows.map((it, index) => tableRow(words, it, index));
   const groups = GROUPS.map((group) => ({
-    label: w.t(group),
+    label: words.t(group),
     rows: rows.filter((_, index) => groupOf(list.rows[index] as ProvenRow) === group),
   }));
-  const columns = (["entry", "result", "authorization", "tie"] as const).map((it) => w.t(`list.${it}`));
+  const columns = (["entry", "result", "authorization", "tie"] as const).map((it) => words.t(`list.${it}`));
   return {
-    verdict: { text: w.t("list.totals", totals), tone: "neutral" },
-    notices: unlinkedCount > 0 ? [w.t("list.untied", { count: w.count(unlinkedCount) })] : [],
+    verdict: { text: words.t("list.totals", totals), tone: "neutral" },
+    notices: unlinkedCount > 0 ? [words.t("list.untied", { count: words.count(unlinkedCount) })] : [],
     section: {
-      title: w.t("list.title"),
+      title: words.t("list.title"),
       texts:
         noAuthorizationCount > 0 || count((it) => !it.proven) > 0
-          ? [w.t("list.reconcile", { absent: w.count(noAuthorizationCount) })]
+          ? [words.t("list.reconcile", { absent: words.count(noAuthorizationCount) })]
           : [],
       table: { columns, rows, groups },
     },

@@ -93,5 +93,6 @@ export function facts(...pairs: [label: string, value: Cell | string | null | un
   return pairs.flatMap(([label, value]): Fact[] => (value ? [[label, cells(value)[0] as Cell]] : []));
 }
 
+/** Joins the parts that are not empty. */
 export const joined = (parts: (string | null | undefined | false)[], separator = " · "): string =>
   parts.filter(Boolean).join(separator);

@@ -14,29 +14,35 @@ export type Times = Omit<Question, "subject">;
  * Returns an operator's display name: the legal name and identifiers, if the proof shows them, followed by the
  * authorization number and issuer.
  */
-export function operatorName(w: Words, proven: Proven, authorization: Authorization, times: Times): string {
+export function operatorName(
+  words: Words,
+  proven: Proven,
+  authorization: Authorization,
+  times: Times,
+): string {
   const holder = holderOf(proven.holders, authorization);
   const published = authorization.standing(times.effectiveMs, times.knownMs)?.terms.identifier;
   const identifiers = published ? [published] : (holder?.identifiers ?? []);
   return joined([
     holder?.name && clip(holder.name),
-    ...identifiers.map((it) => w.identifier(it)),
-    w.t("authorization", { number: authorization.number, member: w.member(authorization.member) }),
+    ...identifiers.map((it) => words.identifier(it)),
+    words.t("authorization", { number: authorization.number, member: words.member(authorization.member) }),
   ]);
 }
 
-export function status(w: Words, current: Standing | null): Cell {
-  if (!current) return w.answer("noAuthorization", "ended", w.t("stood.unrecorded"));
+export function status(words: Words, current: Standing | null): Cell {
+  if (!current) return words.answer("noAuthorization", "ended", words.t("stood.unrecorded"));
   const { standing, sinceMs } = current;
   const tone = standing === "valid" ? "valid" : standing === "issuer-unproven" ? "suspended" : "ended";
-  const detail = standing === "not-yet-valid" ? "" : w.t(`stood.${standing}`, { time: w.time(sinceMs) });
-  return w.answer(`standing.${standing}`, tone, detail);
+  const detail =
+    standing === "not-yet-valid" ? "" : words.t(`stood.${standing}`, { time: words.time(sinceMs) });
+  return words.answer(`standing.${standing}`, tone, detail);
 }
 
-export function eligibility(w: Words, reason: BenefitReason, scope = ""): Cell {
+export function eligibility(words: Words, reason: BenefitReason, scope = ""): Cell {
   return reason === "due"
-    ? w.answer("eligible", "valid", scope)
-    : w.answer("ineligible", "ended", w.t(`reason.${reason}`));
+    ? words.answer("eligible", "valid", scope)
+    : words.answer("ineligible", "ended", words.t(`reason.${reason}`));
 }
 
 /**
@@ -45,58 +51,66 @@ export function eligibility(w: Words, reason: BenefitReason, scope = ""): Cell {
  */
 const NOT_PUBLISHED = "not-published";
 
-const grounds = (w: Words, it: Withholding): string =>
+const grounds = (words: Words, it: Withholding): string =>
   it.reference.startsWith(NOT_PUBLISHED)
-    ? w.t("withholding.notPublished")
-    : joined([w.t(`class.${it.reason}`), clip(it.reference)], ", ");
+    ? words.t("withholding.notPublished")
+    : joined([words.t(`class.${it.reason}`), clip(it.reference)], ", ");
 
-export function withheldText(w: Words, decision: Withholding): string {
-  return w.t("withheld", {
-    party: w.member(decision.party),
-    time: w.time(decision.effectiveMs),
-    grounds: grounds(w, decision),
+export function withheldText(words: Words, decision: Withholding): string {
+  return words.t("withheld", {
+    party: words.member(decision.party),
+    time: words.time(decision.effectiveMs),
+    grounds: grounds(words, decision),
   });
 }
 
-export function withholdings(w: Words, listed: Authorizations, knownMs: bigint): Section[] {
-  const recordedEntries = listed.withholdings?.filter((it) => it.recordedMs <= knownMs) ?? [];
+export function withholdings(words: Words, listing: Authorizations, knownMs: bigint): Section[] {
+  const recordedEntries = listing.withholdings?.filter((it) => it.recordedMs <= knownMs) ?? [];
   return [...new Set(recordedEntries.map((it) => it.operator))].map((operator) => {
     const rows = recordedEntries
       .filter((it) => it.operator === operator)
       .map((decision) =>
         cells(
-          { text: w.t(`withholding.${decision.action}`), detail: w.member(decision.party) },
-          w.time(decision.effectiveMs),
-          grounds(w, decision),
-          w.time(decision.recordedMs),
+          { text: words.t(`withholding.${decision.action}`), detail: words.member(decision.party) },
+          words.time(decision.effectiveMs),
+          grounds(words, decision),
+          words.time(decision.recordedMs),
         ),
       );
     return {
-      title: w.t("withholding.title"),
-      texts: [w.t("withholding.scope")],
-      table: { columns: [w.t("history"), w.t("effectiveFrom"), w.t("reason"), w.t("recorded")], rows },
+      title: words.t("withholding.title"),
+      texts: [words.t("withholding.scope")],
+      table: {
+        columns: [words.t("history"), words.t("effectiveFrom"), words.t("reason"), words.t("recorded")],
+        rows,
+      },
     };
   });
 }
 
-export function authorizations(w: Words, proven: Proven, listed: Authorizations, times: Times): Section[] {
-  const { operator, member, number, found } = listed;
-  if (found.length > 0) return found.map((it) => authorizationSection(w, proven, it, times));
+export function authorizations(
+  words: Words,
+  proven: Proven,
+  listing: Authorizations,
+  times: Times,
+): Section[] {
+  const { operator, member, number, found } = listing;
+  if (found.length > 0) return found.map((it) => authorizationSection(words, proven, it, times));
   return [
     {
-      title: w.t("noAuthorization"),
-      verdict: w.answer("noAuthorization", "ended", w.t("neverAuthorized")),
+      title: words.t("noAuthorization"),
+      verdict: words.answer("noAuthorization", "ended", words.t("neverAuthorized")),
       facts: facts(
-        operator ? [w.t("tag"), code(operator)] : [w.t("operator"), w.t("anyOperator")],
-        [w.t("issuer"), member ? w.member(member) : w.t("anyMember")],
-        [w.t("number"), number],
+        operator ? [words.t("tag"), code(operator)] : [words.t("operator"), words.t("anyOperator")],
+        [words.t("issuer"), member ? words.member(member) : words.t("anyMember")],
+        [words.t("number"), number],
       ),
     },
   ];
 }
 
 function authorizationSection(
-  w: Words,
+  words: Words,
   proven: Proven,
   authorization: Authorization,
   times: Times,
@@ -105,23 +119,27 @@ function authorizationSection(
   const { terms } = current ?? (authorization.history[0] as Transition);
   const recordedEntries = authorization.history.filter((it) => it.recordedMs <= times.knownMs);
   const rows = recordedEntries.map((entry, index) => {
-    const mark = markOf(recordedEntries, index) ?? (entry.effectiveMs > proven.timeMs ? "scheduled" : null);
+    const remark =
+      remarkOf(recordedEntries, index) ?? (entry.effectiveMs > proven.timeMs ? "scheduled" : null);
     return cells(
-      { text: w.t(`action.${entry.action}`), detail: mark ? w.t(mark) : "" },
-      w.time(entry.effectiveMs),
-      joined([entry.reason && w.t(`class.${entry.reason}`), entry.reference], ", "),
-      w.time(entry.recordedMs),
+      { text: words.t(`action.${entry.action}`), detail: remark ? words.t(remark) : "" },
+      words.time(entry.effectiveMs),
+      joined([entry.reason && words.t(`class.${entry.reason}`), entry.reference], ", "),
+      words.time(entry.recordedMs),
     );
   });
   return {
-    title: operatorName(w, proven, authorization, times),
-    verdict: status(w, current),
+    title: operatorName(words, proven, authorization, times),
+    verdict: status(words, current),
     facts: facts(
-      [w.t("validity"), w.period(current?.validFrom ?? authorization.validFrom, terms.validUntil)],
-      [w.t("scope"), w.scope(terms)],
-      [w.t("consent"), w.t(terms.consent ? "yes" : "no")],
+      [words.t("validity"), words.period(current?.validFrom ?? authorization.validFrom, terms.validUntil)],
+      [words.t("scope"), words.scope(terms)],
+      [words.t("consent"), words.t(terms.consent ? "yes" : "no")],
     ),
-    table: { columns: [w.t("history"), w.t("effectiveFrom"), w.t("reason"), w.t("recorded")], rows },
+    table: {
+      columns: [words.t("history"), words.t("effectiveFrom"), words.t("reason"), words.t("recorded")],
+      rows,
+    },
   };
 }
 
@@ -129,87 +147,93 @@ function authorizationSection(
  * Returns "overridden" if a later entry of the history replaces this one, and "repeats" if this entry only
  * repeats an earlier one to cancel a scheduled change.
  */
-function markOf(history: readonly Transition[], index: number): "overridden" | "repeats" | null {
+function remarkOf(history: readonly Transition[], index: number): "overridden" | "repeats" | null {
   const entry = history[index] as Transition;
-  const setsTermsOrStatus = (it: Transition, terms: boolean): boolean =>
-    it.action === "certify" || (it.action === "amend") === terms;
+  // An amendment sets the terms, a certification sets both terms and status, and any other action sets the status.
+  const setsSameAspect = (transition: Transition, other: Transition): boolean =>
+    transition.action === "certify" || (transition.action === "amend") === (other.action === "amend");
   const repeats = (later: Transition, earlier: Transition): boolean =>
     later.effectiveMs === earlier.effectiveMs &&
-    setsTermsOrStatus(earlier, later.action === "amend") &&
+    setsSameAspect(earlier, later) &&
     (later.action === "amend"
       ? JSON.stringify([later.validFrom, later.terms]) ===
         JSON.stringify([earlier.validFrom, earlier.terms])
       : later.status === earlier.status);
   const replaces = (it: Transition): boolean =>
-    setsTermsOrStatus(it, entry.action === "amend") &&
-    it.effectiveMs <= entry.effectiveMs &&
-    !repeats(it, entry);
+    setsSameAspect(it, entry) && it.effectiveMs <= entry.effectiveMs && !repeats(it, entry);
   if (index > 0 && history.slice(index + 1).some(replaces)) return "overridden";
   return history.slice(0, index).some((it) => repeats(entry, it)) ? "repeats" : null;
 }
 
-export function benefit(w: Words, { mra, reason, complete, results }: Benefit): Section {
-  const parties = new Set(results.filter((it) => it.reason === "due").map((it) => w.member(it.party)));
-  const scope = w.t("eligibleAt", { members: w.list(parties) });
+export function benefit(words: Words, { mra, reason, complete, results }: Benefit): Section {
+  const parties = new Set(results.filter((it) => it.reason === "due").map((it) => words.member(it.party)));
+  const scope = words.t("eligibleAt", { members: words.list(parties) });
   const rows = results.map((result) =>
-    cells(w.member(result.party), eligibility(w, result.reason, w.scope(result)), {
+    cells(words.member(result.party), eligibility(words, result.reason, words.scope(result)), {
       text: result.number ?? "",
-      detail: w.member(result.issuer),
+      detail: words.member(result.issuer),
     }),
   );
   return {
-    title: w.t("benefits", { id: mra }),
+    title: words.t("benefits", { id: mra }),
     verdict:
-      complete || reason === "due" ? eligibility(w, reason, scope) : w.answer("unproven", "suspended"),
-    texts: [...(complete ? [] : [w.t("incomplete")]), w.t("inputs")],
-    table: { columns: [w.t("list.party"), w.t("list.result"), w.t("list.authorization")], rows },
+      complete || reason === "due"
+        ? eligibility(words, reason, scope)
+        : words.answer("unproven", "suspended"),
+    texts: [...(complete ? [] : [words.t("incomplete")]), words.t("inputs")],
+    table: {
+      columns: [words.t("list.party"), words.t("list.result"), words.t("list.authorization")],
+      rows,
+    },
   };
 }
 
-export function arrangement(w: Words, { id, found }: ListedArrangement, knownMs: bigint): Section {
-  const title = w.t("arrangement", { id });
-  if (found === null) return { title, texts: [w.t("noArrangement")] };
-  const parties = found.parties.map((party): [string, string] => {
-    const accepted = found.acceptances.find((it) => it.member === party && it.acceptedMs <= knownMs);
-    const departure = found.departures.find((it) => it.member === party && it.recordedMs <= knownMs);
+export function arrangement(words: Words, { id, found: mra }: ListedArrangement, knownMs: bigint): Section {
+  const title = words.t("arrangement", { id });
+  if (mra === null) return { title, texts: [words.t("noArrangement")] };
+  const parties = mra.parties.map((party): [string, string] => {
+    const accepted = mra.acceptances.find((it) => it.member === party && it.acceptedMs <= knownMs);
+    const departure = mra.departures.find((it) => it.member === party && it.recordedMs <= knownMs);
     const state = accepted
-      ? w.t(departure ? "leaves" : "accepted", {
-          time: w.time(accepted.acceptedMs),
-          left: departure ? w.time(departure.effectiveMs) : "",
+      ? words.t(departure ? "leaves" : "accepted", {
+          time: words.time(accepted.acceptedMs),
+          left: departure ? words.time(departure.effectiveMs) : "",
         })
-      : w.t("notAccepted");
-    return [w.t("party", { member: w.member(party) }), state];
+      : words.t("notAccepted");
+    return [words.t("party", { member: words.member(party) }), state];
   });
   return {
     title,
     facts: facts(
-      [w.t("validity"), w.period(found.validFrom, found.validUntil)],
-      ...found.activations.map(({ a, b, from }): [string, string] => [
-        w.t("startsLater"),
-        w.t("between", { a: w.member(a), b: w.member(b), day: w.day(from) }),
+      [words.t("validity"), words.period(mra.validFrom, mra.validUntil)],
+      ...mra.activations.map(({ a, b, from }): [string, string] => [
+        words.t("startsLater"),
+        words.t("between", { a: words.member(a), b: words.member(b), day: words.day(from) }),
       ]),
-      [w.t("scope"), w.scope(found)],
-      [w.t("holderConsent"), w.t(found.needsConsent ? "required" : "notRequired")],
+      [words.t("scope"), words.scope(mra)],
+      [words.t("holderConsent"), words.t(mra.needsConsent ? "required" : "notRequired")],
       ...parties,
-      [w.t("legalText"), found.text && code(found.text)],
+      [words.t("legalText"), mra.text && code(mra.text)],
     ),
   };
 }
 
-export function aliases(w: Words, { tag, found }: Aliases, knownMs: bigint): Section[] {
-  const rows = found.flatMap(({ member, operator, periods }) =>
+export function aliases(words: Words, { tag, found: declarations }: Aliases, knownMs: bigint): Section[] {
+  const rows = declarations.flatMap(({ member, operator, periods }) =>
     periods
       .filter((it) => it.fromMs <= knownMs)
       .map(({ mode, fromMs, untilMs }) =>
         cells(
-          { text: w.member(member), detail: w.t(`mode.${mode}`) },
+          { text: words.member(member), detail: words.t(`mode.${mode}`) },
           code(operator),
           untilMs !== null && untilMs <= knownMs
-            ? w.t("period", { from: w.time(fromMs), until: w.time(untilMs) })
-            : w.t("since", { time: w.time(fromMs) }),
+            ? words.t("period", { from: words.time(fromMs), until: words.time(untilMs) })
+            : words.t("since", { time: words.time(fromMs) }),
         ),
       ),
   );
-  const table = { columns: [w.t("administration"), w.t("aliasOf"), w.t("validity")], rows };
-  return rows.length > 0 ? [{ title: w.t("aliases"), facts: facts([w.t("tag"), code(tag)]), table }] : [];
+  const table = { columns: [words.t("administration"), words.t("aliasOf"), words.t("validity")], rows };
+  return rows.length > 0
+    ? [{ title: words.t("aliases"), facts: facts([words.t("tag"), code(tag)]), table }]
+    : [];
 }

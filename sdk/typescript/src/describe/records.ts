@@ -21,37 +21,37 @@ import type { Words } from "./words.js";
  * Returns the number of the authorization that a transaction changes. The number is the second argument,
  * after the operator's tag.
  */
-function numberOf({ contract, method, args }: ProvenTransaction): string | null {
+function authorizationNumberOf({ contract, method, args }: ProvenTransaction): string | null {
   if (contract !== "aeo" || !ACTIONS.some((it) => it === method)) return null;
   return unlessRefused(() =>
     decode(args, "the arguments", (reader) => {
-      const fields = reader.array(2, 16);
+      const fieldCount = reader.array(2, 16);
       reader.bytes(32);
       const number = reader.text();
-      for (let at = 2; at < fields; at++) reader.skip();
+      for (let index = 2; index < fieldCount; index++) reader.skip();
       return clip(number);
     }),
   );
 }
 
-export function transaction(w: Words, proven: ProvenTransaction): Section {
-  const roles = w.list(
-    (proven.onBehalf ? [proven.onBehalf.role] : proven.roles).map((role) => w.t(`accountRole.${role}`)),
+export function transaction(words: Words, proven: ProvenTransaction): Section {
+  const roles = words.list(
+    (proven.onBehalf ? [proven.onBehalf.role] : proven.roles).map((role) => words.t(`accountRole.${role}`)),
   );
-  const member = w.member(proven.member);
+  const member = words.member(proven.member);
   return {
-    title: w.names.action
-      ? `${member} ${w.names.action(proven)}`
-      : joined([`${member}: ${proven.contract} / ${proven.method}`, numberOf(proven)]),
+    title: words.names.action
+      ? `${member} ${words.names.action(proven)}`
+      : joined([`${member}: ${proven.contract} / ${proven.method}`, authorizationNumberOf(proven)]),
     verdict:
       proven.rejected === null
-        ? w.answer("committed", "neutral")
-        : w.answer("rejected", "ended", proven.rejected),
+        ? words.answer("committed", "neutral")
+        : words.answer("rejected", "ended", proven.rejected),
     facts: facts(
-      [w.t("recorded"), w.time(proven.timeMs)],
-      [w.t("block"), w.count(proven.height)],
-      [w.t("signer"), proven.onBehalf ? w.t("onBehalf", { role: roles }) : roles],
-      [w.t("transaction"), code(proven.transaction)],
+      [words.t("recorded"), words.time(proven.timeMs)],
+      [words.t("block"), words.count(proven.height)],
+      [words.t("signer"), proven.onBehalf ? words.t("onBehalf", { role: roles }) : roles],
+      [words.t("transaction"), code(proven.transaction)],
     ),
   };
 }
@@ -102,146 +102,168 @@ export const fieldPath = (pointer: string): string =>
     .map((it) => (/^\d{1,5}$/.test(it) ? Number(it) + 1 : it.replaceAll("~1", "/").replaceAll("~0", "~")))
     .join(" › ");
 
-function scalar(w: Words, value: Scalar | undefined): string {
-  if (value === undefined) return w.t("absent");
-  if (typeof value === "boolean") return w.t(value ? "yes" : "no");
+function formatScalar(words: Words, value: Scalar | undefined): string {
+  if (value === undefined) return words.t("absent");
+  if (typeof value === "boolean") return words.t(value ? "yes" : "no");
   return typeof value === "object" ? "–" : String(value);
 }
 
 export function record(
-  w: Words,
+  words: Words,
   { type, version, versions, fields }: ShownRecord,
   isComplete: boolean,
 ): Section[] {
   const laterChange = laterChangeOf(version, versions.at(-1) ?? version);
   const reference = fields?.get("/reference") ?? fields?.get("/number") ?? version.facts["number"];
-  const name = `${w.t(`record.${type}`)} ${typeof reference === "string" ? clip(reference) : version.id}`;
+  const name = `${words.t(`record.${type}`)} ${typeof reference === "string" ? clip(reference) : version.id}`;
   const publicFacts = (version: RecordVersion): string =>
     joined(
       Object.entries(version.facts).map(([name, value]) => `${value}` && `${name}: ${value}`),
       "; ",
     );
   const history = {
-    columns: [w.t("version"), w.t("recorded"), w.t("publicFacts")],
+    columns: [words.t("version"), words.t("recorded"), words.t("publicFacts")],
     rows: versions.map((version) =>
       cells(
         {
           text: `${version.number}`,
-          detail: version.withdrawn ? `${w.t("withdrawn")} (${version.withdrawn})` : "",
+          detail: version.withdrawn ? `${words.t("withdrawn")} (${version.withdrawn})` : "",
         },
-        w.time(version.recordedMs),
+        words.time(version.recordedMs),
         publicFacts(version),
       ),
     ),
   };
-  const main = {
-    title: joined([name, w.t("recordOf", { member: w.member(version.member), number: version.number })]),
+  const mainSection = {
+    title: joined([
+      name,
+      words.t("recordOf", { member: words.member(version.member), number: version.number }),
+    ]),
     verdict: laterChange
-      ? w.answer(laterChange, "ended", w.t(`fate.${laterChange}`))
-      : w.answer("notarized", "neutral"),
-    facts: facts([w.t("recorded"), w.time(version.recordedMs)], [w.t("record"), code(version.id)]),
+      ? words.answer(laterChange, "ended", words.t(`fate.${laterChange}`))
+      : words.answer("notarized", "neutral"),
+    facts: facts(
+      [words.t("recorded"), words.time(version.recordedMs)],
+      [words.t("record"), code(version.id)],
+    ),
   };
-  if (!fields) return [{ ...main, table: history }];
-  const rows = [...fields].map(([pointer, value]) => cells(fieldPath(pointer), scalar(w, value)));
-  const texts = [w.t(isComplete ? "wholeRecord" : "someFields", { version: version.number })];
+  if (!fields) return [{ ...mainSection, table: history }];
+  const rows = [...fields].map(([pointer, value]) => cells(fieldPath(pointer), formatScalar(words, value)));
+  const texts = [words.t(isComplete ? "wholeRecord" : "someFields", { version: version.number })];
   return [
-    { ...main, texts, table: { columns: [w.t("field"), w.t("value")], rows } },
-    ...(versions.length > 0 ? [{ title: w.t("versions"), table: history }] : []),
+    { ...mainSection, texts, table: { columns: [words.t("field"), words.t("value")], rows } },
+    ...(versions.length > 0 ? [{ title: words.t("versions"), table: history }] : []),
   ];
 }
 
-export function differences(w: Words, all: readonly Difference[]): Section {
-  const rows = all.map((it) => cells(fieldPath(it.pointer), scalar(w, it.found), scalar(w, it.notarized)));
-  const columns = [w.t("field"), w.t("inFile"), w.t("notarized")];
-  return { title: w.t("differences", { count: w.count(rows.length) }), table: { columns, rows } };
+export function differences(words: Words, all: readonly Difference[]): Section {
+  const rows = all.map((it) =>
+    cells(fieldPath(it.pointer), formatScalar(words, it.found), formatScalar(words, it.notarized)),
+  );
+  const columns = [words.t("field"), words.t("inFile"), words.t("notarized")];
+  return { title: words.t("differences", { count: words.count(rows.length) }), table: { columns, rows } };
 }
 
-export function documentStatus(w: Words, status: DocumentStanding | "no-document"): Cell {
-  if (status === "no-document") return w.answer("noDocument", "ended", w.t("notYetRecorded"));
+export function documentStatus(words: Words, status: DocumentStanding | "no-document"): Cell {
+  if (status === "no-document") return words.answer("noDocument", "ended", words.t("notYetRecorded"));
   const tone = status === "valid" ? "valid" : status === "issuer-unproven" ? "suspended" : "ended";
-  return w.answer(`document.${status}`, tone);
+  return words.answer(`document.${status}`, tone);
 }
 
 /**
  * Describes documents with their status at the requested times. If the proof lacks a document's history, shows its
  * status at the time of the proof instead.
  */
-export function documents(w: Words, listing: ProvenListing, times: Times, provenMs: bigint): Section[] {
+export function documents(
+  words: Words,
+  listing: ProvenListing,
+  times: Times,
+  proofTimeMs: bigint,
+): Section[] {
   const { digest, found = [] } = listing.documents ?? {};
   if (found.length === 0) {
-    const verdict = w.answer("noDocument", "ended", w.t("neverIssued"));
-    return [{ title: joined([w.t("file.document"), digest]), verdict }];
+    const verdict = words.answer("noDocument", "ended", words.t("neverIssued"));
+    return [{ title: joined([words.t("file.document"), digest]), verdict }];
   }
   return found.map((latest, index) => {
     const history = listing.records[index]?.entries;
     const document = history ? documentAt(history, times.effectiveMs, times.knownMs) : latest;
-    const title = w.t("document", { kind: w.t(`kind.${latest.kind}`), member: w.member(latest.issuer) });
-    if (document === null) return { title, verdict: documentStatus(w, "no-document") };
-    const reason = latest.reason && `(${w.t(`revocation.${latest.reason}`)})`;
-    const latestStatus = joined([w.t(`document.${latest.status}`), reason], " ");
+    const title = words.t("document", {
+      kind: words.t(`kind.${latest.kind}`),
+      member: words.member(latest.issuer),
+    });
+    if (document === null) return { title, verdict: documentStatus(words, "no-document") };
+    const reason = latest.reason && `(${words.t(`revocation.${latest.reason}`)})`;
+    const latestStatus = joined([words.t(`document.${latest.status}`), reason], " ");
     return {
       title,
-      verdict: documentStatus(w, documentStanding(document, history ? times.effectiveMs : provenMs)),
-      texts: latest.status === document.status ? [] : [w.t("later", { status: latestStatus })],
+      verdict: documentStatus(words, documentStanding(document, history ? times.effectiveMs : proofTimeMs)),
+      texts: latest.status === document.status ? [] : [words.t("later", { status: latestStatus })],
       facts: facts(
-        [w.t("digest"), code(document.digest)],
-        [w.t("issuedAt"), w.time(document.issuedMs)],
-        [w.t("validity"), w.period(document.validFrom, document.validUntil)],
-        [w.t("holder"), document.title?.holder && code(document.title.holder)],
-        [w.t("revocation"), document.reason && w.t(`revocation.${document.reason}`)],
-        [w.t("replacedBy"), document.replacedBy && code(document.replacedBy)],
+        [words.t("digest"), code(document.digest)],
+        [words.t("issuedAt"), words.time(document.issuedMs)],
+        [words.t("validity"), words.period(document.validFrom, document.validUntil)],
+        [words.t("holder"), document.title?.holder && code(document.title.holder)],
+        [words.t("revocation"), document.reason && words.t(`revocation.${document.reason}`)],
+        [words.t("replacedBy"), document.replacedBy && code(document.replacedBy)],
       ),
     };
   });
 }
 
-export function movements(w: Words, { digest, found }: Movements, knownMs: bigint): Section {
+export function movements(words: Words, { digest, found }: Movements, knownMs: bigint): Section {
   const rows = found
     .filter((it) => it.recordedMs <= knownMs)
-    .map(({ cancelledMs: ms, ...it }) =>
+    .map(({ cancelledMs, ...crossing }) =>
       cells(
         {
-          text: `${it.number}. ${w.t(`movement.${it.movement}`)}, ${w.member(it.member)}`,
-          detail: ms !== null && ms <= knownMs ? `${w.t("cancelledAt")} ${w.time(ms)}` : "",
+          text: `${crossing.number}. ${words.t(`movement.${crossing.movement}`)}, ${words.member(crossing.member)}`,
+          detail:
+            cancelledMs !== null && cancelledMs <= knownMs
+              ? `${words.t("cancelledAt")} ${words.time(cancelledMs)}`
+              : "",
         },
-        it.late ? w.t("late", { day: w.day(it.day) }) : w.day(it.day),
-        w.list(it.goods.map((goods) => w.t("pieces", goods))),
-        it.voucher?.toString() ?? "",
+        crossing.late ? words.t("late", { day: words.day(crossing.day) }) : words.day(crossing.day),
+        words.list(crossing.goods.map((goods) => words.t("pieces", goods))),
+        crossing.voucher?.toString() ?? "",
       ),
     );
   return {
-    title: w.t(rows.length > 0 ? "movements" : "noMovements"),
-    facts: facts([w.t("digest"), code(digest)]),
-    table: { columns: [w.t("change"), w.t("date"), w.t("goods"), w.t("voucher")], rows },
+    title: words.t(rows.length > 0 ? "movements" : "noMovements"),
+    facts: facts([words.t("digest"), code(digest)]),
+    table: { columns: [words.t("change"), words.t("date"), words.t("goods"), words.t("voucher")], rows },
   };
 }
 
-export function tableName(w: Words, { owner, name }: { owner: string; name: string }): string {
-  return w.t(owner ? "table" : "commonTable", { name: clip(name), member: w.member(owner) });
+export function tableName(words: Words, { owner, name }: { owner: string; name: string }): string {
+  return words.t(owner ? "table" : "commonTable", { name: clip(name), member: words.member(owner) });
 }
 
-export function inForce(w: Words, version: TableVersion | null): Cell {
-  return version ? w.answer("inForce", "valid", version.label) : w.answer("noVersion", "ended");
+export function inForce(words: Words, version: TableVersion | null): Cell {
+  return version ? words.answer("inForce", "valid", version.label) : words.answer("noVersion", "ended");
 }
 
-export function table(w: Words, history: TableHistory, { effectiveMs, knownMs }: Times): Section {
+export function table(words: Words, history: TableHistory, { effectiveMs, knownMs }: Times): Section {
   const rows = history.versions.map(({ label, withdrawn, ...it }) =>
     cells(
       {
         text: label,
         detail: withdrawn
-          ? `${w.t("withdrawn")}: ${w.time(withdrawn.recordedMs)} (${withdrawn.reason})`
+          ? `${words.t("withdrawn")}: ${words.time(withdrawn.recordedMs)} (${withdrawn.reason})`
           : "",
       },
-      w.day(it.effective),
-      w.time(it.publishedMs),
+      words.day(it.effective),
+      words.time(it.publishedMs),
       code(it.digest),
     ),
   );
   return {
-    title: tableName(w, history),
-    verdict: inForce(w, versionInForce(history, Number(effectiveMs / DAY_MS), knownMs)),
-    texts: [w.t(rows.length > 0 ? "allVersions" : "noVersions")],
-    table: { columns: [w.t("version"), w.t("effectiveFrom"), w.t("publishedAt"), w.t("digest")], rows },
+    title: tableName(words, history),
+    verdict: inForce(words, versionInForce(history, Number(effectiveMs / DAY_MS), knownMs)),
+    texts: [words.t(rows.length > 0 ? "allVersions" : "noVersions")],
+    table: {
+      columns: [words.t("version"), words.t("effectiveFrom"), words.t("publishedAt"), words.t("digest")],
+      rows,
+    },
   };
 }

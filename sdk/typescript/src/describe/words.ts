@@ -21,10 +21,10 @@ export interface Names {
 export class Words {
   readonly locale: string;
   readonly #messages: Messages;
-  readonly #days: Intl.DateTimeFormat;
-  readonly #times: Intl.DateTimeFormat;
-  readonly #numbers: Intl.NumberFormat;
-  readonly #lists: Intl.ListFormat;
+  readonly #dayFormat: Intl.DateTimeFormat;
+  readonly #timeFormat: Intl.DateTimeFormat;
+  readonly #numberFormat: Intl.NumberFormat;
+  readonly #listFormat: Intl.ListFormat;
 
   constructor(
     messages: Messages,
@@ -34,10 +34,10 @@ export class Words {
     const times = { ...days, hour: "2-digit", minute: "2-digit", hourCycle: "h23" } as const;
     this.locale = messages["language.locale"];
     this.#messages = messages;
-    this.#days = new Intl.DateTimeFormat(this.locale, days);
-    this.#times = new Intl.DateTimeFormat(this.locale, times);
-    this.#numbers = new Intl.NumberFormat(this.locale);
-    this.#lists = new Intl.ListFormat(this.locale);
+    this.#dayFormat = new Intl.DateTimeFormat(this.locale, days);
+    this.#timeFormat = new Intl.DateTimeFormat(this.locale, times);
+    this.#numberFormat = new Intl.NumberFormat(this.locale);
+    this.#listFormat = new Intl.ListFormat(this.locale);
   }
 
   /** Returns a message, with each `{name}` replaced by its value. */
@@ -63,11 +63,11 @@ export class Words {
   }
 
   time(ms: bigint): string {
-    return `${this.#date(this.#times, Number(ms))} UTC`;
+    return `${this.#date(this.#timeFormat, Number(ms))} UTC`;
   }
 
   day(days: number): string {
-    return this.#date(this.#days, days * 86_400_000);
+    return this.#date(this.#dayFormat, days * 86_400_000);
   }
 
   period(from: number, until: number | null): string {
@@ -77,11 +77,11 @@ export class Words {
   }
 
   count(value: number | bigint): string {
-    return this.#numbers.format(value);
+    return this.#numberFormat.format(value);
   }
 
   list(items: Iterable<string>): string {
-    return this.#lists.format(items);
+    return this.#listFormat.format(items);
   }
 
   member(id: string): string {

@@ -22,8 +22,8 @@ from precinto.aeo_types import (
 from precinto.verify.reader import ProofError, Reader
 from precinto.verify.records import LogEntry
 
-_OPEN = (Standing.VALID, Standing.NOT_YET_VALID, Standing.SUSPENDED)
-_FINAL = (AeoStatus.REVOKED, AeoStatus.WITHDRAWN, AeoStatus.ANNULLED)
+_NOT_ENDED = (Standing.VALID, Standing.NOT_YET_VALID, Standing.SUSPENDED)
+_PERMANENTLY_ENDED = (AeoStatus.REVOKED, AeoStatus.WITHDRAWN, AeoStatus.ANNULLED)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -52,51 +52,55 @@ class ProvenAuthorization:
         if grant.recorded > known:
             return None
         applicable = [grant, *(it for it in changes if it.recorded <= known and it.effective <= effective)]
-        status = [it for it in applicable if it.action is not Action.AMEND][-1]
-        terms = [it for it in applicable if it.action in (Action.CERTIFY, Action.AMEND)][-1]
-        standing, since = _standing(effective, applicable[-1], status, terms.authorization)
+        status_entry = [it for it in applicable if it.action is not Action.AMEND][-1]
+        terms_entry = [it for it in applicable if it.action in (Action.CERTIFY, Action.AMEND)][-1]
+        standing, since = _standing(effective, applicable[-1], status_entry, terms_entry.authorization)
         if standing is Standing.EXPIRED:
             since = _expired_since(applicable)
-        if standing in _OPEN and issuer_left and issuer_left <= effective:
+        if standing in _NOT_ENDED and issuer_left and issuer_left <= effective:
             standing = Standing.ISSUER_LEFT
             since = issuer_left
-        elif standing in _OPEN and self.issuer_unproven:
+        elif standing in _NOT_ENDED and self.issuer_unproven:
             standing = Standing.ISSUER_UNPROVEN
         current = dataclasses.replace(
-            terms.authorization, status=status.authorization.status, recorded=applicable[-1].recorded
+            terms_entry.authorization,
+            status=status_entry.authorization.status,
+            recorded=applicable[-1].recorded,
         )
         return StandingAuthorization(
             **{it.name: getattr(current, it.name) for it in dataclasses.fields(Authorization)},
             standing=standing,
             in_force=standing is Standing.VALID,
             since=since,
-            terms_since=terms.effective,
+            terms_since=terms_entry.effective,
             issuer_left=issuer_left,
         )
 
 
 def _standing(
-    effective: datetime, last: HistoryEntry, status: HistoryEntry, terms: Authorization
+    effective: datetime, last_entry: HistoryEntry, status_entry: HistoryEntry, terms: Authorization
 ) -> tuple[Standing, datetime]:
     """Returns the status, and the time at which it began."""
-    recorded_status = status.authorization.status
+    recorded_status = status_entry.authorization.status
     day = effective.astimezone(UTC).date()
-    if recorded_status in _FINAL:
-        return Standing(recorded_status), status.effective
+    if recorded_status in _PERMANENTLY_ENDED:
+        return Standing(recorded_status), status_entry.effective
     if terms.valid_until is not None and day > terms.valid_until:
         return Standing.EXPIRED, _start_of_day(terms.valid_until + timedelta(days=1))
     if recorded_status is AeoStatus.SUSPENDED:
-        return Standing.SUSPENDED, status.effective
+        return Standing.SUSPENDED, status_entry.effective
     if day < terms.valid_from:
-        return Standing.NOT_YET_VALID, min(last.recorded, effective)
+        return Standing.NOT_YET_VALID, min(last_entry.recorded, effective)
     start = _start_of_day(terms.valid_from)
-    return Standing.VALID, start if status.action is Action.CERTIFY else max(start, status.effective)
+    since = start if status_entry.action is Action.CERTIFY else max(start, status_entry.effective)
+    return Standing.VALID, since
 
 
 def _expired_since(applicable: list[HistoryEntry]) -> datetime:
     """Returns the time at which an authorization expired.
 
-    An amended last day applies only from the effective time of the amendment.
+    An amendment can change the last day of validity. The new last day has no effect before the
+    amendment's effective time.
     """
     since = datetime.max.replace(tzinfo=UTC)
     for entry in reversed(applicable):
@@ -147,7 +151,8 @@ def _read_transition(index: int, entry: LogEntry) -> HistoryEntry:
         member=entry.member,
         transaction=entry.transaction,
     )
-    # A correction of the first day has an eighth element, which earlier verifiers refuse.
+    # A transition that corrects the first day of validity has an eighth element, the number 1. This
+    # element makes older verifiers refuse the transition.
     is_correction = transition.action is Action.AMEND and transition.reason is ReasonClass.CORRECTION
     if reader.trailing(8, field_count, Reader.number) != (1 if is_correction else None):
         raise ProofError("an authorization's history has a transition of an unknown form")
@@ -157,13 +162,13 @@ def _read_transition(index: int, entry: LogEntry) -> HistoryEntry:
 
 def _read_person(reader: Reader) -> Person:
     field_count = reader.array(1, 2)
-    return Person(key_id=_hex(reader), pseudonym=reader.trailing(2, field_count, _hex))
+    return Person(key_id=_read_hex(reader), pseudonym=reader.trailing(2, field_count, _read_hex))
 
 
 def read_authorization(reader: Reader) -> Authorization:
     """Reads an authorization in the contract's encoding."""
     reader.array(9)
-    operator = _hex(reader)
+    operator = _read_hex(reader)
     member = reader.text()
     number = reader.text()
     valid_from = reader.day()
@@ -173,7 +178,7 @@ def read_authorization(reader: Reader) -> Authorization:
     valid_until = reader.optional(Reader.day)
     consent = reader.truth()
     identifier = reader.trailing(5, term_count, _read_identifier)
-    record = reader.trailing(6, term_count, _hex)
+    record = reader.trailing(6, term_count, _read_hex)
     status = reader.choice(AeoStatus)
     reader.skip(1)  # effective_ms
     recorded = reader.time()
@@ -199,5 +204,5 @@ def _read_identifier(reader: Reader) -> Identifier:
     return Identifier(scheme=reader.text(), value=reader.text())
 
 
-def _hex(reader: Reader) -> str:
+def _read_hex(reader: Reader) -> str:
     return reader.binary().hex()

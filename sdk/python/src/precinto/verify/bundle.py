@@ -1,4 +1,8 @@
-"""Verifies a whole bundle: its seals, its head and its claims."""
+"""Verifies a whole bundle: its seals, its head and its claims.
+
+A bundle is the content of a proof file. Its seals prove each change of the signer set, and its head is the
+newest signed block. Each claim is a transaction, or a listing of all state entries under a key prefix.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +28,7 @@ from precinto.verify.unsupported import check_supported
 MAX_BYTES = 4 * 1024 * 1024
 
 _ANSWER_FORMATS = ("precinto/answer/1", "precinto/answer/2")
-_TAGS = {
+_DOMAIN_TAGS = {
     "precinto/proof/1": "precinto/proof",
     "precinto/proof/2": "precinto/proof/2",
     "precinto/proof/3": "precinto/proof/3",
@@ -70,13 +74,15 @@ class Proof:
     question: Question | None = None
     """The officer's question, if the file stores one. No member signed it."""
     answer: Answer | None = None
-    """The answer to `question`; `None` without one, and for a document or a table."""
+    """The answer to `question`; `None` if there is no question, or if it is about a document or table."""
     holders: tuple[Holder, ...] = ()
     """The holders' names and identifiers that the file discloses from the issuers' records."""
 
 
 def verify(bundle: bytes, trust: Trust, lookup_key: bytes | None = None) -> Proof:
-    """Verifies a bundle against `trust`. The lookup key ties a question's identifier to its tag.
+    """Verifies a bundle against `trust`.
+
+    With `lookup_key`, also checks that the lookup tag in a stored question belongs to its identifier.
 
     Raises:
         ProofError: the bundle proves nothing; the message gives the reason.
@@ -88,7 +94,9 @@ def verify(bundle: bytes, trust: Trust, lookup_key: bytes | None = None) -> Proo
         raise ProofError(f"the bundle exceeds the limit of {MAX_BYTES} bytes")
     label, body = read_all(bundle, "bundle", _read_file)
     if label in _ANSWER_FORMATS:
-        return read_all(body, "body of the proof", lambda it: _read_answered(it, trust, lookup_key))
+        return read_all(
+            body, "body of the proof", lambda it: _read_body_with_question(it, trust, lookup_key)
+        )
     return read_all(body, "body of the bundle", lambda it: read_body(it, trust))
 
 
@@ -120,13 +128,15 @@ def claimed_disclosure(bundle: bytes) -> bytes:
     reader = Reader(body, "body of the bundle")
     reader.array(4)
     _, preceding_bytes = reader.encoding(lambda it: it.skip(3))  # seals, head and claims
+    # The disclosure is the last item. The 1 accounts for the array's one-byte header.
     return body[1 + len(preceding_bytes) :]
 
 
 def _read_file(reader: Reader) -> tuple[str, bytes]:
+    """Checks the file's hash, and returns its format label and its body."""
     reader.array(3)
     label = reader.text()
-    tag = _TAGS.get(label)
+    tag = _DOMAIN_TAGS.get(label)
     if tag is None:
         raise ProofError("the file is not a proof bundle of a supported version")
     body = reader.binary()
@@ -135,7 +145,7 @@ def _read_file(reader: Reader) -> tuple[str, bytes]:
     return label, body
 
 
-def _read_answered(reader: Reader, trust: Trust, lookup_key: bytes | None) -> Proof:
+def _read_body_with_question(reader: Reader, trust: Trust, lookup_key: bytes | None) -> Proof:
     reader.array(3)
     question = read_question(reader)
     proof = read_body(reader, trust)
@@ -195,6 +205,6 @@ def _check_order(claims: tuple[ProvenTransaction | Listing, ...]) -> None:
     sort_keys = [
         (0, it.leaf, "") if isinstance(it, ProvenTransaction) else (1, 0, it.prefix) for it in claims
     ]
-    for (kind, leaf, prefix), next_key in pairwise(sort_keys):
-        if (kind, leaf, prefix) >= next_key or (kind and next_key[2].startswith(prefix)):
+    for (is_listing, leaf, prefix), next_key in pairwise(sort_keys):
+        if (is_listing, leaf, prefix) >= next_key or (is_listing and next_key[2].startswith(prefix)):
             raise ProofError("the claims are out of order, or one claim contains another")

@@ -1,4 +1,7 @@
-"""The chain of signer sets: from the genesis, through the seals of a trust file or of a bundle."""
+"""The chain of signer sets: from the genesis, through the seals of a trust file or of a bundle.
+
+A seal is the proof with which one signer set hands over to the next.
+"""
 
 from __future__ import annotations
 
@@ -32,16 +35,18 @@ def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Rep
     encoded = _read_raw_item(reader)
     block = claimed_block(Reader(encoded, "head"))
     block.check_channel(trust)
-    sets, seals = _verify_seals(_merge(bundle_seals, trust), trust)
+    sets, seal_heads = _verify_seals(_longer_seal_chain(bundle_seals, trust), trust)
+    # Each seal raises the signer set's version by one. A short proof omits its seals, so the version comes
+    # from its block.
     version = len(bundle_seals) + 1 if bundle_seals else max(1, block.signer_set[0])
     if version > len(sets):
         raise ProofError(
             f"this short proof needs signer set {version}, but the trust file ends with set {len(sets)};"
             " get a current trust file from a member (`precinto trust --output FILE`, or the explorer)"
         )
-    *earlier, signers = sets[:version]
-    for earlier_set, seal in zip(earlier, seals, strict=False):
-        require_members(seal, _required_members(earlier_set, trust))
+    *earlier_sets, signers = sets[:version]
+    for earlier_set, seal_head in zip(earlier_sets, seal_heads, strict=False):
+        require_members(seal_head, _required_members(earlier_set, trust))
     head = read_all(encoded, "head", lambda it: read_head(it, signers, trust))
     require_members(head, _required_members(signers, trust))
     replacement = next((Replacement(it.height, it.time) for it in (trust.seals or ())[version - 1 :]), None)
@@ -50,7 +55,7 @@ def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Rep
             f"signer set {version} was replaced in block {replacement.height},"
             " and cannot sign for that or a later height or time"
         )
-    if any(it.block.epoch > block.epoch and it.size <= head.size for it in seals):
+    if any(it.block.epoch > block.epoch and it.size <= head.size for it in seal_heads):
         raise ProofError(f"a recovery abandoned this part of the log of epoch {block.epoch}")
     _check_pin(trust, sets[:version], head)
     return head, signers, replacement
@@ -64,7 +69,7 @@ def _required_members(signers: SignerSet, trust: Trust) -> int:
     return max(1, signers.majority if trust.members is None else trust.members)
 
 
-def _merge(bundle_seals: Sequence[bytes], trust: Trust) -> Sequence[bytes]:
+def _longer_seal_chain(bundle_seals: Sequence[bytes], trust: Trust) -> Sequence[bytes]:
     """Returns the trust file's seals or the bundle's, whichever list is longer."""
     trusted = [it.encoded for it in trust.seals or ()]
     for version, (trusted_seal, bundle_seal) in enumerate(zip(trusted, bundle_seals, strict=False), 2):
@@ -101,6 +106,7 @@ def _read_seal(reader: Reader, signers: SignerSet, trust: Trust) -> tuple[Head, 
 
 
 def _check_pin(trust: Trust, sets: list[SignerSet], head: Head) -> None:
+    """Refuses a head that precedes or contradicts the pin: the log state that an earlier bundle proved."""
     pin = trust.pin
     if pin is None or Checkpoint(head.size, head.root) in (trust.linked or ()):
         return

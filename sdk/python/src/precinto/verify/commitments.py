@@ -35,7 +35,7 @@ class Disclosure:
     schema: str
     """Hash of the JSON Schema under which the owner claims that the record is valid."""
     most_fields: int
-    """Upper bound of the record's number of fields. The record has more than half as many."""
+    """Upper bound of the record's number of fields. The actual number is more than half of this bound."""
     fields: Mapping[str, Scalar]
     """The disclosed values, by JSON pointer."""
     commitment: str
@@ -53,9 +53,10 @@ def commitment_of(document: str, secret: bytes, record_type: RecordType, schema:
     """
     fields = read_fields(document)
     leaves = [_leaf(_salt(secret, pointer), pointer, value) for pointer, value in fields.items()]
-    size = 1 << (len(leaves) - 1).bit_length()
-    leaves += [_mac(secret, b"precinto/record-padding" + _u32(it)) for it in range(len(leaves), size)]
-    return _commitment(record_type, bytes.fromhex(schema), size, root_of(leaves)).hex()
+    # Pad the number of leaves to a power of two.
+    leaf_count = 1 << (len(leaves) - 1).bit_length()
+    leaves += [_mac(secret, b"precinto/record-padding" + _u32(it)) for it in range(len(leaves), leaf_count)]
+    return _commitment(record_type, bytes.fromhex(schema), leaf_count, root_of(leaves)).hex()
 
 
 def verify_disclosure(disclosure: bytes, commitment: str) -> Disclosure:
@@ -76,34 +77,39 @@ def read_disclosure(reader: Reader) -> Disclosure:
     reader.array(5)
     record_type = reader.choice(RecordType)
     schema = reader.hash()
-    size = reader.number(MAX_U32)
-    if not 0 < size <= MAX_FIELDS or size & (size - 1):
-        raise ProofError(f"invalid number of leaves for a record: {size}")
+    leaf_count = reader.number(MAX_U32)
+    if not 0 < leaf_count <= MAX_FIELDS or leaf_count & (leaf_count - 1):
+        raise ProofError(f"invalid number of leaves for a record: {leaf_count}")
     disclosed_fields = reader.items(_read_disclosed_field)
-    _check_order([(index, pointer) for index, pointer, _, _ in disclosed_fields], size)
+    _check_order([(index, pointer) for index, pointer, _, _ in disclosed_fields], leaf_count)
     level = {index: leaf_hash(leaf) for index, _, _, leaf in disclosed_fields}
-    root = _levels(level, size, list(reader.items(Reader.hash)))[-1][0]
+    root = _levels(level, leaf_count, list(reader.items(Reader.hash)))[-1][0]
     return Disclosure(
         record_type=record_type,
         schema=schema.hex(),
-        most_fields=size,
+        most_fields=leaf_count,
         fields={pointer: value for _, pointer, value, _ in disclosed_fields},
-        commitment=_commitment(record_type, schema, size, root).hex(),
+        commitment=_commitment(record_type, schema, leaf_count, root).hex(),
         indexes=tuple(index for index, _, _, _ in disclosed_fields),
     )
 
 
 def narrow_disclosure(disclosure: bytes, pointers: Container[str]) -> bytes:
-    """Returns a disclosure of the same record that has only the fields at `pointers`, at least one."""
-    record_type, schema, size, fields, siblings = decode(disclosure)
+    """Returns a disclosure of the same record that has only the fields at `pointers`.
+
+    `pointers` must select at least one field.
+    """
+    record_type, schema, leaf_count, fields, siblings = decode(disclosure)
     leaves = {index: leaf_hash(_leaf(salt, *field)) for index, salt, field in fields}
+    # Each field is encoded as `[index, salt, [pointer, value]]`.
     selected_fields = [it for it in fields if it[2][0] in pointers]
     known_indexes = {it[0] for it in selected_fields}
     hashes = []
-    for level in _levels(leaves, size, siblings)[:-1]:
+    for level in _levels(leaves, leaf_count, siblings)[:-1]:
+        # Include the sibling (`it ^ 1`) of each known Merkle node, unless the verifier can compute it.
         hashes += [level[it ^ 1] for it in sorted(known_indexes) if it ^ 1 not in known_indexes]
         known_indexes = {it // 2 for it in known_indexes}
-    return encode([record_type, schema, size, selected_fields, hashes])
+    return encode([record_type, schema, leaf_count, selected_fields, hashes])
 
 
 def _read_disclosed_field(reader: Reader) -> tuple[int, str, Scalar, bytes]:
@@ -119,9 +125,12 @@ def _read_disclosed_field(reader: Reader) -> tuple[int, str, Scalar, bytes]:
     return index, pointer, value, _leaf(salt, pointer, value)
 
 
-def _check_order(positions: list[tuple[int, str]], size: int) -> None:
-    is_ascending = all(a < b and p.encode() < q.encode() for (a, p), (b, q) in pairwise(positions))
-    if not positions or not is_ascending or positions[-1][0] >= size:
+def _check_order(positions: list[tuple[int, str]], leaf_count: int) -> None:
+    is_ascending = all(
+        index < next_index and pointer.encode() < next_pointer.encode()
+        for (index, pointer), (next_index, next_pointer) in pairwise(positions)
+    )
+    if not positions or not is_ascending or positions[-1][0] >= leaf_count:
         raise ProofError("the disclosed fields are missing, out of order or out of range")
     pointers = {pointer for _, pointer in positions}
     for pointer in pointers:
@@ -130,18 +139,18 @@ def _check_order(positions: list[tuple[int, str]], size: int) -> None:
             raise ProofError(f"{pointer!a} is nested in another field")
 
 
-def _levels(level: dict[int, bytes], size: int, siblings: list[bytes]) -> list[dict[int, bytes]]:
+def _levels(level: dict[int, bytes], leaf_count: int, siblings: list[bytes]) -> list[dict[int, bytes]]:
     """Computes the Merkle nodes of each level from the disclosed leaves and their sibling hashes."""
     siblings.reverse()
     levels = [level]
-    while size > 1:
+    while leaf_count > 1:
         for index in [it for it in level if it ^ 1 not in level]:
             if not siblings:
                 raise ProofError("the disclosure has too few hashes")
             level[index ^ 1] = siblings.pop()
         level = {it // 2: node_hash(level[it], level[it + 1]) for it in sorted(level) if it % 2 == 0}
         levels.append(level)
-        size //= 2
+        leaf_count //= 2
     if siblings:
         raise ProofError("the disclosure has too many hashes")
     return levels
@@ -160,9 +169,9 @@ def _mac(secret: bytes, content: bytes) -> bytes:
     return hmac.new(secret, content, hashlib.sha256).digest()
 
 
-def _commitment(record_type: RecordType, schema: bytes, size: int, root: bytes) -> bytes:
+def _commitment(record_type: RecordType, schema: bytes, leaf_count: int, root: bytes) -> bytes:
     number = list(RecordType).index(record_type)
-    return tagged("precinto/record", bytes([number]) + schema + _u32(size) + root)
+    return tagged("precinto/record", bytes([number]) + schema + _u32(leaf_count) + root)
 
 
 def _u32(number: int) -> bytes:

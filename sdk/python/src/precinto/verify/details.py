@@ -36,18 +36,24 @@ class Holder:
 
 def read_holders(reader: Reader, listings: Iterable[Listing]) -> tuple[Holder, ...]:
     """Verifies an array of disclosures against a bundle's listings, and returns the holders."""
-    newest: dict[str, list[tuple[str | None, RecordVersion]]] = {}
+    newest_by_commitment: dict[str, list[tuple[str | None, RecordVersion]]] = {}
     for listing in listings:
         records = listing.records
+        # The key component "r" marks the state entry that stores a record's newest version.
         if listing.components[:1] == (b"r",) and len(records) == 1 and isinstance(records[0].value, bytes):
             for version in versions(records[0], listing.contract):
                 if not version.withdrawn:
-                    newest.setdefault(version.commitment, []).append((listing.contract, version))
+                    newest_by_commitment.setdefault(version.commitment, []).append(
+                        (listing.contract, version)
+                    )
     holders: dict[tuple[str, str], Holder] = {}
     for disclosure in reader.items(read_disclosure):
-        if disclosure.record_type is not RecordType.AEO or disclosure.commitment not in newest:
+        if (
+            disclosure.record_type is not RecordType.AEO
+            or disclosure.commitment not in newest_by_commitment
+        ):
             raise ProofError("the issuer's details do not belong to a current record in the bundle")
-        for contract, version in newest[disclosure.commitment]:
+        for contract, version in newest_by_commitment[disclosure.commitment]:
             if contract == "aeo-details":
                 key = version.member, str(version.facts["number"])
                 holders.setdefault(key, _holder(*key, disclosure))
@@ -58,8 +64,8 @@ def _holder(member: str, number: str, disclosure: Disclosure) -> Holder:
     texts = {pointer: it for pointer, it in disclosure.fields.items() if isinstance(it, str)}
     scheme_matches = (re.fullmatch("(/identifiers/[0-9]+)/scheme", it) for it in texts)
     identifiers = tuple(
-        Identifier(scheme=texts[it[0]], value=texts[f"{it[1]}/value"])
-        for it in scheme_matches
-        if it and f"{it[1]}/value" in texts
+        Identifier(scheme=texts[match[0]], value=texts[f"{match[1]}/value"])
+        for match in scheme_matches
+        if match and f"{match[1]}/value" in texts
     )
     return Holder(member=member, number=number, name=texts.get("/names/0/name"), identifiers=identifiers)

@@ -44,8 +44,8 @@ def _is_valid_point(point: bytes) -> bool:
     """Whether this is the canonical encoding of a point that is not of small order."""
     y = int.from_bytes(point, "little") & (2**255 - 1)
     y2 = y * y % _P
-    # The eight points of small order have x = 0, or y = 0, or a double with y = 0. The sign bit can be
-    # non-canonical only if x = 0, so it needs no separate check.
+    # The eight points of small order have x = 0, or y = 0, or give a point with y = 0 when doubled.
+    # The sign bit can be non-canonical only if x = 0, so it needs no separate check.
     if y >= _P or y2 * (y2 - 1) * (_D * y2 * y2 + 2 * y2 - 1) % _P == 0:
         return False
     # x^2 = (y^2 - 1) / (D y^2 + 1) must be a square (Euler's criterion).

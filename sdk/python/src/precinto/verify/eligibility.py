@@ -1,4 +1,8 @@
-"""Eligibility for the benefits of an arrangement, decided from a verified proof."""
+"""Eligibility for the benefits of an arrangement, decided from a verified proof.
+
+In this module, `effective` is the time that a query is about, and `known` is its recorded time: only data
+that the ledger had recorded by then counts. A benefit is "due" if the operator is eligible for it.
+"""
 
 from __future__ import annotations
 
@@ -49,10 +53,17 @@ REASONS = {
     "withheld": "this administration withholds the operator's benefits",
     "due": "the authorization is in force and recognized",
 }
-"""The reason codes with their meanings. A later code is closer to being eligible."""
+"""The reason codes with their meanings. The later a code is listed, the closer the operator is to being
+eligible.
+"""
 
 _rank = list(REASONS).index
 _ReasonAndTime = tuple[str, datetime | None]
+
+# The first key components in the state of the `aeo` contract.
+_ARRANGEMENTS = b"m"
+_HISTORIES = b"h"
+_ALIASES = b"i"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -115,7 +126,7 @@ def arrangements(proof: Proof, known: datetime) -> dict[str, Mra | None]:
     by_id: dict[str, Mra | None] = {}
     removed = [it for it in proof.membership.removed.items() if it[1] <= known] if proof.membership else []
     for listing in proof.listings:
-        if (name := subject(listing, b"m")) is not None:
+        if (name := subject(listing, _ARRANGEMENTS)) is not None:
             by_id[name.decode(errors="replace")] = None
             for mra in map(read_arrangement, listing.records):
                 if known_mra := as_known(mra, known):
@@ -152,8 +163,8 @@ def benefits(
     histories = inputs.histories
     aliases = inputs.aliases
     tags = list(aliases or histories) if query.tag is None else [it for it in histories if it == query.tag]
-    matching = [it for it in arrangements(proof, known).items() if query.mra in (None, it[0])]
-    return tuple(inputs.decide(name, mra, it) for name, mra in matching for it in tags)
+    matching_mras = [it for it in arrangements(proof, known).items() if query.mra in (None, it[0])]
+    return tuple(inputs.decide(name, mra, it) for name, mra in matching_mras for it in tags)
 
 
 @dataclass(frozen=True, slots=True)
@@ -178,11 +189,11 @@ class Inputs:
         withholdings = {}
         is_joined = False
         for listing in proof.listings:
-            if tag := subject(listing, b"h"):
+            if tag := subject(listing, _HISTORIES):
                 histories[tag.hex()] = listing.authorizations or ()
                 withholdings[tag.hex()] = listing.withholdings
                 is_joined |= any(map(is_joined_mark, listing.records))
-            elif tag := subject(listing, b"i"):
+            elif tag := subject(listing, _ALIASES):
                 aliases[tag.hex()] = tuple(map(read_alias, listing.records))
         membership = proof.membership or Membership(tuple(it.member for it in proof.signed_by), {})
         return cls(histories, aliases, asked, effective, known, membership, withholdings, is_joined)
@@ -193,17 +204,18 @@ class Inputs:
             return ProvenBenefit(
                 mra=name, tag=tag, due=False, reason="unknown-mra", complete=True, results=()
             )
-        unproven = set(filter(self.membership.is_unproven, mra.parties))
-        needed = {tag, *(it.operator for it in self.aliases.get(tag, ()) if it.member in mra.parties)}
-        has_all_listings = tag in self.aliases and needed <= self.histories.keys()
+        unproven_parties = set(filter(self.membership.is_unproven, mra.parties))
+        needed_tags = {tag, *(it.operator for it in self.aliases.get(tag, ()) if it.member in mra.parties)}
+        has_all_listings = tag in self.aliases and needed_tags <= self.histories.keys()
         # If an alias links to a withheld operator, report `due` only with all listings, because a missing
         # one may hold the withholding.
         may_be_due = has_all_listings or not self.is_joined
         candidates = [it for it in self._results(mra, tag) if it.reason != "due" or may_be_due]
+        # Omit the results that depend on an unproven membership. The reasons up to `mra-ended` do not.
         results = tuple(
             it
             for it in candidates
-            if _rank(it.reason) <= _rank("mra-ended") or not unproven & {it.party, it.issuer}
+            if _rank(it.reason) <= _rank("mra-ended") or not unproven_parties & {it.party, it.issuer}
         )
         reason = max((it.reason for it in results), key=_rank, default="unknown-operator")
         complete = has_all_listings and len(results) == len(candidates)
@@ -219,9 +231,9 @@ class Inputs:
             for issuer in issuers if query.issuer is None else [query.issuer]:
                 if party != issuer or None not in (query.party, query.issuer):
                     issued = [it for it in reached if it.member == issuer]
-                    for it in issued:
-                        tags = self.governing(it, party, [tag], issued)
-                        yield self.evaluate(mra, party, issuer, it, tags)
+                    for authorization in issued:
+                        withholding_tags = self.governing(authorization, party, [tag], issued)
+                        yield self.evaluate(mra, party, issuer, authorization, withholding_tags)
                     if not issued:
                         yield self.evaluate(mra, party, issuer, None)
 
@@ -253,28 +265,33 @@ class Inputs:
         stood: StandingAuthorization | None,
         governing: Collection[str] = (),
     ) -> Eligibility:
-        """Evaluates an authorization of `issuer`, or the lack of one, at `party`."""
+        """Evaluates an authorization of `issuer`, or the lack of one, at `party`.
+
+        `stood` is the authorization with its status at the effective time. `governing` has the lookup tags
+        under which a withholding stops the authorization's benefits.
+        """
         query = self.asked
         terms = stood or mra
         pair = {party, issuer}
         day = next((it.start for it in mra.activations if {it.a, it.b} == pair), mra.valid_from)
         start = datetime.combine(day, time(), UTC)
         refusal = self._refusal(mra, party, issuer, start)
-        kinds = product(
+        type_role_pairs = product(
             [query.type] if query.type else terms.types, [query.role] if query.role else terms.roles
         )
-        answers = {it: refusal or _check_authorization(mra, start, stood, *it) for it in kinds}
+        answers = {it: refusal or _check_authorization(mra, start, stood, *it) for it in type_role_pairs}
         reason, since = max(answers.values(), key=lambda it: _rank(it[0]))
         requested = {"type-not-recognized": query.type, "role-not-recognized": query.role}
         if stood and reason in requested and not requested[reason]:
-            # The type or role came from the authorization, whose earlier terms may have been eligible.
+            # The type or role came from the authorization, not from the query. The operator may have been
+            # eligible under earlier terms, so the refusal cannot predate the current terms.
             since = max(start, stood.terms_since) if stood.terms_since <= self.effective else None
-        eligible_kinds = [kind for kind, answer in answers.items() if answer[0] == "due"]
-        if eligible_kinds and stood and (decision := self.deciding(stood, party, governing)):
+        eligible_pairs = [kind for kind, answer in answers.items() if answer[0] == "due"]
+        if eligible_pairs and stood and (decision := self.deciding(stood, party, governing)):
             if decision.action == "withhold":
                 reason = "withheld"
                 since = decision.effective
-                eligible_kinds = []
+                eligible_pairs = []
             else:
                 since = max(filter(None, (since, decision.effective)))
         return Eligibility(
@@ -284,8 +301,8 @@ class Inputs:
             consent=stood.consent if stood else None,
             reason=reason,
             since=since,
-            types=tuple(dict.fromkeys(it for it, _ in eligible_kinds)),
-            roles=tuple(dict.fromkeys(it for _, it in eligible_kinds)),
+            types=tuple(dict.fromkeys(it for it, _ in eligible_pairs)),
+            roles=tuple(dict.fromkeys(it for _, it in eligible_pairs)),
         )
 
     def governing(
@@ -297,8 +314,10 @@ class Inputs:
     ) -> set[str]:
         """Returns the tags under which a withholding stops an authorization's benefits.
 
-        An alias must not bypass a withholding, so the tags of all `reached` operators apply too. The
-        exception is a holder for whom a supervisor lifted an extension (`has_release`).
+        `stood` is the authorization, `asked` has the queried tags, and `reached` has the authorizations
+        that those tags resolve to. An alias must not bypass a withholding, so the tags of the holders in
+        `reached` apply too. They do not apply if a supervisor has exempted this holder, by lifting a
+        withholding that was automatically extended from a linked operator (`has_release`).
         """
         log = self.withholdings.get(stood.operator, ())
         if has_release(it for it in log if it.party == party and it.recorded <= self.known):
@@ -308,7 +327,7 @@ class Inputs:
     def deciding(
         self, stood: StandingAuthorization, party: str, governing: Collection[str]
     ) -> Withholding | None:
-        """Returns the decision of `party` that applies to an authorization.
+        """Returns the withholding decision of `party` that applies to the authorization `stood`.
 
         A withholding of the holder comes first, then the first withholding under a tag in `governing`.
         Without a withholding in force, the result is the latest decision to lift one.

@@ -1,4 +1,4 @@
-"""Whether the entry of a checked list is a spelling of an identifier or an authorization number."""
+"""Matches a list entry, as an officer typed it, against an identifier or an authorization number."""
 
 from __future__ import annotations
 
@@ -8,17 +8,20 @@ from string import ascii_lowercase
 from precinto.aeo_types import Identifier, Scheme
 
 _REPLACEMENTS: dict[int, str | None] = {
+    # Invisible characters are removed. Dashes and other separators become "-" and " ".
     **dict.fromkeys((0xAD, 0x200B, 0x200E, 0x200F, 0x2060, 0xFEFF)),
     **dict.fromkeys((*range(0x2010, 0x2016), 0x2212, 0xFE58, 0xFE63, 0xFF0D), "-"),
     **dict.fromkeys((*b"\t/:#", 0xA0, 0xB0, 0xBA, *range(0x2000, 0x200B), 0x202F, 0x205F, 0x3000), " "),
     ord(","): ".",
     **{ord(it): it.upper() for it in ascii_lowercase + "ñ"},
+    # Arabic-Indic, Persian and full-width digits become ASCII digits.
     **{zero + digit: str(digit) for zero in (0x660, 0x6F0, 0xFF10) for digit in range(10)},
 }
 _NATIONAL_SCHEMES = {it[:2].upper(): it.value for it in Scheme if "-" in it and it is not Scheme.US_MID}
 """The national schemes, by country."""
-_DAMAGED = re.compile(r"(-|\.0*|[0-9][ .-][0-9]{3})\Z")
-_MAX_PREFIX = 24
+_AMBIGUOUS_END = re.compile(r"(-|\.0*|[0-9][ .-][0-9]{3})\Z")
+"""Matches an ending which suggests that a number lacks its check digit or has decimal places."""
+_MAX_PREFIX_LENGTH = 24
 
 
 def text_of(entry: str) -> str:
@@ -32,7 +35,7 @@ def is_number(entry: str, number: str) -> bool:
 
 
 def spells(entry: str, identifier: Identifier) -> bool:
-    """Whether an entry consists of an identifier, perhaps after the names of its register and country."""
+    """Whether an entry matches an identifier. Labels such as "BR CNPJ No" may precede the identifier."""
     scheme = identifier.scheme
     value = identifier.value
     text = text_of(entry)
@@ -40,16 +43,18 @@ def spells(entry: str, identifier: Identifier) -> bool:
         scheme = _NATIONAL_SCHEMES[value[:2]]
         value = value[2:]
     is_national = scheme in _NATIONAL_SCHEMES.values()
-    zeros = "0" if is_national else ""
-    value = value.lstrip(zeros)
+    padding_digit = "0" if is_national else ""
+    value = value.lstrip(padding_digit)
     compact = re.sub("[ .-]", "", text)
     if scheme not in tuple(Scheme) or not value or not compact.endswith(value):
         return False
-    if is_national and _DAMAGED.search(text):
+    if is_national and _AMBIGUOUS_END.search(text):
         return False
-    prefix = compact.removesuffix(value).rstrip(zeros)
+    prefix = compact.removesuffix(value).rstrip(padding_digit)
     if not prefix:
         return True
     labels = scheme.upper().replace("-", "|") + ("|TIN" if is_national else "")
     pattern = f"({labels})({labels}|N|NO|NR|NRO|NUM|NUMBER)*"
-    return scheme != Scheme.AEO and len(prefix) <= _MAX_PREFIX and bool(re.fullmatch(pattern, prefix))
+    return (
+        scheme != Scheme.AEO and len(prefix) <= _MAX_PREFIX_LENGTH and bool(re.fullmatch(pattern, prefix))
+    )

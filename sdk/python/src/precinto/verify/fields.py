@@ -44,7 +44,9 @@ class RecordError(Exception):
     def __init__(self, problems: list[tuple[str, Unfit]]) -> None:
         """Takes pairs of a JSON pointer and the problem at that pointer."""
         self.problems = tuple(problems[:_MAX_PROBLEMS])
-        super().__init__("\n".join(f"{pointer!a}: {unfit.value[1]}" for pointer, unfit in self.problems))
+        super().__init__(
+            "\n".join(f"{pointer!a}: {problem.value[1]}" for pointer, problem in self.problems)
+        )
 
 
 def read_fields(document: str) -> dict[str, Scalar]:
@@ -61,7 +63,7 @@ def read_fields(document: str) -> dict[str, Scalar]:
             document,
             object_pairs_hook=_Object,
             parse_float=lambda _: Unfit.DECIMAL,
-            parse_int=_integer,
+            parse_int=_parse_integer,
             parse_constant=_refuse_constant,
         )
     except RecursionError:
@@ -104,29 +106,29 @@ class _FieldCollector:
         """Adds the value at a pointer and its nested fields, unless a limit is already reached."""
         if len(self.fields) > MAX_FIELDS or len(self.problems) >= _MAX_PROBLEMS:
             return
-        unfit = value if isinstance(value, Unfit) else _unfit(pointer, value)
-        if unfit:
-            self.problems.append((pointer[:_MAX_POINTER_BYTES], unfit))
+        problem = value if isinstance(value, Unfit) else _value_problem(pointer, value)
+        if problem:
+            self.problems.append((pointer[:_MAX_POINTER_BYTES], problem))
         elif isinstance(value, list) and value:
-            for name, part in self._parts(pointer, value):
-                self.add(f"{pointer}/{name}", part)
+            for name, child in self._children(pointer, value):
+                self.add(f"{pointer}/{name}", child)
         else:
             self.fields[pointer] = {} if isinstance(value, _Object) else value
 
-    def _parts(self, pointer: str, value: list[Any]) -> Iterator[tuple[str, Any]]:
+    def _children(self, pointer: str, value: list[Any]) -> Iterator[tuple[str, Any]]:
         if not isinstance(value, _Object):
-            yield from ((str(index), part) for index, part in enumerate(value))
+            yield from ((str(index), child) for index, child in enumerate(value))
             return
         names = set()
-        for name, part in value:
+        for name, child in value:
             if _has_surrogate(name):
                 self.problems.append((pointer, Unfit.HALF_CHARACTER))
                 continue
-            yield name.replace("~", "~0").replace("/", "~1"), Unfit.REPEATED if name in names else part
+            yield name.replace("~", "~0").replace("/", "~1"), Unfit.REPEATED if name in names else child
             names.add(name)
 
 
-def _unfit(pointer: str, value: object) -> Unfit | None:
+def _value_problem(pointer: str, value: object) -> Unfit | None:
     if isinstance(value, str) and _has_surrogate(value):
         return Unfit.HALF_CHARACTER
     return unfit_field(pointer, value)
@@ -140,7 +142,7 @@ def _utf8(value: object) -> bytes:
     return value.encode() if isinstance(value, str) else b""
 
 
-def _integer(digits: str) -> int | Unfit:
+def _parse_integer(digits: str) -> int | Unfit:
     # Check the length first, because Python refuses to parse very long integers.
     fits = len(digits) <= _MAX_DIGITS and abs(int(digits)) <= MAX_INTEGER
     return int(digits) if fits else Unfit.LARGE_INTEGER

@@ -70,7 +70,7 @@ class Head:
 def read_head(reader: Reader, signers: SignerSet, trust: Trust) -> Head:
     """Reads a head, and verifies each signature against `signers`.
 
-    Call `require_members` to check that there are enough.
+    Call `require_members` to check that enough members signed.
     """
     reader.array(4)
     size = reader.number()
@@ -110,11 +110,11 @@ def read_block_leaf(reader: Reader) -> BlockLeaf:
     channel = reader.hash()
     epoch = reader.number()
     height = reader.number()
-    reader.skip(2)  # previous, content hash
+    reader.skip(2)  # hash of the previous block, content hash
     time = reader.time()
     reader.skip(2)  # term, leader's signature
     state_root = reader.hash()
-    reader.skip(2)  # committed, rejected
+    reader.skip(2)  # numbers of committed and rejected transactions
     signer_set = reader.number(), reader.hash()
     reader.skip(1)  # protocol version
     return BlockLeaf(channel, epoch, height, time, state_root, signer_set)
@@ -146,13 +146,15 @@ def _check_cosignatures(
         raise ProofError("the signatures are not sorted by node")
     signers_by_node = {it.node: it for it in signers.signers}
     signed_by = []
-    for it in cosignatures:
-        signer = signers_by_node.get(it.node)
-        message = f"cosignature/v1\ntime {it.time_s}\n{note}".encode()
-        if signer is None or not is_signed(signer.key, message, it.signature):
+    for cosignature in cosignatures:
+        signer = signers_by_node.get(cosignature.node)
+        message = f"cosignature/v1\ntime {cosignature.time_s}\n{note}".encode()
+        if signer is None or not is_signed(signer.key, message, cosignature.signature):
             owner = signer.member if signer else "not in the signer set"
-            raise ProofError(f"the signature of {signer_name(it.node)} is not valid ({owner})")
-        signed_by.append(SignedBy(node=it.node, member=signer.member, time=moment(it.time_s * 1000)))
+            raise ProofError(f"the signature of {signer_name(cosignature.node)} is not valid ({owner})")
+        signed_by.append(
+            SignedBy(node=cosignature.node, member=signer.member, time=moment(cosignature.time_s * 1000))
+        )
     if len({it.member for it in signed_by}) < len(signed_by):
         raise ProofError("two signatures are from the same member")
     return tuple(signed_by)

@@ -25,8 +25,9 @@ from precinto.verify.state import (
 )
 from precinto.verify.trust import SignerSet
 
+# The first key components in a contract's state.
 _HISTORIES = b"h"
-_NEWEST = b"r"
+_NEWEST_VERSIONS = b"r"
 _FORMER_MEMBER_PREFIX = state_key(GOVERNANCE, b"former-member").hex()
 
 
@@ -42,7 +43,9 @@ class Listing:
     records: tuple[Record, ...]
     """The records in key order. An empty tuple proves that there are none."""
     membership: Membership | None = field(default=None, repr=False)
-    """The membership of the whole proof, on which the status of an authorization depends."""
+    """The members that the proof shows to be present or removed. A removal ends the member's
+    authorizations.
+    """
 
     @property
     def former_member(self) -> str | None:
@@ -64,6 +67,8 @@ class Listing:
         """
         if self.contract != "aeo" or self.components[:1] not in ((), (_HISTORIES,)) or self.components[4:]:
             return None
+        # Withholdings, and the markers of operators that an alias links to a withheld operator, share the
+        # key prefix of the histories. Skip both.
         records = (it for it in self.records if it.key[:1] == (_HISTORIES,) and not is_withholding(it))
         histories = tuple(read_history(it.value) for it in records if not is_joined_mark(it))
         if (membership := self.membership) is None:
@@ -79,7 +84,9 @@ class Listing:
 
     @cached_property
     def withholdings(self) -> tuple[Withholding, ...]:
-        """All decisions under this prefix to withhold or to lift, by operator and party, oldest first.
+        """All decisions under this prefix to withhold or restore an operator's benefits.
+
+        The decisions are grouped by operator and party, oldest first.
 
         Raises:
             ProofError: this version cannot decode the contract's data.
@@ -91,7 +98,7 @@ class Listing:
     @property
     def versions(self) -> tuple[RecordVersion, ...] | None:
         """All versions of notarized records under this prefix; `None` if it is not about records."""
-        if self.contract not in FACTS or self.components[:1] not in ((_HISTORIES,), (_NEWEST,)):
+        if self.contract not in FACTS or self.components[:1] not in ((_HISTORIES,), (_NEWEST_VERSIONS,)):
             return None
         return tuple(version for record in self.records for version in versions(record, self.contract))
 

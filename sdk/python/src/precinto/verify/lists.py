@@ -1,5 +1,6 @@
 """Verifies the proof of a checked list.
 
+A checked list is a list of operators whose eligibility an officer has checked in bulk.
 The file has unsigned rows, and signed bundles from which each row's result is derived.
 """
 
@@ -25,7 +26,7 @@ from precinto.verify.trust import Trust
 MAX_LIST_BYTES = 128 * 1024 * 1024
 
 _DETAILED_FORMAT = "precinto/list/2"
-_TAGS = {"precinto/list/1": "precinto/list", _DETAILED_FORMAT: _DETAILED_FORMAT}
+_DOMAIN_TAGS = {"precinto/list/1": "precinto/list", _DETAILED_FORMAT: _DETAILED_FORMAT}
 """Maps each format label to the domain tag of the file's hash. Only version 2 can disclose holders'
 details.
 """
@@ -41,7 +42,7 @@ class ProvenRow:
     entry: str
     """The officer's text. No member signed it."""
     match: str
-    """The node's claim about the entry. No member signed it."""
+    """The node's claim about how the entry matched. No member signed it."""
     proven: bool = False
     eligible: bool | None = None
     """`None` unless the row is proven."""
@@ -49,7 +50,7 @@ class ProvenRow:
     """A benefit's reason, `own-authorization`, `no-arrangement` or `no-authorization`. A row that is not
     proven has `not-identified` or `unproven`."""
     authorization: StandingAuthorization | None = None
-    """The deciding authorization."""
+    """The authorization that decides the result."""
     tie: str | None = None
     """The evidence that the entry refers to `authorization`: `number`, `lookup-key`, `published` or
     `issuer-record`. If `None`, the link is only the officer's claim.
@@ -81,15 +82,19 @@ class ProvenList:
 
 @dataclass(frozen=True, slots=True)
 class _Row:
+    """A row as the file claims it, before its result is decided."""
+
     entry: str
     match: str
     subjects: tuple[tuple[str, Identifier | None], ...]
-    only: tuple[str, str] | None
+    """The lookup tags to which the node matched the entry, each with its identifier if the file has it."""
+    issuer_and_number: tuple[str, str] | None
+    """Restricts the row to one authorization. The file format calls this field `only`."""
 
 
 def is_list(file: bytes) -> bool:
     """Whether a file begins like the proof of a list."""
-    return file.startswith(tuple(map(encode, _TAGS)), 1)
+    return file.startswith(tuple(map(encode, _DOMAIN_TAGS)), 1)
 
 
 def verify_list(file: bytes, trust: Trust, lookup_key: bytes | None = None) -> ProvenList:
@@ -110,10 +115,10 @@ def verify_list(file: bytes, trust: Trust, lookup_key: bytes | None = None) -> P
 def _read_file(reader: Reader) -> tuple[str, bytes]:
     reader.array(3)
     label = reader.text()
-    if label not in _TAGS:
+    if label not in _DOMAIN_TAGS:
         raise ProofError("the file is not the proof of a list of a supported version")
     body = reader.binary()
-    if reader.hash() != tagged(_TAGS[label], body):
+    if reader.hash() != tagged(_DOMAIN_TAGS[label], body):
         raise ProofError("the proof is damaged: request a new copy")
     return label, body
 
@@ -186,6 +191,8 @@ def _arrangements(proof: Proof) -> tuple[Mra, ...] | None:
 
 @dataclass(frozen=True, slots=True)
 class _Part:
+    """The verified data of one part of the file. A part has some rows, and the bundle that proves them."""
+
     party: str
     inputs: Inputs
     mras: tuple[Mra, ...] | None
@@ -201,34 +208,54 @@ class _Part:
         if not tags or self.mras is None or any(it not in inputs.aliases for it in tags):
             return result
         operators = {*tags, *(alias.operator for it in tags for alias in inputs.aliases[it])}
-        reached = [it for tag in tags for it in inputs.reached(tag, self.party)]
-        reached = [it for it in reached if row.only in (None, (it.member, it.number))]
-        involved_members = {it.member for it in reached} | {
+        authorizations = [it for tag in tags for it in inputs.reached(tag, self.party)]
+        authorizations = [
+            it for it in authorizations if row.issuer_and_number in (None, (it.member, it.number))
+        ]
+        involved_members = {it.member for it in authorizations} | {
             self.party for it in self.mras if self.party in it.parties
         }
         if not operators <= inputs.histories.keys() or any(
             map(inputs.membership.is_unproven, involved_members)
         ):
             return result
-        confirmed = tuple(it for _, it in row.subjects if it and self.has_key and not row.only)
-        result = replace(result, proven=True, eligible=False, identifiers=confirmed)
-        if not reached:
+        verified_identifiers = tuple(
+            it for _, it in row.subjects if it and self.has_key and not row.issuer_and_number
+        )
+        result = replace(result, proven=True, eligible=False, identifiers=verified_identifiers)
+        if not authorizations:
             return replace(result, reason="no-authorization")
-        governing = partial(inputs.governing, party=self.party, asked=tags, reached=reached)
-        reason, deciding = max(((self._reason(it, governing(it)), it) for it in reached), key=_closeness)
+        withholding_tags_of = partial(
+            inputs.governing, party=self.party, asked=tags, reached=authorizations
+        )
+        reason, best_authorization = max(
+            ((self._reason(it, withholding_tags_of(it)), it) for it in authorizations),
+            key=_closeness_to_eligibility,
+        )
         if reason == "withheld":
-            result = replace(result, withheld=inputs.deciding(deciding, self.party, governing(deciding)))
-        tie = self._tie(row, deciding)
-        if holder := self.holders.get((deciding.member, deciding.number)):
+            result = replace(
+                result,
+                withheld=inputs.deciding(
+                    best_authorization, self.party, withholding_tags_of(best_authorization)
+                ),
+            )
+        tie = self._tie(row, best_authorization)
+        if holder := self.holders.get((best_authorization.member, best_authorization.number)):
             result = replace(result, name=holder.name)
-            if not tie and not row.only and (matching := next(holder.spelt_by(row.entry), None)):
+            if (
+                not tie
+                and not row.issuer_and_number
+                and (matching := next(holder.spelt_by(row.entry), None))
+            ):
                 tie = "issuer-record"
                 result = replace(result, identifiers=(matching,))
-        if tie == "published" and deciding.identifier:
-            result = replace(result, identifiers=(deciding.identifier,))
-        return replace(result, eligible=reason == "due", reason=reason, authorization=deciding, tie=tie)
+        if tie == "published" and best_authorization.identifier:
+            result = replace(result, identifiers=(best_authorization.identifier,))
+        return replace(
+            result, eligible=reason == "due", reason=reason, authorization=best_authorization, tie=tie
+        )
 
-    def _reason(self, authorization: StandingAuthorization, governing: set[str]) -> str:
+    def _reason(self, authorization: StandingAuthorization, withholding_tags: set[str]) -> str:
         if authorization.member == self.party:
             return "own-authorization"
         shared_mras = (
@@ -236,26 +263,35 @@ class _Part:
         )
         known_mras = filter(None, (as_known(it, self.inputs.known) for it in shared_mras))
         reasons = (
-            self.inputs.evaluate(it, self.party, authorization.member, authorization, governing).reason
+            self.inputs.evaluate(
+                it, self.party, authorization.member, authorization, withholding_tags
+            ).reason
             for it in known_mras
         )
         return max(reasons, key=_RANKS.__getitem__, default="no-arrangement")
 
-    def _tie(self, row: _Row, deciding: StandingAuthorization) -> str | None:
-        if row.only:
-            return "number" if is_number(row.entry, deciding.number) else None
+    def _tie(self, row: _Row, best_authorization: StandingAuthorization) -> str | None:
+        """Returns the kind of evidence that the row's entry refers to the authorization, if any."""
+        if row.issuer_and_number:
+            return "number" if is_number(row.entry, best_authorization.number) else None
         matching = [(tag, it) for tag, it in row.subjects if it and spells(row.entry, it)]
         if self.has_key and len(matching) == len(row.subjects):
             return "lookup-key"
-        return "published" if (deciding.operator, deciding.identifier) in matching else None
+        return (
+            "published"
+            if (best_authorization.operator, best_authorization.identifier) in matching
+            else None
+        )
 
 
-def _closeness(result: tuple[str, StandingAuthorization]) -> tuple[object, ...]:
+def _closeness_to_eligibility(result: tuple[str, StandingAuthorization]) -> tuple[object, ...]:
+    """Returns the sort key of a reason and its authorization. The highest key decides the row."""
     rank = _RANKS.get(result[0], -1)
     authorization = result[1]
-    covered = rank if rank > _RANKS["unknown-operator"] else -1
+    # Only the reasons after `unknown-operator` are about an authorization that an arrangement covers.
+    authorization_rank = rank if rank > _RANKS["unknown-operator"] else -1
     return (
-        covered,
+        authorization_rank,
         authorization.standing is Standing.VALID,
         rank,
         authorization.valid_from,

@@ -15,19 +15,19 @@ def root_by_path(leaf: bytes, index: int, size: int, path: Sequence[bytes]) -> b
     if not 0 <= index < size <= MAX_SIZE:
         raise ProofError(f"index {index} is out of range for a log of {size} leaves")
     root = leaf_hash(leaf)
-    last = size - 1
+    last_index = size - 1
     for sibling in path:
-        if last == 0:
+        if last_index == 0:
             break
         # A node without a right sibling moves up a level unchanged.
-        while index == last and index % 2 == 0:
+        while index == last_index and index % 2 == 0:
             index = index // 2
-            last = last // 2
+            last_index = last_index // 2
         root = node_hash(sibling, root) if index % 2 else node_hash(root, sibling)
         index = index // 2
-        last = last // 2
+        last_index = last_index // 2
     else:
-        if last == 0:
+        if last_index == 0:
             return root
     raise ProofError(f"a path of {len(path)} hashes does not fit a log of {size} leaves")
 

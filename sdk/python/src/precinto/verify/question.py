@@ -13,7 +13,7 @@ from precinto.verify.details import Holder
 from precinto.verify.reader import ProofError, Reader, moment
 
 LAST_MS = 253_402_300_799_999
-"""The end of the year 9999."""
+"""The end of the year 9999, as Unix time in milliseconds."""
 
 
 class Subject(StrEnum):
@@ -32,7 +32,9 @@ class Question:
 
     subject: Subject
     effective: datetime
+    """The time that the question is about."""
     known: datetime
+    """The recorded time: only data that the ledger had recorded by then counts."""
     tag: str | None = None
     """Lookup tag of the operator."""
     identifier: Identifier | None = None
@@ -61,7 +63,7 @@ class Answer:
     reason: str
     """A status, a benefit's reason, `no-authorization` or `unproven`."""
     authorization: StandingAuthorization | None = None
-    """The deciding authorization."""
+    """The authorization that decides the answer."""
     holder: Holder | None = None
     """The holder's details from the issuer's record, if the file discloses them."""
     tie: str | None = None
@@ -78,6 +80,7 @@ def read_question(reader: Reader) -> Question:
     reader.array(2)
     effective = moment(reader.number(LAST_MS))
     known = reader.time()
+    # The numbers are the field counts of the variants, in the order of `Subject`.
     subject = tuple(Subject)[reader.variant(2, 2, 6, 1, 2)]
     question = Question(subject=subject, effective=effective, known=known)
     if subject is Subject.AUTHORIZATION:
@@ -103,7 +106,7 @@ def read_question(reader: Reader) -> Question:
 
 
 def check_tag(key: bytes, identifier: Identifier, tag: str | None) -> None:
-    """Raises `ProofError` unless the lookup key gives the identifier this tag."""
+    """Raises `ProofError` unless `tag` is the identifier's lookup tag under `key`."""
     if not identifier.scheme.isascii() or lookup_tag(key, identifier.scheme, identifier.value) != tag:
         raise ProofError(
             "a lookup tag is not that of its identifier:"

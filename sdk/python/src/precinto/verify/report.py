@@ -35,6 +35,11 @@ from precinto.verify.transactions import ProvenTransaction
 from precinto.verify.trust import signer_name
 from precinto.verify.unsupported import UnsupportedError
 
+# The first key components in the state of the `aeo` contract.
+_ARRANGEMENTS = b"m"
+_HISTORIES = b"h"
+_ALIASES = b"i"
+
 CONTRACT_HINT = (
     "if members installed the contract after the genesis, use --trust with a current trust file"
     " from a node that you trust (GET /v1/trust)"
@@ -68,7 +73,7 @@ class Report:
     """The stored question, after command-line options have overridden parts of it."""
     answer: Answer | None = None
     tag: str | None = None
-    """Without a stored question: the only operator whose authorizations count."""
+    """A lookup tag that restricts `is_yes` to one operator, if the proof stores no question."""
 
     @classmethod
     def of(
@@ -85,24 +90,28 @@ class Report:
         their part of it. Otherwise `effective` defaults to `known`, and `known` to the time of the proof.
         `known` is never later than the proof.
         """
-        options = given_parts(question)
-        if stored := proof.question:
-            effective = effective or stored.effective
-            known = known or stored.known
+        overrides = given_parts(question)
+        if stored_question := proof.question:
+            effective = effective or stored_question.effective
+            known = known or stored_question.known
         effective = effective or known or proof.time
         known = min(known or proof.time, proof.time)
-        shown_question = replace(stored, effective=effective, known=known, **options) if stored else None
-        if stored and shown_question:
+        shown_question = (
+            replace(stored_question, effective=effective, known=known, **overrides)
+            if stored_question
+            else None
+        )
+        if stored_question and shown_question:
             shown_question = (
                 shown_question
-                if shown_question.tag == stored.tag
+                if shown_question.tag == stored_question.tag
                 else replace(shown_question, identifier=None)
             )
             question = benefit_question(shown_question)
         proven_benefits = benefits(proof, question, effective, known)
-        tag = options.pop("tag", None)
-        tags = {it.hex() for listing in proof.listings if (it := subject(listing, b"h"))}
-        needs_arrangement = "mra" in options if stored else bool(options)
+        tag = overrides.pop("tag", None)
+        tags = {it.hex() for listing in proof.listings if (it := subject(listing, _HISTORIES))}
+        needs_arrangement = "mra" in overrides if stored_question else bool(overrides)
         if (tag is not None and tag not in tags) or (needs_arrangement and not proven_benefits):
             raise ProofError(
                 "the proof is valid, but is not about this arrangement and operator"
@@ -120,6 +129,7 @@ class Report:
         """
         if self.answer:
             return self.answer.yes is True
+        # `UnsupportedError` completes each message below with "is not supported by this verifier".
         if self.question:
             raise UnsupportedError(f"the proof is valid, but the answer about a {self.question.subject}")
         if arrangements(self.proof, self.known):
@@ -139,10 +149,10 @@ class Report:
             write(it) | {"authorizations": self._authorizations(it), "versions": write(it.versions)}
             for it in self.proof.listings
         ]
-        for it, listing in zip(listings, self.proof.listings, strict=True):
-            del it["membership"]  # stated once, for the proof
+        for listing_json, listing in zip(listings, self.proof.listings, strict=True):
+            del listing_json["membership"]  # stated once, for the proof
             if listing.withholdings:
-                it["withholdings"] = write(listing.withholdings)
+                listing_json["withholdings"] = write(listing.withholdings)
         times = {"effective_ms": write(self.effective), "known_ms": write(self.known)}
         benefit_fields = write(
             {"arrangements": arrangements(self.proof, self.known), "benefits": self.benefits}
@@ -179,9 +189,9 @@ class Report:
         for transaction in proof.transactions:
             yield from _transaction_lines(transaction)
         for listing in proof.listings:
-            if subject(listing, b"i"):
+            if subject(listing, _ALIASES):
                 yield from self._alias_lines(listing)
-            elif subject(listing, b"m") is None:
+            elif subject(listing, _ARRANGEMENTS) is None:
                 yield from self._listing_lines(listing)
         for name, mra in arrangements(proof, self.known).items():
             yield from _arrangement_lines(mra) if mra else [f"  arrangement {name} does not exist"]
@@ -202,12 +212,12 @@ class Report:
             )
             if self.question and self.question != proof.question:
                 yield from _answer_lines("Question with your options", self.question, self.answer)
-            yield from self._present_lines()
+            yield from self._answer_change_lines()
             yield ""
         elif any(it.contract in ("aeo", "documents", "reference-tables") for it in proof.listings):
             yield "This file stores no question, so it does not show what the officer asked."
 
-    def _present_lines(self) -> Iterator[str]:
+    def _answer_change_lines(self) -> Iterator[str]:
         """Yields a notice if the question is about the future, or if the answer has changed since."""
         question = self.question
         now = self.proof.time
@@ -215,9 +225,9 @@ class Report:
             return
         if question.effective > now:
             yield "The question is about a time after the proof, so the answer can still change."
-        present = answer(self.proof, replace(question, effective=now, known=now))
-        if present and self.answer and present.reason != self.answer.reason:
-            yield f"At the time of the proof, the answer is: {_verdict(question, present)}"
+        current_answer = answer(self.proof, replace(question, effective=now, known=now))
+        if current_answer and self.answer and current_answer.reason != self.answer.reason:
+            yield f"At the time of the proof, the answer is: {_verdict(question, current_answer)}"
 
     def _limit_lines(self) -> Iterator[str]:
         proof = self.proof
@@ -328,8 +338,8 @@ class ListReport:
         yield f"Of {len(proven.rows)} rows: {totals}"
         yield ""
         yield "Not proven:"
-        if untied := sum(1 for row in proven.rows if row.authorization and not row.tie):
-            yield f"  for {untied} rows without a tie, that the entry names the authorization shown."
+        if untied_count := sum(1 for row in proven.rows if row.authorization and not row.tie):
+            yield f"  for {untied_count} rows without a tie, that the entry names the authorization shown."
             yield "    That link is the officer's claim: compare the entry with the holder's name."
             yield "    --lookup-key can tie an identifier that the issuer neither published nor disclosed."
         yield "  that the list is complete, and that an entry has no other reading"

@@ -11,16 +11,17 @@ from precinto.verify.log import root_of
 from precinto.verify.reader import MAX_U16, ProofError, Reader
 
 GOVERNANCE = 1
-"""Id of the contract whose state is the registry."""
+"""Id of the governance contract, which stores the registry of members and nodes."""
 MAX_KEY_BYTES = 128
 PLAIN = 0
+"""The kind of a state entry that stores a single value."""
 RECORD_LOG = 1
-"""Kinds of entries."""
+"""The kind of a state entry that stores an append-only list of values."""
 
 _CONTRACT_BYTES = 4
 _ZERO = b"\0"
 _ESCAPED_ZERO = b"\0\xff"
-_END = b"\0\1"
+_COMPONENT_END = b"\0\1"
 _EMPTY_ROOT = tagged("precinto/state-empty", b"")
 
 
@@ -55,7 +56,9 @@ class Step:
     """A branch on the path from the root, with the hash of the child that is not on the path."""
 
     bit: int
+    """Index of the key bit that the branch tests."""
     count: int
+    """Number of leaves under the branch."""
     sibling: bytes
 
 
@@ -98,13 +101,13 @@ def read_step(reader: Reader) -> Step:
 
 def state_key(contract: int, *components: bytes) -> bytes:
     """Builds the state key of a contract from these components."""
-    terminated = (it.replace(_ZERO, _ESCAPED_ZERO) + _END for it in components)
+    terminated = (it.replace(_ZERO, _ESCAPED_ZERO) + _COMPONENT_END for it in components)
     return contract.to_bytes(_CONTRACT_BYTES, "big") + b"".join(terminated)
 
 
 def split_key(key: bytes) -> tuple[int, tuple[bytes, ...]]:
     """Splits a state key into its contract id and its components."""
-    *escaped, _ = key[_CONTRACT_BYTES:].split(_END)
+    *escaped, _ = key[_CONTRACT_BYTES:].split(_COMPONENT_END)
     contract = int.from_bytes(key[:_CONTRACT_BYTES], "big")
     components = tuple(it.replace(_ESCAPED_ZERO, _ZERO) for it in escaped)
     if len(key) > MAX_KEY_BYTES or state_key(contract, *components) != key:
@@ -113,7 +116,10 @@ def split_key(key: bytes) -> tuple[int, tuple[bytes, ...]]:
 
 
 def look_up(root: bytes, key: bytes, proof: Path | None) -> Leaf | None:
-    """Verifies a lookup of `key`. Returns its leaf, which may have another key; `None` in an empty tree."""
+    """Verifies a lookup of `key`. Returns the leaf at which the lookup ends; `None` in an empty tree.
+
+    If `key` is absent from the tree, the returned leaf has a different key.
+    """
     if proof is None:
         if root != _EMPTY_ROOT:
             raise ProofError("the state is not empty")

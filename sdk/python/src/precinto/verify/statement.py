@@ -12,7 +12,7 @@ _ROLES = ("node", "admin", "officer", "supervisor", "inspector", "annotator", "a
 _MAX_NAME_BYTES = 64
 _NONCE_BYTES = _PSEUDONYM_BYTES = 16
 _COSE_SIGN1 = b"\xd2\x84"
-"""Tag 18 and an array of four."""
+"""The start of a COSE_Sign1 message: CBOR tag 18, then the header of an array with four items."""
 _NO_HEADERS = b"\xa0"
 
 

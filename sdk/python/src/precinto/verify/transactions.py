@@ -61,7 +61,7 @@ def read_transaction(reader: Reader, head: Head) -> ProvenTransaction:
     """Reads the claim of a transaction, and verifies it against the log that ends with `head`."""
     reader.array(6)
     leaf, outcome = head.read_leaf(reader, _read_outcome)
-    included_block = reader.optional(lambda it: _read_included(it, head))
+    included_block = reader.optional(lambda it: _read_included_block(it, head))
     block = included_block or head.block
     # The encoding must be unique, so a claim must not repeat the head's own block.
     if block.height != outcome.height or (included_block and included_block.height == head.block.height):
@@ -85,7 +85,7 @@ def read_transaction(reader: Reader, head: Head) -> ProvenTransaction:
     )
 
 
-def _read_included(reader: Reader, head: Head) -> BlockLeaf:
+def _read_included_block(reader: Reader, head: Head) -> BlockLeaf:
     reader.array(3)
     return head.read_leaf(reader, read_block_leaf)[1]
 

@@ -103,7 +103,7 @@ class Checkpoint:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Trust:
-    """The trusted data for verifying bundles, obtained separately. Its fields are those of a trust file."""
+    """The content of a trust file. Obtain it separately from the bundles that it verifies."""
 
     channel: bytes
     """The genesis hash."""
@@ -119,7 +119,7 @@ class Trust:
     """
     pin: Pin | None = None
     seals: tuple[TrustedSeal, ...] | None = None
-    """The changes of the signer set, which short proofs omit. Only a current trust file has them."""
+    """The changes of the signer set, which short proofs omit. A genesis has no seals."""
     linked: tuple[Checkpoint, ...] | None = None
     """Earlier checkpoints of the pinned log. Proofs at these checkpoints are accepted although they are
     older than the pin.
