@@ -1,7 +1,7 @@
 /** The masthead, the navigation and the table of contents around a page. */
 import { readFileSync } from "node:fs";
 import type english from "../locales/en.json";
-import { servedPath, translated } from "../src/text/manual";
+import { servedPath, translatedPath } from "../src/text/manual";
 import { address, escapeHtml, type Page } from "./markdown";
 
 export interface Site {
@@ -43,7 +43,7 @@ function groups(page: Page, links: Page["links"], language: string, isOpen: bool
  */
 function navigation(page: Page, { pages }: Site): string {
   const { shell } = locale(page.language);
-  const index = pages.get(translated(GUIDES, page.language)) ?? pages.get(GUIDES);
+  const index = pages.get(translatedPath(GUIDES, page.language)) ?? pages.get(GUIDES);
   const guides = index?.links.filter((it) => /^docs\/guides\/.*(?<!README)\.md$/.test(it.source)) ?? [];
   const reference = pages.get("README.md")?.links.filter((it) => it.heading === "Documentation") ?? [];
   return `${index ? `<b>${link(page, index.source, shell["manual.guides"])}</b>` : ""}

@@ -14,9 +14,9 @@ export interface Session {
   genesis: string;
   members: Schemas["MemberAnswer"][];
   /** Members that have been removed from the channel. Old records still refer to them. */
-  former: Governance["former_members"];
+  formerMembers: Governance["former_members"];
   /** Whether the account has one of these roles. */
-  can: (...roles: Role[]) => boolean;
+  hasAnyRole: (...roles: Role[]) => boolean;
 }
 
 export const SessionContext = createContext<Session | null>(null);

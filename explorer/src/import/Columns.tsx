@@ -37,11 +37,11 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
   const cause = useCause();
   const [editedField, setEditedField] = useState<string>();
   const [reviewNames, setReviewNames] = useState<string[]>([]);
-  const { mapping, readWith, reading } = state;
+  const { mapping, previewMapping, preview } = state;
   const columns = fileColumns(state);
   const sources = sourcesOf(state, columns);
   const titles = new Map(sources.map((it) => [it.field, words.title(it.field)]));
-  const errors = errorsOf(reading);
+  const errors = errorsOf(preview);
   const sourcesUsing = (column: FileColumn): Source[] => sources.filter((it) => it.columns.includes(column));
   const errorsAt = (column?: FileColumn): RowError[] => errors.filter((it) => column && isNamed(column, it.field));
   const setRule = (field: string, rule: Rule | undefined): void => onChange(withRule(mapping, field, rule));
@@ -97,8 +97,8 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
     const optionsKey = (it: Mapping): string => JSON.stringify({ ...it, fields: undefined, draft: undefined });
     const stepsKey = (rule?: Rule): string => JSON.stringify({ ...rule, column: undefined });
     const isCurrent = ({ field, rule }: Source): boolean =>
-      field !== outdatedField && stepsKey(rule) === stepsKey(ruleOf(readWith, field));
-    const isUnchanged = [mapping, state.shown ?? mapping].some((it) => optionsKey(it) === optionsKey(readWith));
+      field !== outdatedField && stepsKey(rule) === stepsKey(ruleOf(previewMapping, field));
+    const isUnchanged = [mapping, state.shown ?? mapping].some((it) => optionsKey(it) === optionsKey(previewMapping));
     const columnErrors = isUnchanged && sourcesUsing(column).some(isCurrent) ? errorsAt(column) : [];
     const [first] = columnErrors;
     return (

@@ -54,7 +54,9 @@ export function UndatedReinstatements(props: {
           columns={[
             {
               title: t("operator"),
-              cell: (it) => <OperatorLink of={{ member, number: numberOf(it) }} name={it.understood?.name} />,
+              cell: (it) => (
+                <OperatorLink authorization={{ member, number: numberOf(it) }} name={it.understood?.name} />
+              ),
             },
             {
               title: t("decision"),
@@ -117,7 +119,7 @@ export function NumberConflicts({
           columns={[
             {
               title: importText("field.number"),
-              cell: (it) => <OperatorLink of={{ member, number: it.recorded.number }} />,
+              cell: (it) => <OperatorLink authorization={{ member, number: it.recorded.number }} />,
             },
             {
               title: t("recordedIdentifier"),

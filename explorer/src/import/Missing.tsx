@@ -61,7 +61,7 @@ export function MissingAuthorizations({
                     <Standing standing={authorization.standing} />
                   ),
               },
-              { title: commonText("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
+              { title: commonText("operator"), cell: (it) => <OperatorLink authorization={it} name={it.name} /> },
               { title: importText("field.number"), cell: (it) => <code>{it.number}</code> },
             ]}
           />

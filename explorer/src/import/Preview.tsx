@@ -406,7 +406,7 @@ function useRecordColumns(mapping: Mapping, { fields }: FilePreview): PreviewCol
     ...["/reference", "/controlled", "/result"].map(field),
     { title: words.label("/lines"), cell: goods },
     ...(mappedPointers.length > 0 ? [{ title: t("mappedFields"), cell: otherFieldsCell }] : []),
-    { title: t("differences"), cell: ({ comparison }) => comparison?.changes && <Changes of={comparison} /> },
+    { title: t("differences"), cell: ({ comparison }) => comparison?.changes && <Changes version={comparison} /> },
     { title: t("allFields"), cell: (row) => <WholeRecord document={documentOf(row)} /> },
   ];
 }

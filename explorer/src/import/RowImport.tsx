@@ -229,8 +229,8 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
                 {latestPreview && (
                   <Columns
                     {...{ kind, draft, mapping, shown }}
-                    reading={latestPreview.reading}
-                    readWith={latestPreview.mapping}
+                    preview={latestPreview.reading}
+                    previewMapping={latestPreview.mapping}
                     outdatedField={
                       (statuses !== undefined) !== (latestPreview.statuses !== undefined) ? "status" : undefined
                     }

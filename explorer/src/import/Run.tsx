@@ -105,7 +105,7 @@ export function Run({ kind, reading, restore, readAgain, listPath, onRestart }: 
     <>
       <Verdict
         tone={count("refused") + unsavedNameCount > 0 || tasks.some((it) => it.omitted) ? "suspended" : "valid"}
-        then={otherOutcomes.map((it) => t(`result.${it}`, { count: count(it) })).join(" ")}
+        detail={otherOutcomes.map((it) => t(`result.${it}`, { count: count(it) })).join(" ")}
       >
         {t("result.imported", { count: count("imported") })}
       </Verdict>

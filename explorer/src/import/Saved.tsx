@@ -40,7 +40,7 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
   const format = useFormat();
   const { locale } = useLanguage();
   // Supervisors and auditors can use saved mappings to score declarations, but are not allowed to change them.
-  const mayChange = useSession().can("officer", "inspector", "analyst");
+  const mayChange = useSession().hasAnyRole("officer", "inspector", "analyst");
   const queryKey = ["mappings", kind];
   const params = { path: { kind } };
   const query = useQuery({ queryKey, queryFn: () => ok(api.GET("/v1/mappings/{kind}", { params })), gcTime: 0 });

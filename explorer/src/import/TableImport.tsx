@@ -24,12 +24,12 @@ export default function TableImport(): ReactElement {
   const t = useText("import", "common");
   const table = useText("tables", "common");
   const format = useFormat();
-  const { can, member } = useSession();
+  const { hasAnyRole, member } = useSession();
   const [, navigate] = useLocation();
   const memberDirectory = useMembers();
   const draft = useDraft("import:table", {
     ...{ name: "", kind: "", label: "", effective: isoDay(), source: "" },
-    common: !can("officer"),
+    common: !hasAnyRole("officer"),
   });
   const [file, setFile] = useState<Upload>();
   const [reading, setReading] = useState<FilePreview>();
@@ -115,7 +115,7 @@ export default function TableImport(): ReactElement {
         <Notices notices={reading.notices} />
         {bad.length === 0 ? (
           <>
-            <Verdict tone="valid" then={t("tableFrom", { day: format.day(effective) })}>
+            <Verdict tone="valid" detail={t("tableFrom", { day: format.day(effective) })}>
               {t("tableGood", { total, label, name })}
             </Verdict>
             <Form submit={t("publish")} onSubmit={() => publish(file, reading)} cancel={t("back")} onCancel={back}>
@@ -126,7 +126,7 @@ export default function TableImport(): ReactElement {
           </>
         ) : (
           <>
-            <Verdict tone="ended" then={remedy ? t("correctOrAccept") : t("tableBadRows", { count: countRows(bad) })}>
+            <Verdict tone="ended" detail={remedy ? t("correctOrAccept") : t("tableBadRows", { count: countRows(bad) })}>
               {t("tableBad")}
             </Verdict>
             {remedy ? (
@@ -205,10 +205,10 @@ export default function TableImport(): ReactElement {
               <Input label={t("option.separator")} {...option("separator")} />
             </div>
           </details>
-          {can("supervisor") && (
+          {hasAnyRole("supervisor") && (
             <Check
               label={t("commonTable")}
-              disabled={!can("officer")}
+              disabled={!hasAnyRole("officer")}
               checked={common}
               onChange={(common) => draft.set({ common })}
             />

@@ -20,17 +20,17 @@ const IMPORTS: Record<Kind, { section: string; roles: Role[] }> = {
 
 export function ImportLink({ kind }: { kind: Kind }): ReactElement | false {
   const t = useText("import");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const { section, roles } = IMPORTS[kind];
-  return can(...roles) && <LinkButton href={`${section}/import`}>{t(`title.${kind}`)}</LinkButton>;
+  return hasAnyRole(...roles) && <LinkButton href={`${section}/import`}>{t(`title.${kind}`)}</LinkButton>;
 }
 
 /** The page at `/import` of a section. */
 export function Import({ kind }: { kind: Kind }): ReactElement {
   const t = useText("import");
-  const { can, member } = useSession();
+  const { hasAnyRole, member } = useSession();
   const { section, roles } = IMPORTS[kind];
-  if (!can(...roles)) {
+  if (!hasAnyRole(...roles)) {
     return (
       <Page title={t(`title.${kind}`)}>
         <ErrorNote error={new ApiError("role-required")} />

@@ -29,9 +29,9 @@ export interface Source {
 }
 
 export interface MappingState {
-  reading: FilePreview;
+  preview: FilePreview;
   /** The mapping with which the node parsed the file. */
-  readWith: Mapping;
+  previewMapping: Mapping;
   draft?: Draft;
   /** The user's own mapping. */
   mapping: Mapping;
@@ -43,9 +43,9 @@ export interface MappingState {
 export const isNamed = (column: Pick<FileColumn, "name" | "position">, name: string): boolean =>
   name === `#${column.position}` || sameColumn(name, column.name);
 
-export function fileColumns({ reading, draft, mapping }: MappingState): FileColumn[] {
-  const names = columnNames(reading.columns);
-  const all = reading.columns.map(({ heading, samples: previewSamples }, index) => {
+export function fileColumns({ preview, draft, mapping }: MappingState): FileColumn[] {
+  const names = columnNames(preview.columns);
+  const all = preview.columns.map(({ heading, samples: previewSamples }, index) => {
     // Fall back to the preview's samples, because a draft examines only the first columns of a wide file.
     const samples = draft?.columns[index]?.samples ?? previewSamples;
     const [name = "", label = ""] = names[index] ?? [];
@@ -57,19 +57,20 @@ export function fileColumns({ reading, draft, mapping }: MappingState): FileColu
 
 /** Returns a `Source` for every field that appears in the preview, the draft or the mapping. */
 export function sourcesOf(state: MappingState, columns: FileColumn[]): Source[] {
-  const { reading, readWith, draft, mapping, shown = mapping } = state;
+  const { preview, previewMapping, draft, mapping, shown = mapping } = state;
   const find = (name: string): FileColumn | undefined =>
     columns.find((it) => it.name === name) ?? columns.find((it) => isNamed(it, name));
   const mappedFields = Object.keys(shown.fields ?? {});
   const usedColumns = mappedFields.flatMap((it) => columnsOf(ruleOf(shown, it))).map(find);
-  const names = [...[...reading.fields, ...(draft?.fields ?? [])].map((it) => it.name), ...mappedFields];
+  const names = [...[...preview.fields, ...(draft?.fields ?? [])].map((it) => it.name), ...mappedFields];
   const keys = names.map(fieldKey);
   const sources = names
     .filter((name, index) => keys.indexOf(fieldKey(name)) === index)
     .map((field): Source => {
-      const previewField = reading.fields.find((it) => it.name === field);
+      const previewField = preview.fields.find((it) => it.name === field);
       const drafted = draftField(draft, field);
-      const matchingColumn = previewField?.column && !ruleOf(readWith, field) ? find(previewField.column) : undefined;
+      const matchingColumn =
+        previewField?.column && !ruleOf(previewMapping, field) ? find(previewField.column) : undefined;
       const canUseMatchingColumn = matchingColumn && !matchingColumn.isIgnored && !usedColumns.includes(matchingColumn);
       const rule = ruleOf(shown, field) ?? (canUseMatchingColumn ? { column: matchingColumn.name } : undefined);
       // The draft takes precedence, because it accounts for exceptions such as the fields that are optional in a JSON
@@ -81,7 +82,7 @@ export function sourcesOf(state: MappingState, columns: FileColumn[]): Source[] 
         field,
         rule,
         columns: columnsOf(rule).flatMap((it) => find(it) ?? []),
-        isRequired: Boolean(isRequired || reading.missing?.includes(field)),
+        isRequired: Boolean(isRequired || preview.missing?.includes(field)),
         isProposed: isProposed(mapping, shown, field),
         drafted,
       };

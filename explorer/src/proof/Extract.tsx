@@ -117,7 +117,7 @@ export function Extract(props: ExtractProps): ReactElement {
         <Facts
           items={[
             [c("file"), file],
-            [c("digest"), <Hash value={toHex(sha256(bytes))} whole />],
+            [c("digest"), <Hash value={toHex(sha256(bytes))} showInFull />],
           ]}
         />
       )}

@@ -42,7 +42,7 @@ interface SealProps {
    */
   loadWithOperatorName?: () => Promise<unknown>;
   /** Whether the proof concerns the page's subject and agrees with the page. */
-  supports: (proven: Proven) => boolean;
+  matchesPage: (proven: Proven) => boolean;
   /** Name of the file, without its extension. */
   name: string;
   /** A text that says which parts of the page the proof does not cover. */
@@ -57,7 +57,7 @@ interface SealProps {
 
 /** Shows whether the page's proof is verified. `load` must return the proof as an `ArrayBuffer`. */
 export function Seal(props: SealProps): ReactElement {
-  const { queryKey, load, loadWithOperatorName, supports, name, covers, effectiveMs } = props;
+  const { queryKey, load, loadWithOperatorName, matchesPage, name, covers, effectiveMs } = props;
   const t = useText("proof");
   const c = useText("common");
   const format = useFormat();
@@ -69,7 +69,7 @@ export function Seal(props: SealProps): ReactElement {
     const bytes = new Uint8Array((await loadProof()) as ArrayBuffer);
     const proven = verify(bytes, (await pinnedTrust()).trust);
     // A proof from signers who have since been replaced says nothing about the current state.
-    if (proven.signersReplaced || !supports(proven)) throw new ProofMismatch();
+    if (proven.signersReplaced || !matchesPage(proven)) throw new ProofMismatch();
     return { bytes, proven };
   }
   const query = useQuery<VerifiedProof>({

@@ -13,7 +13,7 @@ export function useFingerprints(trust: Trust | undefined): [string, ReactNode][]
   const t = useText("proof");
   const value = trust && (
     <>
-      <Hash value={trustFingerprint(trust)} whole />
+      <Hash value={trustFingerprint(trust)} showInFull />
       <br />
       <small>{t("compareTrust")}</small>
     </>

@@ -12,7 +12,7 @@ import { Time } from "../ui/marks";
 import { type Column, List } from "../ui/tables";
 import { type JsonObject, textAt } from "./json";
 import { recordPath } from "./paths";
-import { erasesReplaced, pending, type RecordKind } from "./proposals";
+import { erasesReplaced, fetchPendingPage, type RecordKind } from "./proposals";
 import { documentOf } from "./record";
 
 type Proposal = Schemas["WaitingProposal"];
@@ -20,7 +20,7 @@ type Proposal = Schemas["WaitingProposal"];
 interface Props {
   subject: RecordKind;
   /** The label for a proposal to create a new record. */
-  filing: string;
+  filingLabel: string;
   /** The column that summarizes a proposed document. */
   summary: Column<Proposal>;
   content: ComponentType<{ id: string; document: JsonObject }>;
@@ -30,11 +30,11 @@ type DialogProps = Props & { entry: Proposal; onClose: () => void };
 const referenceOf = (proposal: Proposal): string => textAt(documentOf(proposal), "/reference") || proposal.id;
 
 export function Approvals(props: Props): ReactElement {
-  const { subject, filing, summary } = props;
+  const { subject, filingLabel, summary } = props;
   const t = useText("records", "resultFields", "erasure");
   const c = useText("common");
   const person = usePerson();
-  const { account, can } = useSession();
+  const { account, hasAnyRole } = useSession();
   const [openDialog, setOpenDialog] = useState<{ dialog: typeof Review; entry: Proposal }>();
   return (
     <>
@@ -43,7 +43,9 @@ export function Approvals(props: Props): ReactElement {
         queryKey={[subject.section, "proposals"]}
         rowKey={(it) => it.id}
         empty={t("noApprovals")}
-        load={(cursor) => pending(subject.type, { cursor }).then((page) => ({ rows: page.pending, next: page.next }))}
+        load={(cursor) =>
+          fetchPendingPage(subject.type, { cursor }).then((page) => ({ rows: page.pending, next: page.next }))
+        }
         columns={[
           { title: t("field.reference"), text: referenceOf },
           {
@@ -55,7 +57,7 @@ export function Approvals(props: Props): ReactElement {
                   ? `${t("withdraw")}: ${t.code("withdrawal", proposal.withdrawal)}`
                   : proposal.changes_version
                     ? t("correctionOf", { version: proposal.changes_version })
-                    : filing,
+                    : filingLabel,
           },
           summary,
           { title: c("proposedBy"), text: (it) => person(it.proposed_by) ?? c.code("accountRole", it.role) },
@@ -65,7 +67,7 @@ export function Approvals(props: Props): ReactElement {
             cell: (entry) => (
               <Actions>
                 <Button onClick={() => setOpenDialog({ dialog: Review, entry })}>{c("review")}</Button>
-                {(can("supervisor") || entry.proposed_by === account.pseudonym) && (
+                {(hasAnyRole("supervisor") || entry.proposed_by === account.pseudonym) && (
                   <Button onClick={() => setOpenDialog({ dialog: Decline, entry })}>{c("decline")}</Button>
                 )}
               </Actions>
@@ -78,17 +80,23 @@ export function Approvals(props: Props): ReactElement {
   );
 }
 
-function Review({ subject: { type, section }, filing, content: Document, entry, onClose }: DialogProps): ReactElement {
+function Review({
+  subject: { type, section },
+  filingLabel,
+  content: Document,
+  entry,
+  onClose,
+}: DialogProps): ReactElement {
   const t = useText("records", "erasure");
   const c = useText("common");
   const session = useSession();
-  const { account, can } = session;
+  const { account, hasAnyRole } = session;
   const document = documentOf(entry);
   const [action, hint] = erasesReplaced(entry)
     ? [t("replaced"), `${t("replacedHint")} ${t("final")} ${t("lastReplaced")}`]
     : entry.withdrawal
       ? [t("withdraw"), `${t.code("withdrawal", entry.withdrawal)}. ${t("withdrawHint")}`]
-      : [entry.changes_version ? t("correctionOf", { version: entry.changes_version }) : filing, t("proposed")];
+      : [entry.changes_version ? t("correctionOf", { version: entry.changes_version }) : filingLabel, t("proposed")];
   const { base } = useRouter();
   const currentVersionPath = entry.changes_version
     ? recordPath(session, { type, member: session.member, id: entry.id })
@@ -116,7 +124,7 @@ function Review({ subject: { type, section }, filing, content: Document, entry, 
         </Note>
       </div>
       {document && <Document id={entry.id} document={document} />}
-      {can("supervisor") && entry.proposed_by !== account.pseudonym ? (
+      {hasAnyRole("supervisor") && entry.proposed_by !== account.pseudonym ? (
         <Form submit={c("approve")} danger={Boolean(entry.withdrawal)} onSubmit={approve} onCancel={onClose} />
       ) : (
         <Actions>

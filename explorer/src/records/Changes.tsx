@@ -6,7 +6,7 @@ import type { Json } from "./json";
 import css from "./records.module.css";
 import { useWords } from "./words";
 
-export function Changes({ of: version }: { of: Pick<Version, "changes" | "more_changes"> }): ReactElement {
+export function Changes({ version }: { version: Pick<Version, "changes" | "more_changes"> }): ReactElement {
   const t = useText("records");
   const words = useWords();
   // Omit the entry time and the author, because the surrounding table row already shows them.

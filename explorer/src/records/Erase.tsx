@@ -98,7 +98,7 @@ interface EraseButtonProps {
 
 function EraseButton({ action, name, onOpen, onSubmit, children }: EraseButtonProps): ReactElement {
   const t = useText("erasure");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const [isOpen, setOpen] = useState(false);
   function open(): void {
     onOpen?.();
@@ -106,7 +106,7 @@ function EraseButton({ action, name, onOpen, onSubmit, children }: EraseButtonPr
   }
   return (
     <>
-      {can("supervisor") && <Button onClick={open}>{action}</Button>}
+      {hasAnyRole("supervisor") && <Button onClick={open}>{action}</Button>}
       {isOpen && (
         <FormDialog
           title={name ? `${action}: ${name}` : action}

@@ -14,7 +14,7 @@ function Value({ value }: { value: Scalar }): ReactElement {
   return <span className={css.value}>{typeof value === "object" ? "–" : value}</span>;
 }
 
-export function Fields({ of: fields }: { of: Map<string, Scalar> }): ReactElement {
+export function Fields({ fields }: { fields: Map<string, Scalar> }): ReactElement {
   const t = useText("audit", "common");
   const rows = [...fields];
   const [showsAll, setShowsAll] = useState(rows.length <= INITIAL_ROW_COUNT);

@@ -13,20 +13,20 @@ import { EraseReplaced } from "./Erase";
 import { type Json, textAt } from "./json";
 import { documentOf, reload, type RecordProps } from "./record";
 import css from "./records.module.css";
-import { HolderReads, HolderState, isGone, State, useWithdrawn } from "./State";
+import { HolderReads, HolderState, isGone, State, useWithdrawnLabel } from "./State";
 
 export type Version = Schemas["VersionAnswer"];
 
 interface Props extends RecordProps {
   /** Describes a version that is neither the first nor a withdrawal. */
-  change: (version: Version, previous: Version) => ReactNode;
+  describeChange: (version: Version, previous: Version) => ReactNode;
 }
 
-export function Versions({ subject, record, change: describeChange }: Props): ReactElement {
-  const { type, section } = subject;
+export function Versions({ kind, record, describeChange }: Props): ReactElement {
+  const { type, section } = kind;
   const { member, id } = record;
   const session = useSession();
-  const withdrawnLabel = useWithdrawn();
+  const withdrawnLabel = useWithdrawnLabel();
   const t = useText("records");
   const c = useText("common");
   const person = usePerson();
@@ -52,13 +52,13 @@ export function Versions({ subject, record, change: describeChange }: Props): Re
   const newest = query.data?.at(-1);
   const eraseButton = newest &&
     member === session.member &&
-    session.can("supervisor") &&
+    session.hasAnyRole("supervisor") &&
     query.data?.some((it) => it.state === "replaced") && (
       <EraseReplaced
         {...{ type, id }}
         name={textAt(documentOf(record), "/reference")}
         newest={newest.version}
-        onErased={() => reload(subject)}
+        onErased={() => reload(kind)}
       />
     );
   return (
@@ -80,7 +80,7 @@ export function Versions({ subject, record, change: describeChange }: Props): Re
                     >
                       {c("versionNo", { version: version.version })}
                     </Link>
-                    {(version.state === "replaced" || isGone(version)) && <State of={{ state: version.state }} />}
+                    {(version.state === "replaced" || isGone(version)) && <State copy={{ state: version.state }} />}
                   </>
                 ),
               },
@@ -102,7 +102,7 @@ export function Versions({ subject, record, change: describeChange }: Props): Re
   );
 }
 
-export function Holders({ subject: { type, section }, record: { id } }: RecordProps): ReactElement {
+export function Holders({ kind: { type, section }, record: { id } }: RecordProps): ReactElement {
   const t = useText("records");
   const c = useText("common");
   const query = useQuery({
@@ -125,8 +125,8 @@ export function Holders({ subject: { type, section }, record: { id } }: RecordPr
                 cell: (it) => <Link href={`/sharing/agreements/${it.agreement}`}>{it.agreement}</Link>,
               },
               { title: t("delivered"), cell: (it) => <Day at={it.given_ms} /> },
-              { title: c("status"), cell: (it) => <HolderState of={it} /> },
-              { title: t("reads"), cell: (it) => <HolderReads of={it} none={t("noReads")} /> },
+              { title: c("status"), cell: (it) => <HolderState holder={it} /> },
+              { title: t("reads"), cell: (it) => <HolderReads holder={it} emptyText={t("noReads")} /> },
             ]}
           />
         )}

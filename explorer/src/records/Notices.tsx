@@ -9,7 +9,7 @@ import { reload, type RecordProps } from "./record";
 import { isGone } from "./State";
 
 export function Notices({
-  subject,
+  kind,
   record,
   version,
   children,
@@ -18,7 +18,7 @@ export function Notices({
   const c = useText("common");
   const [path] = useLocation();
   const format = useFormat();
-  const withheld = useFieldNames()(subject.type, record.withheld ?? []);
+  const withheld = useFieldNames()(kind.type, record.withheld ?? []);
   const isPermanentlyUnavailable = isGone(record) || record.state === "replaced";
   // Set if the owner has corrected the record, but this node still holds only the version with this number.
   const outdatedVersion = record.replaces_held;
@@ -44,7 +44,7 @@ export function Notices({
         <Note>
           <p>{isPermanentlyUnavailable ? t.code("gone", record.state ?? "") : t(record.lost ? "lost" : "notHeld")}</p>
           {!isPermanentlyUnavailable && !record.withdrawn && !record.lost && (
-            <Button kind="link" onClick={() => reload(subject)}>
+            <Button kind="link" onClick={() => reload(kind)}>
               {c("retry")}
             </Button>
           )}

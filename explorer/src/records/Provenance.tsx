@@ -65,7 +65,7 @@ async function loadProof(
   return ok(api.POST("/v1/records/{type}/proof", { params: { path: { type } }, body, parseAs }));
 }
 
-export function Provenance({ subject: { type }, record, limits, author, disclosure }: Props): ReactElement {
+export function Provenance({ kind: { type }, record, limits, author, disclosure }: Props): ReactElement {
   const t = useText("records");
   const c = useText("common");
   const person = usePerson();
@@ -83,7 +83,7 @@ export function Provenance({ subject: { type }, record, limits, author, disclosu
         limits={limits}
         disclosure={disclosure}
         load={() => loadProof(type, record, disclosure?.fields)}
-        supports={(proven) => versionMatches(proven, record) && disclosureMatches(proven, record, disclosure)}
+        matchesPage={(proven) => versionMatches(proven, record) && disclosureMatches(proven, record, disclosure)}
       />
       <Facts
         items={[

@@ -14,7 +14,7 @@ import { List } from "../ui/tables";
 import { useOutlineWords } from "./outline";
 import css from "./records.module.css";
 import { factsOf, pathOf, type Result, toneOf, type } from "./results";
-import { Corrected, useWithdrawn } from "./State";
+import { Corrected, useWithdrawnLabel } from "./State";
 import { useSubjectColumns } from "./subjectColumns";
 import { Uncovered } from "./Uncovered";
 
@@ -35,7 +35,7 @@ export function ResultList({
   const t = useText("controls", "resultFields", "codes");
   const c = useText("common");
   const members = useMembers();
-  const withdrawnLabel = useWithdrawn();
+  const withdrawnLabel = useWithdrawnLabel();
   const subjectColumns = useSubjectColumns();
   const outline = useOutlineWords();
   const finding = (result: Result): string =>
@@ -122,7 +122,7 @@ export function ResultList({
               <>
                 {categories(result)}
                 {result.subject && !result.withdrawn && (
-                  <small className={css.line}>{outline.found(result.subject)}</small>
+                  <small className={css.line}>{outline.irregularities(result.subject)}</small>
                 )}
               </>
             ),

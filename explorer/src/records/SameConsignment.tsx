@@ -17,7 +17,7 @@ import {
   searchableIdentifiers,
 } from "./consignment";
 import { recordPath } from "./paths";
-import { useWithdrawn } from "./State";
+import { useWithdrawnLabel } from "./State";
 
 interface Props {
   consignment: Consignment;
@@ -40,7 +40,7 @@ export function SameConsignment({
   const c = useText("common");
   const format = useFormat();
   const session = useSession();
-  const withdrawnLabel = useWithdrawn();
+  const withdrawnLabel = useWithdrawnLabel();
   const { type, at } = consignment;
   const isEmpty = searchableIdentifiers(consignment).length === 0 && !linked && !action;
   const canOpenRecords = Boolean(recordPath(session, { type, member: "", id: "" }));

@@ -6,13 +6,13 @@ import { Status, type Tone } from "../ui/marks";
 import css from "./records.module.css";
 
 type Copy = { state?: string; withdrawn?: string | null };
-type HolderProps = { of: Schemas["HolderAnswer"] };
+type HolderProps = { holder: Schemas["HolderAnswer"] };
 
 /** Whether the document was erased or has expired, and will therefore never arrive at this node. */
 export const isGone = ({ state }: Copy): boolean => state === "erased" || state === "expired";
 
 /** Returns a function that formats the "withdrawn" label with its reason. */
-export function useWithdrawn(): (reason: string) => string {
+export function useWithdrawnLabel(): (reason: string) => string {
   const t = useText("records", "common");
   return (reason) => `${t("withdrawn")}: ${t.code("withdrawal", reason)}`;
 }
@@ -28,9 +28,9 @@ const TONES: Record<string, Tone> = { current: "valid", uncovered: "suspended", 
  * The status badges of one version of a record. If the record is withdrawn and the version is also replaced or erased,
  * both badges are shown.
  */
-export function State({ of: { state = "current", withdrawn } }: { of: Copy }): ReactElement {
+export function State({ copy: { state = "current", withdrawn } }: { copy: Copy }): ReactElement {
   const t = useText("records");
-  const withdrawnLabel = useWithdrawn();
+  const withdrawnLabel = useWithdrawnLabel();
   return (
     <div className={css.marks}>
       {state !== "withdrawn" && <Status tone={TONES[state] ?? "neutral"}>{t.code("state", state)}</Status>}
@@ -40,7 +40,7 @@ export function State({ of: { state = "current", withdrawn } }: { of: Copy }): R
 }
 
 /** The status badges of a partner's copy of one of this member's records. */
-export function HolderState({ of: { destroyed_ms, verified, replaced } }: HolderProps): ReactElement {
+export function HolderState({ holder: { destroyed_ms, verified, replaced } }: HolderProps): ReactElement {
   const t = useText("records");
   const format = useFormat();
   if (destroyed_ms) return <Status tone="neutral">{t("erasedOn", { day: format.day(destroyed_ms) })}</Status>;
@@ -63,7 +63,7 @@ export function HolderState({ of: { destroyed_ms, verified, replaced } }: Holder
  * The number of reads that a partner has reported for its copy, grouped by the readers' roles. `none` is the text to
  * show if there are no reads.
  */
-export function HolderReads({ of: { readers }, none }: HolderProps & { none: string }): ReactElement {
+export function HolderReads({ holder: { readers }, emptyText }: HolderProps & { emptyText: string }): ReactElement {
   const t = useText("records");
   const c = useText("common");
   const counts = new Map<string, number>();
@@ -71,7 +71,7 @@ export function HolderReads({ of: { readers }, none }: HolderProps & { none: str
     const who = training ? t("purpose.risk-model-training") : roles.map((it) => c.code("accountRole", it)).join(", ");
     counts.set(who, (counts.get(who) ?? 0) + count);
   }
-  if (counts.size === 0) return <>{none}</>;
+  if (counts.size === 0) return <>{emptyText}</>;
   return (
     <>
       {[...counts].map(([who, count]) => (

@@ -15,9 +15,9 @@ import { reload, type RecordProps } from "./record";
 
 const REASONS = ["mistake", "duplicate", "overturned", "rights"];
 
-export function Withdraw({ subject, record }: RecordProps): ReactElement {
+export function Withdraw({ kind, record }: RecordProps): ReactElement {
   const t = useText("records", "common");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   // The version of the record that the page showed when the dialog opened; undefined while the dialog is closed.
   const [baseVersion, setBaseVersion] = useState<number>();
   // Once a record is withdrawn, the only reason still available is `rights`, which erases the record.
@@ -25,22 +25,22 @@ export function Withdraw({ subject, record }: RecordProps): ReactElement {
   const action = t(record.withdrawn ? "erase" : "withdraw");
   const draft = useDraft(`withdraw:${record.id}`, { reason: "" });
   async function submit(): Promise<void> {
-    const params = { ...WAIT, path: { type: subject.type, id: record.id } };
+    const params = { ...WAIT, path: { type: kind.type, id: record.id } };
     const request = api.POST("/v1/records/{type}/{id}/withdraw", {
       params,
       body: { ...draft.value, follows: baseVersion },
     });
     // If a colleague has saved a newer version, load that version. `ok` below then throws the error for the form.
-    if ((await request.catch(() => undefined))?.error?.code === "not-newest") await reload(subject);
+    if ((await request.catch(() => undefined))?.error?.code === "not-newest") await reload(kind);
     const { outcome } = requireFiled(await ok(request));
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "withdrew"));
-    await reload(subject);
+    await reload(kind);
   }
   const title = `${action}: ${textAt(record.record as Json, "/reference") || `${record.id.slice(0, 8)}…`}`;
   return (
     <>
-      {record.withdrawn !== "rights" && can("supervisor") && (
+      {record.withdrawn !== "rights" && hasAnyRole("supervisor") && (
         <Button onClick={() => setBaseVersion(record.version)}>{action}</Button>
       )}
       {baseVersion !== undefined && (

@@ -21,7 +21,7 @@ export function newEntry(name: string, existingEntries: Json[]): Json {
 }
 
 /** Adds a blank entry to the empty lists that an inspector usually fills in. */
-export function withRows(document: JsonObject): JsonObject {
+export function withBlankEntries(document: JsonObject): JsonObject {
   const lists = [
     "identifiers",
     "lines",
@@ -72,11 +72,11 @@ export interface Edit {
 }
 
 /** Rebases an edit: merges the user's changes into the newest version. */
-export function rebased(edit: Edit, version: number, newest: JsonObject): Edit {
+export function rebaseEdit(edit: Edit, version: number, newest: JsonObject): Edit {
   if (version <= edit.follows) return edit;
   const merged = merge(withoutBlanks(edit.base), withoutBlanks(edit.document), withoutBlanks(newest));
   const clashes = [...new Set([...edit.clashes, ...merged.clashes])];
-  return { ...edit, document: withRows(merged.document), follows: version, base: newest, clashes };
+  return { ...edit, document: withBlankEntries(merged.document), follows: version, base: newest, clashes };
 }
 
 /** The browser's offset from UTC at a time, such as "-03:00". */

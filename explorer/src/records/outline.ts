@@ -13,7 +13,7 @@ export interface OutlineWords {
   unit: (code: string) => string;
   concealment: (code: string) => string;
   /** The goods that were found and their quantity, such as "Cocaine or crack, 251 kg". */
-  found: (outline: Outline) => string;
+  irregularities: (outline: Outline) => string;
   /** Lists the countries from departure to destination; empty if the result has no route. */
   route: (outline: Pick<Outline, "departure" | "via" | "destination">) => string;
 }
@@ -32,7 +32,7 @@ export function useOutlineWords(): OutlineWords {
     irregularity.amount
       ? `${formatField("quantity/amount", irregularity.amount)} ${formatField("quantity/unit", irregularity.unit)}`.trim()
       : "";
-  function found({ found: listedIrregularities = [], irregularities: totalCount = 0 }: Outline): string {
+  function irregularities({ found: listedIrregularities = [], irregularities: totalCount = 0 }: Outline): string {
     const descriptions = listedIrregularities
       .slice(0, MAX_SHOWN)
       .map((it) => [goods(it), quantity(it)].filter(Boolean).join(", "));
@@ -48,7 +48,7 @@ export function useOutlineWords(): OutlineWords {
     quantity,
     unit: (it) => formatField("quantity/unit", it),
     concealment: (it) => formatField("concealment", it),
-    found,
+    irregularities,
     route,
   };
 }

@@ -18,8 +18,8 @@ export function recordPath(
   session: Session,
   { type, member, id }: { type: string; member: string; id: string },
 ): string | undefined {
-  if (type === "reference-data" && session.can(...IMAGE_READERS)) return `/images/${member}/${id}`;
-  if (!session.can(...READERS)) return undefined;
+  if (type === "reference-data" && session.hasAnyRole(...IMAGE_READERS)) return `/images/${member}/${id}`;
+  if (!session.hasAnyRole(...READERS)) return undefined;
   if (type === "model" && member === session.member) return `/analytics/models/${id}`;
   return type === "control-result" ? `/controls/${member}/${id}` : undefined;
 }

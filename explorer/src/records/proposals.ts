@@ -18,11 +18,16 @@ export const erasesReplaced = (proposal: Schemas["WaitingProposal"]): boolean =>
   proposal.withdrawal === "replaced-versions";
 
 /** Fetches one page of the pending proposals for a record type. */
-export const pending = (type: string, query: { cursor?: string; limit?: number }): Promise<Schemas["WaitingAnswer"]> =>
+export const fetchPendingPage = (
+  type: string,
+  query: { cursor?: string; limit?: number },
+): Promise<Schemas["WaitingAnswer"]> =>
   ok(api.GET("/v1/records/{type}/pending", { params: { path: { type }, query } }));
 
 export const allPending = (type: string): Promise<Schemas["WaitingProposal"][]> =>
-  allPages((cursor) => pending(type, { cursor, limit: 100 }).then((page) => ({ rows: page.pending, next: page.next })));
+  allPages((cursor) =>
+    fetchPendingPage(type, { cursor, limit: 100 }).then((page) => ({ rows: page.pending, next: page.next })),
+  );
 
 /**
  * Whether a pending proposal has this reference. If an author submits the same reference again, the node replaces the
@@ -37,11 +42,11 @@ export async function isProposed(type: string, reference: string): Promise<boole
  * whether the node requires it.
  */
 export function useHasProposals({ type, section, authors }: RecordKind): boolean {
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const { data } = useQuery({
     queryKey: [section, "has-proposals"],
-    queryFn: () => pending(type, { limit: 1 }).then((page) => page.pending.length > 0 || Boolean(page.next)),
-    enabled: can("supervisor", ...authors),
+    queryFn: () => fetchPendingPage(type, { limit: 1 }).then((page) => page.pending.length > 0 || Boolean(page.next)),
+    enabled: hasAnyRole("supervisor", ...authors),
     staleTime: 60_000,
   });
   return data ?? false;

@@ -5,7 +5,7 @@ import type { RecordKind } from "./proposals";
 
 export interface RecordProps {
   /** The record's type, and the explorer section that shows it. */
-  subject: RecordKind;
+  kind: RecordKind;
   record: Schemas["RecordAnswer"];
 }
 

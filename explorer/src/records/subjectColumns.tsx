@@ -100,7 +100,7 @@ export function useSubjectColumns(): Column<Result>[] {
     {
       title: t("field.irregularities"),
       exportOnly: true,
-      text: ({ subject, withdrawn }) => (subject && !withdrawn ? outline.found(subject) : undefined),
+      text: ({ subject, withdrawn }) => (subject && !withdrawn ? outline.irregularities(subject) : undefined),
     },
   ];
 }

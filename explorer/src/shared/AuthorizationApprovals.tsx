@@ -24,7 +24,7 @@ export function Approvals({ number }: { number?: string }): ReactElement {
   const t = useText("operators");
   const c = useText("common");
   const person = usePerson();
-  const { account, can } = useSession();
+  const { account, hasAnyRole } = useSession();
   const [dialog, setDialog] = useState<{ decision: Decision; proposal: Proposal }>();
   const query = useQuery({
     queryKey: ["aeo", "pending"],
@@ -35,10 +35,10 @@ export function Approvals({ number }: { number?: string }): ReactElement {
       }),
   });
   const allowedDecisions = (proposal: Proposal): Decision[] => [
-    ...(can("supervisor") && !proposal.expired && proposal.proposed_by.pseudonym !== account.pseudonym
+    ...(hasAnyRole("supervisor") && !proposal.expired && proposal.proposed_by.pseudonym !== account.pseudonym
       ? (["approve"] as const)
       : []),
-    ...(can("supervisor", "officer") ? (["decline"] as const) : []),
+    ...(hasAnyRole("supervisor", "officer") ? (["decline"] as const) : []),
   ];
   const renderTable = (rows: Proposal[]): ReactElement => (
     <Table
@@ -47,12 +47,12 @@ export function Approvals({ number }: { number?: string }): ReactElement {
       rowKey={(it) => it.proposal}
       empty={t("noApprovals")}
       columns={[
-        !number && { title: c("operator"), cell: (it) => <OperatorLink of={it} name={it.details?.name} /> },
+        !number && { title: c("operator"), cell: (it) => <OperatorLink authorization={it} name={it.details?.name} /> },
         { title: c("change"), text: (it) => t.code("action", it.action) },
         { title: c("reason"), text: (it) => t.code("class", it.class) },
         { title: c("proposedBy"), text: (it) => person(it.proposed_by.pseudonym) },
         { title: t("expires"), cell: (it) => (it.expired ? t("standing.expired") : <Day at={it.expires_ms} />) },
-        can("supervisor", "officer") && {
+        hasAnyRole("supervisor", "officer") && {
           title: c("actions"),
           cell: (proposal) => (
             <Actions>

@@ -57,12 +57,12 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
             title: t("operator"),
             sort: "name",
             text: (row) => row.name,
-            cell: (row) => <OperatorLink of={row} name={row.name} />,
+            cell: (row) => <OperatorLink authorization={row} name={row.name} />,
           },
           {
             title: t("status"),
             sort: "standing",
-            text: (row) => [standingText(row), members.left(row.member)].filter(Boolean).join(". "),
+            text: (row) => [standingText(row), members.departureText(row.member)].filter(Boolean).join(". "),
             cell: (row) => (
               <Standing standing={row.standing} isRefused={!row.eligible && row.reason !== "own-authorization"} />
             ),
@@ -76,7 +76,7 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
           !listsOwnAuthorizations && {
             title: t("eligible"),
             text: (row) => (row.eligible ? t("yes") : `${t("no")}. ${refusalText(row)}`),
-            cell: (row) => <Eligible of={row} />,
+            cell: (row) => <Eligible eligibility={row} />,
           },
           { title: t("issuer"), sort: "member", text: (row) => row.member, cell: (row) => <Issuer id={row.member} /> },
           { title: t("number"), sort: "number", text: (row) => row.number, cell: (row) => <code>{row.number}</code> },

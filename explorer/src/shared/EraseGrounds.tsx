@@ -30,7 +30,7 @@ export function EraseGrounds({ member, number, hasPermanent, onErased }: Props):
     onErased?.();
   }
   return (
-    useSession().can("supervisor") && (
+    useSession().hasAnyRole("supervisor") && (
       <>
         <Button onClick={() => setOpen(true)}>{t("eraseGrounds")}</Button>
         {isOpen && (

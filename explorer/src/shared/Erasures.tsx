@@ -26,7 +26,7 @@ export const useExchange = (): UseQueryResult<Schemas["ExchangeAnswer"]> =>
 export function OutstandingErasures(): ReactElement | null {
   const t = useText("sharing");
   const { data, error } = useExchange();
-  if (!error) return data?.erasures?.length ? <Erasures of={data.erasures} /> : null;
+  if (!error) return data?.erasures?.length ? <Erasures erasures={data.erasures} /> : null;
   return (
     <Section title={t("erasures")}>
       <ErrorNote error={error} />
@@ -34,7 +34,7 @@ export function OutstandingErasures(): ReactElement | null {
   );
 }
 
-export function Erasures({ of: erasures }: { of: Schemas["OutstandingErasures"][] }): ReactElement {
+export function Erasures({ erasures }: { erasures: Schemas["OutstandingErasures"][] }): ReactElement {
   const t = useText("sharing", "common");
   const ledgerText = useText("ledger");
   const members = useMembers();

@@ -4,14 +4,14 @@ import { useFormat, useText } from "../text";
 import { useMembers } from "../ui/marks";
 
 /** Returns a function that lists a finding's irregularity categories. */
-export function useFoundText(): (finding: Schemas["FindingAnswer"]) => string {
+export function useCategoriesText(): (finding: Schemas["FindingAnswer"]) => string {
   const t = useText("watch");
   const codes = useText("codes");
   return ({ categories }) => categories.map((it) => codes.code("category", it)).join(", ") || t("irregularity");
 }
 
 /** Returns a function that gives the day of a control, or its month if the day is withheld. */
-export function useControlledText(): (finding: Schemas["FindingAnswer"]) => string {
+export function useControlDateText(): (finding: Schemas["FindingAnswer"]) => string {
   const format = useFormat();
   return ({ controlled_on, controlled_ms, month_only }) =>
     month_only && controlled_on ? format.month(controlled_on.slice(0, 7)) : format.day(controlled_on ?? controlled_ms);
@@ -21,7 +21,7 @@ export function useControlledText(): (finding: Schemas["FindingAnswer"]) => stri
  * Returns a notice that lists the partners whose agreements do not allow their control results to be used for alerts.
  * Returns undefined if there are no such partners.
  */
-export function useNotPermitted(response: Schemas["Unpermitted"] | undefined): string | undefined {
+export function useNotPermittedText(response: Schemas["Unpermitted"] | undefined): string | undefined {
   const t = useText("watch");
   const format = useFormat();
   const members = useMembers();

@@ -82,7 +82,7 @@ export function useSentence(): (transaction: ListedTransaction) => string {
  * Describes a transaction in a sentence. The verb links to the transaction, and the name of the affected item links to
  * that item's page.
  */
-export function Sentence({ of: transaction }: { of: ListedTransaction }): ReactElement {
+export function Sentence({ transaction }: { transaction: ListedTransaction }): ReactElement {
   const [before, subject, after] = useSentenceParts()(transaction);
   const session = useSession();
   const href = transaction.subject && subjectPath(session, transaction.subject);
@@ -137,7 +137,7 @@ export function Download(props: {
  * Converts a day from a filter to the start of that day, as Unix time in milliseconds; undefined if the day is missing
  * or invalid.
  */
-export function startOf(day: string | undefined): number | undefined {
+export function startOfDayMs(day: string | undefined): number | undefined {
   const time = Date.parse(day ?? "");
   return time >= 0 ? time : undefined;
 }

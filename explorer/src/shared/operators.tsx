@@ -67,7 +67,7 @@ export function Standing({ standing, isRefused }: { standing: string; isRefused?
  * Shows whether an authorization is eligible for this member's MRA benefits. Eligibility does not apply to the member's
  * own authorizations.
  */
-export function Eligible({ of: eligibility }: { of: Schemas["DecisionAnswer"] }): ReactElement {
+export function Eligible({ eligibility }: { eligibility: Schemas["DecisionAnswer"] }): ReactElement {
   const t = useText("listCheck", "operators", "common");
   const decisionText = useDecisionText();
   const withholdingNotes = [eligibility.withheld ?? [], eligibility.withheld_by ?? []].flat().map((decision) => (
@@ -105,10 +105,10 @@ export const operatorPath = (authorization: { member: string; number: string }):
 
 /** The operator's name as a link, or the authorization number if the name is not available. */
 export function OperatorLink({
-  of: authorization,
+  authorization,
   name,
 }: {
-  of: { member: string; number: string };
+  authorization: { member: string; number: string };
   name?: string | null;
 }): ReactElement {
   return <Link href={operatorPath(authorization)}>{name ?? authorization.number}</Link>;

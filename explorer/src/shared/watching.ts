@@ -51,7 +51,7 @@ export const NOTICE_COUNTS = {
 };
 
 /** Returns the total number of notices of all kinds. */
-export const countOf = ({
+export const countNotices = ({
   total,
   arrangements = [],
   agreements = [],

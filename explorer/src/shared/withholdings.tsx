@@ -87,7 +87,7 @@ export async function listProof(body: Schemas["CheckForm"]): Promise<ListProof> 
 }
 
 /** Links to the control result that a decision is based on, if the account may open that result. */
-export function ResultLink({ of: { party, result } }: { of: Decision }): ReactElement | null {
+export function ResultLink({ decision: { party, result } }: { decision: Decision }): ReactElement | null {
   const t = useText("withholding");
   const session = useSession();
   const href = result && recordPath(session, { type: "control-result", member: party, id: result });

@@ -16,9 +16,9 @@ async function loadSession(): Promise<{ session: Session; height: number } | nul
     const account = await ok(api.GET("/v1/session"));
     const [status, { members }] = await Promise.all([ok(api.GET("/v1/status")), ok(api.GET("/v1/members"))]);
     advanceHead(status);
-    const can: Session["can"] = (...roles) => roles.some((role) => account.roles.includes(role));
+    const hasAnyRole: Session["hasAnyRole"] = (...roles) => roles.some((role) => account.roles.includes(role));
     return {
-      session: { account, members, former: [], can, member: status.member, genesis: status.channel },
+      session: { account, members, formerMembers: [], hasAnyRole, member: status.member, genesis: status.channel },
       height: status.height,
     };
   } catch (error) {

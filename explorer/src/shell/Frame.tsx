@@ -53,16 +53,16 @@ function useConnection(): { connection: "ready" | "degraded" | "offline"; seal?:
 
 export function Frame(): ReactElement {
   const t = useText("shell");
-  const { account, member, can } = useSession();
+  const { account, member, hasAnyRole } = useSession();
   const members = useMembers();
   const [path] = useLocation();
   const [openPanel, setOpenPanel] = useState<"menu" | "account">();
   const { connection, seal } = useConnection();
   const cutOffSince = useCutOff();
   const format = useFormat();
-  const isAllowed = ({ roles }: Section): boolean => !roles || can(...roles);
+  const isAllowed = ({ roles }: Section): boolean => !roles || hasAnyRole(...roles);
   const currentSection = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
-  const mainSections = SECTIONS.filter(isAllowed).filter(({ usedBy }) => !usedBy || can(...usedBy));
+  const mainSections = SECTIONS.filter(isAllowed).filter(({ usedBy }) => !usedBy || hasAnyRole(...usedBy));
   const moreSections = SECTIONS.filter(isAllowed).filter((it) => !mainSections.includes(it));
   const renderLink = (section: Section): ReactElement => (
     <Link
@@ -125,7 +125,7 @@ export function Frame(): ReactElement {
               : t(`warning.${connection}`)}
           </p>
         )}
-        {can("admin") && path !== "/ledger/nodes" && <ProblemCount />}
+        {hasAnyRole("admin") && path !== "/ledger/nodes" && <ProblemCount />}
         {seal?.stuck && <StuckSeal seal={seal} />}
         <ErrorBoundary key={path}>
           <Suspense fallback={<Loading />}>

@@ -2,7 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
-import { countOf, NOTICE_COUNTS } from "../shared/watching";
+import { countNotices, NOTICE_COUNTS } from "../shared/watching";
 import { useFormat, useText } from "../text";
 import css from "./watch.module.css";
 
@@ -10,7 +10,7 @@ export function WatchCount(): ReactElement {
   const t = useText("watch");
   const format = useFormat();
   const { data } = useQuery(NOTICE_COUNTS);
-  const count = data ? countOf(data) : 0;
+  const count = data ? countNotices(data) : 0;
   const label = t("count", { count });
   return (
     <span className={css.count} aria-live="polite">

@@ -8,5 +8,5 @@ export const servedPath = (source: string): string =>
     .replace(/\.md$/, ".html");
 
 /** Returns the path of a guide's translation. Only guides are translated, so other paths are returned unchanged. */
-export const translated = (source: string, language: string): string =>
+export const translatedPath = (source: string, language: string): string =>
   source.replace(/^docs\/guides\//, `$&${language}/`);

@@ -17,10 +17,10 @@ interface Props {
    * The cached query result from which the rows come, if any. If the rows were read while the node was cut off from the
    * quorum, the export adds a column with the time at which the node was cut off.
    */
-  of?: CachedResult;
+  cachedResult?: CachedResult;
 }
 
-export function Export({ label, name, rows, of: cachedResult }: Props): ReactElement {
+export function Export({ label, name, rows, cachedResult }: Props): ReactElement {
   const c = useText("common");
   const controller = useRef<AbortController>(null);
   // `count` is the number of rows that a running export has read so far.

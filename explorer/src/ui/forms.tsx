@@ -55,14 +55,14 @@ interface FormProps {
   /** If this fails, the form shows the error and keeps its input. */
   onSubmit: () => Promise<unknown>;
   /** A second submit action. If present, its button is the primary one. */
-  other?: { submit: string; onSubmit: () => Promise<unknown>; ref?: Ref<HTMLButtonElement> };
+  secondAction?: { submit: string; onSubmit: () => Promise<unknown>; ref?: Ref<HTMLButtonElement> };
   onCancel?: () => void;
   /** The stored input of the form, which Cancel discards. */
   draft?: Pick<Draft<object>, "clear" | "isRestored">;
   /** Label of the cancel button; by default, "Cancel". */
   cancel?: string;
   /** Additional controls after the buttons. */
-  further?: ReactNode;
+  extraControls?: ReactNode;
   /** Whether the alerts and the buttons stick to the bottom of the window when the form is taller than the window. */
   sticky?: boolean;
   /** Additional alerts of a sticky form. */
@@ -75,11 +75,11 @@ export function Form({
   danger,
   secondary,
   onSubmit,
-  other,
+  secondAction,
   onCancel,
   cancel,
   draft,
-  further,
+  extraControls,
   sticky,
   alerts,
   children,
@@ -91,7 +91,7 @@ export function Form({
     error,
     variables: isOtherSubmitted,
   } = useMutation({
-    mutationFn: (isOther: boolean) => (other && isOther ? other.onSubmit() : onSubmit()),
+    mutationFn: (isOther: boolean) => (secondAction && isOther ? secondAction.onSubmit() : onSubmit()),
   });
   const form = useRef<HTMLFormElement>(null);
   const fieldErrorText = useFieldErrorText(error);
@@ -106,18 +106,18 @@ export function Form({
     <Actions>
       <Button
         type="submit"
-        kind={danger ? "danger" : secondary || other ? undefined : "primary"}
+        kind={danger ? "danger" : secondary || secondAction ? undefined : "primary"}
         aria-disabled={isPending}
       >
         {isPending && !isOtherSubmitted ? c("working") : submit}
       </Button>
-      {other && (
-        <Button ref={other.ref} type="submit" name="other" kind="primary" aria-disabled={isPending}>
-          {isPending && isOtherSubmitted ? c("working") : other.submit}
+      {secondAction && (
+        <Button ref={secondAction.ref} type="submit" name="other" kind="primary" aria-disabled={isPending}>
+          {isPending && isOtherSubmitted ? c("working") : secondAction.submit}
         </Button>
       )}
-      {onCancel && <Button onClick={discarding(draft, onCancel)}>{cancel ?? c("cancel")}</Button>}
-      {further}
+      {onCancel && <Button onClick={discardDraftThen(draft, onCancel)}>{cancel ?? c("cancel")}</Button>}
+      {extraControls}
     </Actions>
   );
   return (
@@ -161,7 +161,7 @@ export function Form({
 }
 
 /** Returns a handler that discards the draft, and then leaves the form. */
-export const discarding = (draft: FormProps["draft"], leave: () => void) => (): void => {
+export const discardDraftThen = (draft: FormProps["draft"], leave: () => void) => (): void => {
   draft?.clear();
   leave();
 };
@@ -177,7 +177,7 @@ export function FormDialog({
   ...form
 }: Omit<FormProps, "onCancel"> & { title: string; onClose: () => void }): ReactElement {
   return (
-    <Dialog title={title} onClose={discarding(form.draft, onClose)}>
+    <Dialog title={title} onClose={discardDraftThen(form.draft, onClose)}>
       <Form {...form} onCancel={onClose} onSubmit={() => onSubmit().then(onClose)} />
     </Dialog>
   );

@@ -20,10 +20,10 @@ export const Actions = ({ children }: Parent): ReactElement => <div className={c
  * button.
  */
 export function FilterBar({
-  of: filters,
+  filters,
   className = css.row,
   children,
-}: Parent & { of: object; className?: string }): ReactElement {
+}: Parent & { filters: object; className?: string }): ReactElement {
   const c = useText("common");
   const [open, setOpen] = useState(false);
   return (

@@ -1,14 +1,14 @@
 /** Links to the manual that the node serves. They open a new tab, so that forms keep their input. */
 import type { ReactElement, ReactNode } from "react";
 import { useLanguage } from "../text";
-import { servedPath, translated } from "../text/manual";
+import { servedPath, translatedPath } from "../text/manual";
 
 /** The paths of the manual's Markdown files. `build.ts` defines this constant. */
 declare const MANUAL: string[];
 
 /** A link to a manual page. It opens the translation in the user's language, if there is one. */
 export function ManualLink({ source, children }: { source: string; children: ReactNode }): ReactElement {
-  const translatedSource = translated(source, useLanguage().code);
+  const translatedSource = translatedPath(source, useLanguage().code);
   return (
     <a
       href={`/manual/${servedPath(MANUAL.includes(translatedSource) ? translatedSource : source)}`}

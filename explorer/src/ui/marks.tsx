@@ -38,13 +38,13 @@ interface VerdictProps {
   tone: Tone;
   children: ReactNode;
   /** A second sentence, in the normal text colour. */
-  then?: ReactNode;
+  detail?: ReactNode;
   /** The cached result that the verdict is based on. Pass it if the page never refetches that result. */
-  of?: CachedResult;
+  cachedResult?: CachedResult;
 }
 
 /** The main conclusion of a page, as one sentence. */
-export function Verdict({ tone, children, then, of: cachedResult }: VerdictProps): ReactElement {
+export function Verdict({ tone, children, detail, cachedResult }: VerdictProps): ReactElement {
   const c = useText("common");
   const format = useFormat();
   const currentCutOffSince = useCutOff();
@@ -55,7 +55,7 @@ export function Verdict({ tone, children, then, of: cachedResult }: VerdictProps
         <Shape tone={tone} />
         {children}
       </span>{" "}
-      {then}
+      {detail}
       {since !== undefined && (
         <small className={css.unconfirmed}>{c("unconfirmed", { since: format.time(since) })}</small>
       )}
@@ -69,7 +69,7 @@ export interface Members {
   /** The member's country, or its official name if another member has the same country. A former member is marked. */
   name: (id: string) => string;
   /** Says when a former member left; undefined for other members. */
-  left: (id: string) => string | undefined;
+  departureText: (id: string) => string | undefined;
   /** The member's colour in tags and charts. */
   colour: (id: string) => string;
   /** The current members, as the options of a `Select`. */
@@ -79,10 +79,10 @@ export interface Members {
 }
 
 export function useMembers(): Members {
-  const { members, former } = useSession();
+  const { members, formerMembers } = useSession();
   const format = useFormat();
   const c = useText("common");
-  const allMembers = [...members, ...former];
+  const allMembers = [...members, ...formerMembers];
   const find: Members["find"] = (id) => allMembers.find((it) => it.id === id);
   const name = (id: string): string => {
     const member = find(id);
@@ -95,8 +95,8 @@ export function useMembers(): Members {
   return {
     find,
     name,
-    left(id) {
-      const member = former.find((it) => it.id === id);
+    departureText(id) {
+      const member = formerMembers.find((it) => it.id === id);
       return member && c("leftNetwork", { day: format.day(member.removed_ms) });
     },
     colour: (id) =>
@@ -128,7 +128,7 @@ export function Member({ id }: { id: string }): ReactElement {
 
 /** The issuer of an authorization or document. For a former member, also shows the day on which it left the network. */
 export function Issuer({ id }: { id: string }): ReactElement {
-  const departureText = useMembers().left(id);
+  const departureText = useMembers().departureText(id);
   return (
     <>
       <Member id={id} />
@@ -141,11 +141,19 @@ export function Issuer({ id }: { id: string }): ReactElement {
   );
 }
 
-/** An id or digest, with a button that copies the full value. The text is shortened unless `whole` is set. */
-export function Hash({ value, href, whole }: { value: string; href?: string; whole?: boolean }): ReactElement {
+/** An id or digest, with a button that copies the full value. The text is shortened unless `showInFull` is set. */
+export function Hash({
+  value,
+  href,
+  showInFull,
+}: {
+  value: string;
+  href?: string;
+  showInFull?: boolean;
+}): ReactElement {
   const c = useText("common");
   const text = (
-    <code title={value}>{whole || value.length <= 16 ? value : `${value.slice(0, 8)}…${value.slice(-4)}`}</code>
+    <code title={value}>{showInFull || value.length <= 16 ? value : `${value.slice(0, 8)}…${value.slice(-4)}`}</code>
   );
   async function copy(): Promise<void> {
     try {
@@ -157,7 +165,7 @@ export function Hash({ value, href, whole }: { value: string; href?: string; who
     }
   }
   return (
-    <span className={whole ? undefined : css.nowrap} style={whole ? { overflowWrap: "anywhere" } : undefined}>
+    <span className={showInFull ? undefined : css.nowrap} style={showInFull ? { overflowWrap: "anywhere" } : undefined}>
       {href ? <Link href={href}>{text}</Link> : text}
       <button type="button" className={css.copy} aria-label={c("copy")} onClick={copy}>
         <svg viewBox="0 0 16 16" aria-hidden>

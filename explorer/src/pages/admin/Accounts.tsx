@@ -11,7 +11,7 @@ import { Status } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import css from "./admin.module.css";
-import { NAME, reloadUsers, RolesField, useRoleNames, USERS } from "./parts";
+import { NAME_CONSTRAINTS, reloadUsers, RolesField, useRoleNames, USERS_QUERY } from "./parts";
 
 type User = Schemas["UserAnswer"];
 type Action = "roles" | "password" | "disable" | "enable";
@@ -22,7 +22,7 @@ export function Accounts(): ReactElement {
   const roleNames = useRoleNames();
   const { account } = useSession();
   const [dialog, setDialog] = useState<{ user: User; action: Action }>();
-  const query = useQuery(USERS);
+  const query = useQuery(USERS_QUERY);
   // Administrators cannot disable their own account here. They change their own password in the account dialog.
   function actions(user: User): Action[] {
     if (user.name === account.name) return user.sso ? [] : ["roles"];
@@ -126,7 +126,7 @@ export function CreateAccount({ onClose }: { onClose: () => void }): ReactElemen
       onSubmit={submit}
       onClose={onClose}
     >
-      <Input label={t("accountName")} hint={t("nameHint")} {...NAME} {...draft.bind("name")} />
+      <Input label={t("accountName")} hint={t("nameHint")} {...NAME_CONSTRAINTS} {...draft.bind("name")} />
       <RolesField {...draft.bind("roles")} />
       <Check label={t("forApplication")} checked={application} onChange={(it) => draft.set({ application: it })} />
       {!application && password.fields}

@@ -5,11 +5,11 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useText } from "../../text";
 import { announce, Loaded } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
-import { Dialog, discarding, Form, FormDialog } from "../../ui/forms";
+import { Dialog, discardDraftThen, Form, FormDialog } from "../../ui/forms";
 import { Day, Status } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { Table } from "../../ui/tables";
-import { NAME, reloadUsers, RolesField, SecretDialog, useRoleNames, USERS } from "./parts";
+import { NAME_CONSTRAINTS, reloadUsers, RolesField, SecretDialog, useRoleNames, USERS_QUERY } from "./parts";
 
 type Token = Schemas["TokenAnswer"] & { user: Schemas["UserAnswer"] };
 
@@ -18,7 +18,7 @@ export function Tokens(): ReactElement {
   const c = useText("common");
   const roleNames = useRoleNames();
   const [tokenToRevoke, setTokenToRevoke] = useState<Token>();
-  const query = useQuery(USERS);
+  const query = useQuery(USERS_QUERY);
   function statusCell({ expires_ms, user }: Token): ReactElement {
     if (expires_ms && expires_ms <= Date.now()) return <Status tone="ended">{t("token.expired")}</Status>;
     if (user.disabled) return <Status tone="suspended">{t("token.disabled")}</Status>;
@@ -75,7 +75,7 @@ export function Tokens(): ReactElement {
 
 export function CreateToken({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText("admin", "common");
-  const allUsers = useQuery(USERS).data ?? [];
+  const allUsers = useQuery(USERS_QUERY).data ?? [];
   const users = allUsers.filter((it) => !it.disabled && !it.sso);
   const draft = useDraft("token", { account: "", name: "", roles: [] as string[], days: "365" });
   const [secret, setSecret] = useState<string>();
@@ -91,9 +91,9 @@ export function CreateToken({ onClose }: { onClose: () => void }): ReactElement 
   if (secret)
     return <SecretDialog title={t("tokenCreated")} usageHint={t("tokenUse")} secret={secret} onClose={onClose} />;
   return (
-    <Dialog title={t("createToken")} onClose={discarding(draft, onClose)}>
+    <Dialog title={t("createToken")} onClose={discardDraftThen(draft, onClose)}>
       <Form submit={t("createToken")} draft={draft} onSubmit={submit} onCancel={onClose}>
-        <Input label={t("tokenName")} hint={t("nameHint")} {...NAME} {...draft.bind("name")} />
+        <Input label={t("tokenName")} hint={t("nameHint")} {...NAME_CONSTRAINTS} {...draft.bind("name")} />
         <Select
           label={t("account")}
           hint={allUsers.some((it) => it.sso) ? t("ssoTokens") : undefined}

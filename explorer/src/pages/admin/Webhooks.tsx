@@ -5,7 +5,7 @@ import { api, ok, queries, type Schemas } from "../../api/client";
 import { useText } from "../../text";
 import { announce, Loaded } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
-import { Dialog, discarding, Form, FormDialog } from "../../ui/forms";
+import { Dialog, discardDraftThen, Form, FormDialog } from "../../ui/forms";
 import { Facts } from "../../ui/layout";
 import { Status, Time } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
@@ -128,7 +128,7 @@ export function AddWebhook({ onClose }: { onClose: () => void }): ReactElement {
   if (secret)
     return <SecretDialog title={t("webhookAdded")} usageHint={t("webhookUse")} secret={secret} onClose={onClose} />;
   return (
-    <Dialog title={t("addWebhook")} onClose={discarding(draft, onClose)}>
+    <Dialog title={t("addWebhook")} onClose={discardDraftThen(draft, onClose)}>
       <Form submit={t("addWebhook")} draft={draft} onSubmit={submit} onCancel={onClose}>
         <Input type="url" label={t("url")} hint={t("urlHint")} required maxLength={2048} {...draft.bind("url")} />
         <Select

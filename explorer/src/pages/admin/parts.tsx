@@ -8,7 +8,7 @@ import { Dialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
 
-export const USERS = {
+export const USERS_QUERY = {
   queryKey: ["users"],
   queryFn: async (): Promise<Schemas["UserAnswer"][]> => (await ok(api.GET("/v1/users"))).users,
 };
@@ -24,7 +24,7 @@ export function reloadUsers(): Promise<void> {
  * Input constraints for the name of an account or a token. The name becomes part of a URL path, so it must not start
  * with a dot.
  */
-export const NAME = { required: true, maxLength: 64, pattern: "[A-Za-z0-9_\\-][A-Za-z0-9._\\-]*" };
+export const NAME_CONSTRAINTS = { required: true, maxLength: 64, pattern: "[A-Za-z0-9_\\-][A-Za-z0-9._\\-]*" };
 
 export function useRoleNames(): (roles: string[]) => string {
   const c = useText("common");
@@ -67,7 +67,7 @@ export function SecretDialog(props: {
         {t("secretOnce")} {props.usageHint}
       </p>
       <Note>
-        <Hash value={props.secret} whole />
+        <Hash value={props.secret} showInFull />
       </Note>
       <Actions>
         <Button kind="primary" onClick={props.onClose}>

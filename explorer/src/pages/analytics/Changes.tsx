@@ -18,7 +18,7 @@ const MAX_REASON_LENGTH = 500;
 /** Activates a built-in model, or approves an external one. */
 export function Activate({ model, onDone }: { model: Model; onDone?: () => void }): ReactElement {
   const t = useText("analytics", "common");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const [open, setOpen] = useState(false);
   const draft = useDraft(`activation:${model.id}`, { reason: "" });
   // An older version of the `models` contract cannot store a reason. The form then offers to activate the model without
@@ -43,7 +43,7 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
   }
   return (
     <>
-      {can("supervisor") && !["active", "approved"].includes(model.status) && (
+      {hasAnyRole("supervisor") && !["active", "approved"].includes(model.status) && (
         <Button kind="primary" onClick={() => setOpen(true)}>
           {title}
         </Button>
@@ -93,7 +93,7 @@ function ComparisonWithActive({ model }: { model: Model<RiskCard> }): ReactNode 
 
 export function Retire({ model: { id, status, card } }: { model: Model }): ReactElement {
   const t = useText("analytics", "common");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const [open, setOpen] = useState(false);
   async function submit(): Promise<void> {
     requireCommitted(await ok(api.POST("/v1/records/model/{id}/retire", { params: { ...WAIT, path: { id } } })));
@@ -102,7 +102,9 @@ export function Retire({ model: { id, status, card } }: { model: Model }): React
   }
   return (
     <>
-      {can("supervisor") && status !== "retired" && <Button onClick={() => setOpen(true)}>{t("do.retire")}</Button>}
+      {hasAnyRole("supervisor") && status !== "retired" && (
+        <Button onClick={() => setOpen(true)}>{t("do.retire")}</Button>
+      )}
       {open && (
         <FormDialog
           title={`${t("do.retire")}: ${card.reference}`}

@@ -112,8 +112,8 @@ export function DeclarationMapping({
       {lastPreview && (
         <Columns
           {...props}
-          reading={{ ...lastPreview.reading, fields: tableFields, missing: [] }}
-          readWith={lastPreview.mapping}
+          preview={{ ...lastPreview.reading, fields: tableFields, missing: [] }}
+          previewMapping={lastPreview.mapping}
         />
       )}
       {unusedColumns.length > 0 && (

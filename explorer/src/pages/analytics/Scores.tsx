@@ -38,14 +38,14 @@ export function Scores({ outcome, model }: { outcome: Outcome; model: Model<Risk
     <div ref={scrollToElement} className={css.result}>
       <Stack>
         {singleEntry ? (
-          <Verdict tone="neutral" then={singleEntry.random && `${t("drawn")}.`} of={outcome}>
+          <Verdict tone="neutral" detail={singleEntry.random && `${t("drawn")}.`} cachedResult={outcome}>
             {t("scoredOne", { reference: singleEntry.reference ?? "", score: score(singleEntry.score) })}
           </Verdict>
         ) : (
           <Verdict
             tone={scored.length === 0 ? "ended" : refused.length > 0 ? "suspended" : "valid"}
-            then={refused.length > 0 && t("refusedMany", { count: refused.length })}
-            of={outcome}
+            detail={refused.length > 0 && t("refusedMany", { count: refused.length })}
+            cachedResult={outcome}
           >
             {t("scoredMany", { count: scored.length })}
           </Verdict>
@@ -318,7 +318,7 @@ function ExportScores({ outcome, rows }: { outcome: Outcome; rows: ScoredEntry[]
   }
   return (
     <Actions>
-      <Export label={t("exportScores", { count: rows.length })} name="scores" rows={cells} of={outcome} />
+      <Export label={t("exportScores", { count: rows.length })} name="scores" rows={cells} cachedResult={outcome} />
       {refused.length > 0 && <small>{t("exportsRefused", { count: refused.length })}</small>}
     </Actions>
   );

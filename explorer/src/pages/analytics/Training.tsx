@@ -21,7 +21,7 @@ type Job = NonNullable<Awaited<ReturnType<typeof readJob>>["job"]>;
 
 export function Training({ models }: { models: Model[] }): ReactElement {
   const t = useText("analytics");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   // The open dialog: "start" for a new job, or the job whose cancellation the user must confirm.
   const [dialog, setDialog] = useState<"start" | Job>();
   const query = useQuery({
@@ -45,7 +45,7 @@ export function Training({ models }: { models: Model[] }): ReactElement {
     <>
       {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
       {job && <JobNote job={job} model={model} />}
-      {can("analyst") && (
+      {hasAnyRole("analyst") && (
         <Actions>
           {job?.status === "running" ? (
             job.step !== "registering" && <Button onClick={() => setDialog(job)}>{t("cancelTraining")}</Button>

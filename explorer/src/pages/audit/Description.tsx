@@ -45,7 +45,7 @@ export function Description({ name, checked, trust }: { name: string; checked: C
     <>
       <Stack>
         <small className={css.value}>{name}</small>
-        <Verdict tone={content.verdict.tone ?? "neutral"} then={content.verdict.detail}>
+        <Verdict tone={content.verdict.tone ?? "neutral"} detail={content.verdict.detail}>
           {content.verdict.text}
         </Verdict>
         {proven && (
@@ -135,7 +135,13 @@ function QueryForm(props: {
 function Value({ cell: { text, tone, detail, isCode }, whole }: { cell: Cell; whole?: boolean }): ReactElement {
   return (
     <div className={css.cell}>
-      {isCode ? <Hash value={text} whole={whole} /> : tone ? <Status tone={tone}>{text}</Status> : <bdi>{text}</bdi>}
+      {isCode ? (
+        <Hash value={text} showInFull={whole} />
+      ) : tone ? (
+        <Status tone={tone}>{text}</Status>
+      ) : (
+        <bdi>{text}</bdi>
+      )}
       {detail && <small>{detail}</small>}
     </div>
   );

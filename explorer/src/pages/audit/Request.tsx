@@ -210,7 +210,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
   const t = useText("request");
   const c = useText("common");
   const format = useFormat();
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const [rowLimit, setRowLimit] = useState(ROWS_PER_PAGE);
   const { mentions, damaged, recovering } = result;
   const isComplete = damaged === 0 && !recovering;
@@ -218,7 +218,11 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
   const searchTerms = [person.text, person.identifier].flatMap((it) => it ?? []);
   return (
     <>
-      <Verdict tone={isComplete ? "neutral" : "suspended"} then={!isComplete && t("incomplete")} of={result}>
+      <Verdict
+        tone={isComplete ? "neutral" : "suspended"}
+        detail={!isComplete && t("incomplete")}
+        cachedResult={result}
+      >
         {t(
           mentions.length > 0 ? "found" : isComplete && result.mappings.length === 0 ? "nothing" : "nothingYet",
           counts,
@@ -245,7 +249,10 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
               { title: c("version"), cell: (it) => <Version mention={it} /> },
               { title: t("fields"), cell: (it) => <Matches mention={it} /> },
               { title: t("holders"), cell: (it) => <Holders mention={it} /> },
-              can("supervisor") && { title: c("actions"), cell: (it) => <Erase mention={it} onErased={onErased} /> },
+              hasAnyRole("supervisor") && {
+                title: c("actions"),
+                cell: (it) => <Erase mention={it} onErased={onErased} />,
+              },
             ]}
           />
         </div>
@@ -261,7 +268,12 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
             )}
             {/* Damaged documents prevent the export, because the file would not show that it is incomplete. */}
             {damaged === 0 && (
-              <Export label={t("export")} name="access-request" rows={() => accessRequestRows(result)} of={result} />
+              <Export
+                label={t("export")}
+                name="access-request"
+                rows={() => accessRequestRows(result)}
+                cachedResult={result}
+              />
             )}
           </Actions>
         </>
@@ -297,7 +309,7 @@ function Version({ mention }: MentionProps): ReactElement {
           t("versionOf", { version: mention.version, newest: mention.newest_version ?? mention.version })}
       </span>
       <small>{mention.recorded_ms && <Day at={mention.recorded_ms} />}</small>
-      <State of={mention} />
+      <State copy={mention} />
     </div>
   );
 }
@@ -328,9 +340,9 @@ function Holders({ mention }: MentionProps): ReactNode {
         <Member id={holder.member} />{" "}
         <small className={css.unbroken}>{t("delivered", { day: format.day(holder.given_ms) })}</small>
       </span>
-      <HolderState of={holder} />
+      <HolderState holder={holder} />
       <div>
-        <HolderReads of={holder} none={t("noReads")} />
+        <HolderReads holder={holder} emptyText={t("noReads")} />
       </div>
     </div>
   ));

@@ -2,7 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
-import { startOf } from "../../shared/ledger";
+import { startOfDayMs } from "../../shared/ledger";
 import { DAY_MS, useFormat, useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { DayInput, Select, TextFilter } from "../../ui/fields";
@@ -64,10 +64,10 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   const [gaps, setGaps] = useState<Schemas["AuditGap"][]>([]);
   const format = useFormat();
   const { from, until, ...otherFilters } = filters.value;
-  const lastDayStartMs = startOf(until);
+  const lastDayStartMs = startOfDayMs(until);
   const query = {
     ...otherFilters,
-    from_ms: startOf(from),
+    from_ms: startOfDayMs(from),
     to_ms: lastDayStartMs === undefined ? undefined : lastDayStartMs + DAY_MS,
   };
   function action({ route, asked: parameters }: Entry): string {
@@ -81,7 +81,7 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   return (
     <>
       <p>{t(`lead.${kind}`)}</p>
-      <FilterBar of={filters.value}>
+      <FilterBar filters={filters.value}>
         <Select
           label={c("account")}
           blank={c("all")}

@@ -69,7 +69,7 @@ export function Verify(): ReactElement {
   const [trustFile, setTrustFile] = useState<Choice>();
   const draft = useDraft("scanned", { text: "" });
   const pinned = useTrust();
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const chosenTrust = useQuery({
     queryKey: ["chosen-trust", trustFile?.serial],
     queryFn: () => (trustFile ? readChosenTrust(trustFile.file) : null),
@@ -94,7 +94,7 @@ export function Verify(): ReactElement {
           <DownloadTrust />
         </Actions>
       )}
-      {can("auditor") && (
+      {hasAnyRole("auditor") && (
         <a href={`${baseUrl}/v1/ledger/genesis`} download="genesis.cbor">
           {proofText("downloadGenesis")}
         </a>

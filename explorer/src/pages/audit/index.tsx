@@ -12,9 +12,9 @@ import { Verify } from "./Verify";
 export default function Audit(): ReactElement {
   const t = useText("audit");
   const requestTitle = useText("request")("title");
-  const { can } = useSession();
-  const isAuditor = can("auditor");
-  const canHandleRequests = can("auditor", "supervisor");
+  const { hasAnyRole } = useSession();
+  const isAuditor = hasAnyRole("auditor");
+  const canHandleRequests = hasAnyRole("auditor", "supervisor");
   const trails = isAuditor ? (["reads", "accounts"] as const) : [];
   const tabs = canHandleRequests && (
     <Tabs

@@ -46,7 +46,7 @@ export function Conflict({ id, edit }: { id: string; edit: Edit }): ReactElement
                     {words.value("/author/pseudonym", get(version.author as Json, "/pseudonym"))},{" "}
                     {format.time(version.recorded_ms)}
                   </strong>
-                  <Changes of={version} />
+                  <Changes version={version} />
                 </div>
               ))
             }

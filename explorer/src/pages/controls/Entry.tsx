@@ -4,7 +4,7 @@ import { flushSync } from "react-dom";
 import { useLocation } from "wouter";
 import { api, requireFiled, ok, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
-import { type Edit, now, rebased, withoutBlanks, withRows } from "../../records/draft";
+import { type Edit, now, rebaseEdit, withoutBlanks, withBlankEntries } from "../../records/draft";
 import { get, isEqual, isWithin, type Json, type JsonObject, listAt, put, textAt } from "../../records/json";
 import { isProposed } from "../../records/proposals";
 import { documentOf } from "../../records/record";
@@ -106,13 +106,13 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
   // increases when a colleague files a correction in the meantime.
   const [began] = useState(version);
   const draft = useDraft<Edit>(name, {
-    document: withRows(initial),
+    document: withBlankEntries(initial),
     follows: version,
     base: initial,
     began,
     clashes: [],
   });
-  const edit = rebased(draft.value, version, initial);
+  const edit = rebaseEdit(draft.value, version, initial);
   const { document, follows } = edit;
   const clashes = edit.clashes.filter((it) => !isEqual(get(withoutBlanks(document), it), get(edit.base, it)));
   const [faults, setFaults] = useState<ValidationError[]>([]);
@@ -121,7 +121,7 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
 
   function change(pointer: string, value: Json | undefined): void {
     const changed = put(document, pointer, value);
-    draft.set({ ...edit, document: pointer === "/result" ? withRows(changed) : changed });
+    draft.set({ ...edit, document: pointer === "/result" ? withBlankEntries(changed) : changed });
     setFaults(faults.filter((it) => !isWithin(it.pointer, pointer) && !isWithin(pointer, it.pointer)));
   }
 
@@ -129,7 +129,7 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
     flushSync(() => {
       // Show the document as it was sent, without its blank entries, because the JSON pointers in the validation errors
       // refer to that document.
-      draft.set({ ...edit, document: withRows(sentDocument) });
+      draft.set({ ...edit, document: withBlankEntries(sentDocument) });
       setFaults(errors);
     });
     const invalidSelector = "[aria-invalid=true], [data-invalid=true] :is(input, select, button)";

@@ -17,16 +17,16 @@ import { useFieldGroups } from "./Content";
 
 export function OwnerActions({ result, isNewestVersion }: { result: Result; isNewestVersion: boolean }): ReactElement {
   const t = useText("controls");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const [open, setOpen] = useState(false);
   const document = documentOf(result);
   return (
     <Actions>
-      {isNewestVersion && !result.withdrawn && document && can("inspector", "officer") && (
+      {isNewestVersion && !result.withdrawn && document && hasAnyRole("inspector", "officer") && (
         <LinkButton href={`${pathOf(result)}/correct`}>{t("correct")}</LinkButton>
       )}
       {document && <Button onClick={() => setOpen(true)}>{t("disclose")}</Button>}
-      {isNewestVersion && <Withdraw subject={RESULTS} record={result} />}
+      {isNewestVersion && <Withdraw kind={RESULTS} record={result} />}
       {open && document && <Disclose result={result} document={document} onClose={() => setOpen(false)} />}
     </Actions>
   );

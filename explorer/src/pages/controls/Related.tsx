@@ -67,7 +67,7 @@ export function Related({ resultId, document }: { resultId: Id; document: JsonOb
   }
   const findingText = (row: Row): string =>
     row.subject
-      ? outline.found(row.subject)
+      ? outline.irregularities(row.subject)
       : factsOf(row)
           .categories.map((code) => t.code("category", code))
           .join(", ");

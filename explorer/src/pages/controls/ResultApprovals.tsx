@@ -14,6 +14,11 @@ export function ResultApprovals(): ReactElement {
   const words = useWords();
   const text = (it: Schemas["WaitingProposal"]): string => words.value("/result", get(documentOf(it), "/result"));
   return (
-    <Approvals subject={RESULTS} filing={t("file")} summary={{ title: t("field.result"), text }} content={Content} />
+    <Approvals
+      subject={RESULTS}
+      filingLabel={t("file")}
+      summary={{ title: t("field.result"), text }}
+      content={Content}
+    />
   );
 }

@@ -24,7 +24,7 @@ import { Related } from "./Related";
 export function ResultPage(id: Id): ReactElement {
   const t = useText("controls");
   const format = useFormat();
-  const { member, can } = useSession();
+  const { member, hasAnyRole } = useSession();
   const version = Number(useFilters("version").value.version) || undefined;
   const query = useResult(id, version, true);
   const document = query.data && documentOf(query.data);
@@ -38,16 +38,18 @@ export function ResultPage(id: Id): ReactElement {
     >
       <Loaded query={query}>
         {(result) => (
-          <Columns margin={<Provenance subject={RESULTS} record={result} limits={t("proofLimits")} />}>
+          <Columns margin={<Provenance kind={RESULTS} record={result} limits={t("proofLimits")} />}>
             <Stack>
-              <Notices subject={RESULTS} record={result} version={version}>
+              <Notices kind={RESULTS} record={result} version={version}>
                 <ResultVerdict result={result} />
               </Notices>
               {id.member === member && <OwnerActions result={result} isNewestVersion={!version} />}
-              {id.member !== member && document && can("supervisor", "inspector", "officer") && (
+              {id.member !== member && document && hasAnyRole("supervisor", "inspector", "officer") && (
                 <Actions>
-                  {can("inspector", "officer") && <LinkButton href={`${pathOf(id)}/answer`}>{t("answer")}</LinkButton>}
-                  {can("supervisor") && (
+                  {hasAnyRole("inspector", "officer") && (
+                    <LinkButton href={`${pathOf(id)}/answer`}>{t("answer")}</LinkButton>
+                  )}
+                  {hasAnyRole("supervisor") && (
                     <EraseCopy type={type} member={id.member} id={id.id} name={reference} onErased={reload} />
                   )}
                 </Actions>
@@ -57,9 +59,9 @@ export function ResultPage(id: Id): ReactElement {
             {document && <Related resultId={id} document={document} />}
             {document && <LinkedScans result={result} current={!version} />}
             {(version || result.version > 1) && (
-              <Versions subject={RESULTS} record={result} change={(it) => <Changes of={it} />} />
+              <Versions kind={RESULTS} record={result} describeChange={(it) => <Changes version={it} />} />
             )}
-            {id.member === member && <Holders subject={RESULTS} record={result} />}
+            {id.member === member && <Holders kind={RESULTS} record={result} />}
           </Columns>
         )}
       </Loaded>
@@ -83,7 +85,7 @@ function ResultVerdict({ result }: { result: Result }): ReactElement {
   const details = result.withdrawn ? [t.code("withdrawal", result.withdrawn)] : findings;
   const values = { owner: members.name(result.member), day: format.day(result.recorded_ms) };
   return (
-    <Verdict tone={toneOf(result)} then={details.map((it) => `${it}.`).join(" ")}>
+    <Verdict tone={toneOf(result)} detail={details.map((it) => `${it}.`).join(" ")}>
       {t(`verdict.${result.withdrawn ? "withdrawn" : finding}` as "verdict.withdrawn", values)}
     </Verdict>
   );

@@ -96,7 +96,7 @@ export function Results(): ReactElement {
   return (
     <>
       <div role="search" aria-label={t("title")}>
-        <FilterBar of={filters.value} className={css.filters}>
+        <FilterBar filters={filters.value} className={css.filters}>
           <TextFilter label={t("words")} {...filters.bind("text")} />
           <TextFilter label={t("identifier")} {...filters.bind("identifier")} />
           <TextFilter label={linkText("operator")} placeholder="eori NL555000111" {...filters.bind("operator")} />

@@ -18,8 +18,8 @@ const Charts = lazy(() => import("./Charts"));
 
 export default function Controls(): ReactElement {
   const t = useText("controls");
-  const { can, member } = useSession();
-  const isAuthor = can("inspector", "officer");
+  const { hasAnyRole, member } = useSession();
+  const isAuthor = hasAnyRole("inspector", "officer");
   const accessDenied = (
     <Page title={t("title")}>
       <ErrorNote error={new ApiError("role-required")} />
@@ -60,7 +60,7 @@ export default function Controls(): ReactElement {
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
   const t = useText("controls", "resultEntry", "common");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const [path] = useLocation();
   const tabs: [string, string][] = [
     ["/controls", t("results")],
@@ -76,7 +76,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
     </>
   );
   return (
-    <Page title={t("title")} actions={can("inspector", "officer") && entryButtons}>
+    <Page title={t("title")} actions={hasAnyRole("inspector", "officer") && entryButtons}>
       <Tabs tabs={tabs} />
       <Suspense fallback={<Loading />}>{children}</Suspense>
     </Page>

@@ -69,7 +69,7 @@ function DocumentVerdict({ view, isFromFile }: { view: View; isFromFile: boolean
   const t = useText("documents", "common");
   const format = useFormat();
   const members = useMembers();
-  const { member, can } = useSession();
+  const { member, hasAnyRole } = useSession();
   const [revoking, setRevoking] = useState(false);
   const values = {
     issuer: members.name(view.issuer),
@@ -80,10 +80,10 @@ function DocumentVerdict({ view, isFromFile }: { view: View; isFromFile: boolean
   };
   return (
     <Stack>
-      <Verdict tone={toneOf(view.standing)} then={isFromFile && view.standing === "valid" && t("unchanged")}>
+      <Verdict tone={toneOf(view.standing)} detail={isFromFile && view.standing === "valid" && t("unchanged")}>
         {t(`verdict.${view.standing}` as "verdict.valid", values)}
       </Verdict>
-      {can("officer") && view.issuer === member && REVOCABLE.includes(view.standing) && (
+      {hasAnyRole("officer") && view.issuer === member && REVOCABLE.includes(view.standing) && (
         <Actions>
           <Button onClick={() => setRevoking(true)}>{t("revoke")}</Button>
         </Actions>
@@ -192,7 +192,7 @@ function Provenance({ digest, view }: { digest: string; view: View | null }): Re
         name={`document-${digest.slice(0, 8)}`}
         limits={view?.goods && t("proofLimits")}
         load={() => ok(api.GET("/v1/documents/{document}/proof", { params, parseAs: "arrayBuffer" }))}
-        supports={(proven) => proofMatchesPage(proven, digest, view)}
+        matchesPage={(proven) => proofMatchesPage(proven, digest, view)}
       />
       {view && (
         <Facts
@@ -210,8 +210,8 @@ function Provenance({ digest, view }: { digest: string; view: View | null }): Re
       )}
       <TechnicalDetails
         items={[
-          [c("digest"), <Hash value={digest} whole />],
-          [t("holder"), view?.title?.holder && <Hash value={view.title.holder} whole />],
+          [c("digest"), <Hash value={digest} showInFull />],
+          [t("holder"), view?.title?.holder && <Hash value={view.title.holder} showInFull />],
           [c("transaction"), view && <TransactionId id={view.transaction} />],
         ]}
       />

@@ -16,15 +16,15 @@ export function IssuedDocuments(): ReactElement {
   const t = useText("documents");
   const c = useText("common");
   const members = useMembers();
-  const { member, can } = useSession();
+  const { member, hasAnyRole } = useSession();
   const filters = useFilters("issuer", "kind", "standing", "from", "until", "text");
   // The issuer defaults to this member, except in a text search. Only a text search can cover all issuers.
   const { text, issuer = text ? undefined : member } = filters.value;
   const query = { ...filters.value, issuer };
   return (
     <Stack>
-      {can("officer", "supervisor", "analyst", "auditor") && <TextSearch {...filters.bind("text")} />}
-      <FilterBar of={filters.value}>
+      {hasAnyRole("officer", "supervisor", "analyst", "auditor") && <TextSearch {...filters.bind("text")} />}
+      <FilterBar filters={filters.value}>
         <Select
           label={t("issuer")}
           blank={text ? c("all") : false}
@@ -57,7 +57,8 @@ export function IssuedDocuments(): ReactElement {
           {
             title: c("status"),
             sort: "status",
-            text: (it) => [t.code("standing", it.standing), members.left(it.issuer)].filter(Boolean).join(". "),
+            text: (it) =>
+              [t.code("standing", it.standing), members.departureText(it.issuer)].filter(Boolean).join(". "),
             cell: (it) => <DocumentStatus standing={it.standing} />,
           },
           {

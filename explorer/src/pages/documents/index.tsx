@@ -26,7 +26,7 @@ export default function Documents(): ReactElement {
 
 function Overview(): ReactElement {
   const t = useText("documents", "common");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const openFile = useOpenFile();
   const [issuing, setIssuing] = useState(false);
   const issueButton = (
@@ -35,7 +35,7 @@ function Overview(): ReactElement {
     </Button>
   );
   return (
-    <Page title={t("title")} actions={can("officer") && issueButton}>
+    <Page title={t("title")} actions={hasAnyRole("officer") && issueButton}>
       <Section title={t("check")}>
         <div className={css.check}>
           <FileDigest label={t("file")} onChange={openFile} />

@@ -111,7 +111,7 @@ function ProposalVerdict({ proposal }: Props): ReactElement {
     <>
       <Verdict
         tone={toneOf(proposal)}
-        then={
+        detail={
           needsBallot(proposal, member)
             ? t("yourBallot")
             : proposal.status === "accepted" && t.has(waitingKey) && t(waitingKey as "waiting.time", values)
@@ -144,7 +144,7 @@ function NewKeysAndAddresses({ proposal }: Props): ReactElement {
         items={[
           ...proposal.new_keys.map(({ member, node, purpose, key_id }): [string, ReactNode] => [
             `${holder(member, node)} · ${t.code("key", purpose)}`,
-            <Hash value={key_id} whole />,
+            <Hash value={key_id} showInFull />,
           ]),
           ...proposal.new_addresses.map(({ node, addresses }): [string, ReactNode] => [
             t("addressesOf", { node }),
@@ -160,7 +160,7 @@ function Modules({ proposal }: Props): ReactElement {
   const t = useText("governance");
   return (
     <Section title={t("modules")}>
-      <Facts items={proposal.modules.map((it) => [it.contract, <Hash value={it.code_hash} whole />])} />
+      <Facts items={proposal.modules.map((it) => [it.contract, <Hash value={it.code_hash} showInFull />])} />
       <p>{t("rebuild")}</p>
       <Command>
         {channel && `PRECINTO_CHANNEL=${channel} `}make verify-proposal PROPOSAL={proposal.id}

@@ -28,11 +28,11 @@ type ProposalPreview = { body: ProposalRequest; preview: Awaited<ReturnType<type
 
 export function Propose(): ReactElement {
   const t = useText("governance");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   return (
     <Page title={t("propose")} lead={t("proposeLead")}>
       <div className={css.form}>
-        {can("admin") ? <DraftLoader /> : <ErrorNote error={new ApiError("role-required")} />}
+        {hasAnyRole("admin") ? <DraftLoader /> : <ErrorNote error={new ApiError("role-required")} />}
       </div>
     </Page>
   );

@@ -20,9 +20,9 @@ type Step = "yes" | "no" | "withdraw";
 
 export function Steps({ proposal }: { proposal: Proposal }): ReactNode {
   const t = useText("governance");
-  const { member, can } = useSession();
+  const { member, hasAnyRole } = useSession();
   const [openStep, setOpenStep] = useState<Step>();
-  if (!can("admin")) return needsBallot(proposal, member) && <p>{t("adminVotes")}</p>;
+  if (!hasAnyRole("admin")) return needsBallot(proposal, member) && <p>{t("adminVotes")}</p>;
   const steps: Step[] = mayVote(proposal, member) ? ["yes", "no"] : [];
   if (proposal.status === "open" && proposal.proposer === member) steps.push("withdraw");
   if (steps.length === 0 && proposal.status !== "accepted" && !openStep) return null;

@@ -33,7 +33,7 @@ export default function Governance(): ReactElement {
 
 function Tab({ content }: { content: (overview: Overview) => ReactNode }): ReactElement {
   const t = useText("governance");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const query = useQuery(GOVERNANCE);
   const proposeButton = (
     <LinkButton kind="primary" href="/governance/propose">
@@ -41,7 +41,7 @@ function Tab({ content }: { content: (overview: Overview) => ReactNode }): React
     </LinkButton>
   );
   return (
-    <Page title={t("title")} actions={can("admin") && query.data?.enabled && proposeButton}>
+    <Page title={t("title")} actions={hasAnyRole("admin") && query.data?.enabled && proposeButton}>
       <Tabs
         tabs={[
           ["/governance", t("proposals")],

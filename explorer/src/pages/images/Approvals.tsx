@@ -20,7 +20,7 @@ export default function ScanApprovals(): ReactElement {
   return (
     <Approvals
       subject={SCANS}
-      filing={t("file")}
+      filingLabel={t("file")}
       summary={{ title: t("annotations"), text: (it) => listAt(documentOf(it), "/annotations").length }}
       content={ProposedScan}
     />
@@ -104,7 +104,7 @@ function ProposedScan({ id, document }: { id: string; document: JsonObject }): R
       />
       <details>
         <summary>{t("allFields")}</summary>
-        <Fields of={readFields(JSON.stringify(document))} />
+        <Fields fields={readFields(JSON.stringify(document))} />
       </details>
     </>
   );

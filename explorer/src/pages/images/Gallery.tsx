@@ -7,7 +7,7 @@ import { type ReactElement, useEffect } from "react";
 import { Link } from "wouter";
 import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
-import { SCANS, scansOf } from "../../records/scans/scans";
+import { SCANS, fetchScans } from "../../records/scans/scans";
 import { useFormat, useText } from "../../text";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { type Options, Select, TextFilter } from "../../ui/fields";
@@ -19,7 +19,7 @@ import { useFilters } from "../../ui/state";
 import { ExportAll } from "../../ui/tables";
 import css from "./images.module.css";
 import {
-  COMMON,
+  COMMON_OWNER,
   FILTERS,
   galleryPath,
   loadReport,
@@ -38,7 +38,7 @@ const PREVIEW_WIDTH = 320;
 
 export function Gallery(): ReactElement {
   const t = useText("images", "common");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const filters = useFilters(...FILTERS, "cursor");
   const { cursor, ...selection } = filters.value;
   const queryKey = ["library", "scans", filters.value];
@@ -71,7 +71,7 @@ export function Gallery(): ReactElement {
         <p role="status">
           <strong>{query.data && t("scanCount", { count: query.data.total })}</strong>
         </p>
-        {"answered" in queryOf(selection) && can(...SCANS.authors) && <p>{t("ownOmitted")}</p>}
+        {"answered" in queryOf(selection) && hasAnyRole(...SCANS.authors) && <p>{t("ownOmitted")}</p>}
         <small>{t("viewsReported")}</small>
         {isFiltered && <Link href="/images">{t("clearFilters")}</Link>}
       </Actions>
@@ -109,7 +109,7 @@ function ExportScans({ selection }: { selection: Selection }): ReactElement {
     <Actions>
       <ExportAll<Schemas["ScanOutline"]>
         name="scans"
-        load={(cursor) => scansOf({ ...queryOf(selection), cursor })}
+        load={(cursor) => fetchScans({ ...queryOf(selection), cursor })}
         columns={[
           { title: c("reference"), text: (it) => it.reference },
           { title: t("fileName"), text: (it) => it.file_name },
@@ -150,7 +150,7 @@ function Filters({
     refetchInterval: pollWhileIndexing,
   });
   const { member } = useSession();
-  const tables = useLabelTables().data?.tables.filter((it) => it.owner === member || it.owner === COMMON) ?? [];
+  const tables = useLabelTables().data?.tables.filter((it) => it.owner === member || it.owner === COMMON_OWNER) ?? [];
   // If several tables describe a label, the first table wins. The report adds the other labels, such as those of a
   // partner's table.
   const descriptions = new Map([
@@ -181,7 +181,7 @@ function Filters({
   }
   return (
     <div role="search" aria-label={t("title")}>
-      <FilterBar of={selection} className={css.grid}>
+      <FilterBar filters={selection} className={css.grid}>
         <TextFilter
           label={t("search")}
           value={selection.reference ?? ""}

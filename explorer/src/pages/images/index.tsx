@@ -18,7 +18,7 @@ const Upload = lazy(() => import("./upload/Upload"));
 
 export default function Images(): ReactElement {
   const t = useText("images");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   return (
     <Switch>
       <Route path="/images">
@@ -38,12 +38,12 @@ export default function Images(): ReactElement {
       </Route>
       <Route path="/images/new">
         <Page title={t("upload")}>
-          {can(...SCANS.authors) ? <Upload /> : <ErrorNote error={new ApiError("role-required")} />}
+          {hasAnyRole(...SCANS.authors) ? <Upload /> : <ErrorNote error={new ApiError("role-required")} />}
         </Page>
       </Route>
       <Route path="/images/batch">
         <Page title={t("uploadMany")}>
-          {can(...SCANS.authors) ? <Batch /> : <ErrorNote error={new ApiError("role-required")} />}
+          {hasAnyRole(...SCANS.authors) ? <Batch /> : <ErrorNote error={new ApiError("role-required")} />}
         </Page>
       </Route>
       <Route path="/images/:member/:id">
@@ -56,7 +56,7 @@ export default function Images(): ReactElement {
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
   const t = useText("images", "common");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const [path] = useLocation();
   const tabs: [string, string][] = [
     ["/images", t("gallery")],
@@ -72,7 +72,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
     </>
   );
   return (
-    <Page title={t("title")} actions={can(...SCANS.authors) && uploadButtons}>
+    <Page title={t("title")} actions={hasAnyRole(...SCANS.authors) && uploadButtons}>
       <Tabs tabs={tabs} />
       <Suspense fallback={<Loading />}>{children}</Suspense>
     </Page>

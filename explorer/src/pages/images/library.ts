@@ -4,7 +4,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import type { Tone } from "../../ui/marks";
 
 /** The `owner` value of a common table, which belongs to all members. */
-export const COMMON = "common";
+export const COMMON_OWNER = "common";
 
 export const FILTERS = ["reference", "member", "threat", "label", "scanner", "nature", "review"] as const;
 export type Selection = Partial<Record<(typeof FILTERS)[number], string>>;

@@ -4,7 +4,7 @@
  */
 import { useLocation, useSearchParams } from "wouter";
 import { allPending } from "../../records/proposals";
-import { scansOf, type } from "../../records/scans/scans";
+import { fetchScans, type } from "../../records/scans/scans";
 import { useText } from "../../text";
 import { announce } from "../../ui/feedback";
 import { allPages } from "../../ui/tables";
@@ -29,7 +29,7 @@ export const scanPathInList = (scan: Scan, selection: Selection, extraParams = {
 async function scansAfter({ member, id }: Scan, captured: string, filters: object): Promise<Scan[]> {
   const pendingIds = new Set((await allPending(type)).map((it) => it.id));
   return allPages(async (cursor = `${Date.parse(captured)}.${id}.${member}`) => {
-    const page = await scansOf({ ...filters, member, cursor });
+    const page = await fetchScans({ ...filters, member, cursor });
     const rows = page.rows.filter((it) => !pendingIds.has(it.id));
     return { rows, next: rows.length > 0 ? undefined : page.next };
   });

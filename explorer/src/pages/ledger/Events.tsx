@@ -45,7 +45,7 @@ function Subject({ event }: { event: Event }): ReactNode {
       .join(", ");
     return (
       <>
-        <OperatorLink of={authorization} /> {reason && `(${reason})`}
+        <OperatorLink authorization={authorization} /> {reason && `(${reason})`}
       </>
     );
   }
@@ -53,7 +53,7 @@ function Subject({ event }: { event: Event }): ReactNode {
     return (
       <>
         <WithheldOperator operator={event.withholding.operator} /> {decisionText(event.withholding)}{" "}
-        <ResultLink of={event.withholding} />
+        <ResultLink decision={event.withholding} />
       </>
     );
   if (event.mra) return <Link href="/operators/arrangements">{event.mra.id}</Link>;
@@ -78,7 +78,7 @@ function Subject({ event }: { event: Event }): ReactNode {
  */
 function WithheldOperator({ operator }: { operator: string }): ReactElement {
   const authorization = useWithholdings({ operator, lifted: true }).data?.[0]?.authorizations[0];
-  return authorization ? <OperatorLink of={authorization} /> : <Hash value={operator} />;
+  return authorization ? <OperatorLink authorization={authorization} /> : <Hash value={operator} />;
 }
 
 /** Links to the subject of an event that the API does not decode. */

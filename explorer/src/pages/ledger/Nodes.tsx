@@ -75,7 +75,7 @@ function HealthSummary({ nodes, status, problems }: Network): ReactElement {
     <>
       <Verdict
         tone={offlineCount === 0 && problems.length + historyWarnings.length === 0 ? "valid" : "suspended"}
-        then={t(isReady ? "writable" : "notReady")}
+        detail={t(isReady ? "writable" : "notReady")}
       >
         {t(offlineCount === 0 ? "allConnected" : "someOffline", { count: offlineCount, total: activeNodes.length })}
       </Verdict>

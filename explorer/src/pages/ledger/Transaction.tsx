@@ -42,7 +42,7 @@ export function Transaction({ id }: { id: string }): ReactElement {
           ) : (
             <>
               <TransactionVerdict transaction={transaction} />
-              <Hash value={id} whole />
+              <Hash value={id} showInFull />
             </>
           )
         }
@@ -136,7 +136,7 @@ function Provenance({ transaction, height }: { transaction: TransactionDetails; 
         name={`transaction-${transaction.id.slice(0, 8)}`}
         limits={t("proofLimits")}
         load={() => ok(api.GET("/v1/transactions/{id}/proof", { params: { path }, parseAs: "arrayBuffer" }))}
-        supports={(proven) => proofMatchesPage(proven, transaction)}
+        matchesPage={(proven) => proofMatchesPage(proven, transaction)}
       />
       {proofDisclosesGrounds && <Note tone="suspended">{withholdingText("proofDiscloses")}</Note>}
       <Facts

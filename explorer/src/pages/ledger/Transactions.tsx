@@ -1,7 +1,7 @@
 /** The list of transactions, newest first. */
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
-import { BlockLink, type ListedTransaction, Outcome, Sentence, startOf, useSentence } from "../../shared/ledger";
+import { BlockLink, type ListedTransaction, Outcome, Sentence, startOfDayMs, useSentence } from "../../shared/ledger";
 import { DAY_MS, useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { DayInput, Select } from "../../ui/fields";
@@ -20,7 +20,7 @@ export function useTransactionColumns(): Column<ListedTransaction>[] {
     {
       title: c("transaction"),
       text: sentence,
-      cell: (it) => <Sentence of={it} />,
+      cell: (it) => <Sentence transaction={it} />,
     },
     { title: t("outcome"), text: (it) => t.code("status", it.status), cell: (it) => <Outcome status={it.status} /> },
     { title: c("id"), text: (it) => it.id, cell: (it) => <Hash value={it.id} /> },
@@ -37,15 +37,15 @@ export function Transactions(): ReactElement {
   const contracts = useContracts().data?.contracts.map(({ name }) => [name, t.code("contract", name)] as const) ?? [];
   const statuses = ["committed", "rejected"].map((it) => [it, t.code("status", it)] as const);
   const { from, until, ...otherFilters } = filters.value;
-  const lastDayStartMs = startOf(until);
+  const lastDayStartMs = startOfDayMs(until);
   const query = {
     ...otherFilters,
-    from_ms: startOf(from),
+    from_ms: startOfDayMs(from),
     until_ms: lastDayStartMs === undefined ? undefined : lastDayStartMs + DAY_MS - 1,
   };
   return (
     <>
-      <FilterBar of={filters.value}>
+      <FilterBar filters={filters.value}>
         <Select
           label={c("administration")}
           blank={c("all")}

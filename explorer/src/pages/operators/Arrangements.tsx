@@ -35,7 +35,7 @@ function useArrangementText(): { coverageText: (mra: Mra) => string; periodText:
 export function Arrangements(): ReactElement {
   const t = useText("operators");
   const c = useText("common");
-  const { member, can } = useSession();
+  const { member, hasAnyRole } = useSession();
   const { coverageText, periodText } = useArrangementText();
   const [dialog, setDialog] = useState<{ mra: Mra; step: Step }>();
   const query = useQuery(ARRANGEMENTS);
@@ -57,7 +57,7 @@ export function Arrangements(): ReactElement {
               { title: c("parties"), cell: (it) => <Parties mra={it} /> },
               { title: t("covers"), text: coverageText },
               { title: t("period"), text: periodText },
-              can("supervisor") && { title: c("actions"), cell: nextStepButton },
+              hasAnyRole("supervisor") && { title: c("actions"), cell: nextStepButton },
             ]}
           />
         )}
@@ -73,7 +73,7 @@ function Parties({ mra }: { mra: Mra }): ReactElement[] {
   const members = useMembers();
   return mra.parties.map((member) => {
     const departure = mra.departures.find((it) => it.member === member);
-    const removalText = members.left(member);
+    const removalText = members.departureText(member);
     // A party can leave an arrangement only after accepting it.
     const accepted = nextStep(mra, member) === "leave";
     return (

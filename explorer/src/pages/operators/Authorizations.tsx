@@ -18,7 +18,7 @@ export function Authorizations(): ReactElement {
   const days = filters.value.ends_within_days;
   return (
     <>
-      <FilterBar of={filters.value}>
+      <FilterBar filters={filters.value}>
         <Select label={t("issuer")} blank={c("all")} options={members.filterOptions} {...filters.bind("member")} />
         <Select label={c("status")} blank={c("all")} options={standings} {...filters.bind("standing")} />
         <Select label={t("role")} blank={c("all")} options={t.options("role")} {...filters.bind("role")} />

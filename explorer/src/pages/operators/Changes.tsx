@@ -41,7 +41,7 @@ export function Changes({
   otherAuthorizations: OtherAuthorization[];
 }): ReactElement | null {
   const t = useText("operators");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   // A link with `?do=suspend` opens that dialog, if the status allows the change.
   const urlParams = useFilters("do");
   const [openChange, setOpenChange] = useState(
@@ -53,7 +53,7 @@ export function Changes({
     setOpenChange(undefined);
     if (urlParams.value.do) urlParams.set({ do: "" });
   }
-  if (!can("officer")) return null;
+  if (!hasAnyRole("officer")) return null;
   const isAmendable = CHANGES_BY_STATUS[authorization.standing]?.includes("amend");
   const isRenewable = isAmendable || authorization.standing === "expired";
   function openRenewal(): void {

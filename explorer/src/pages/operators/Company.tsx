@@ -77,7 +77,7 @@ export function BetterAuthorization(props: {
   return (
     <>
       {" "}
-      {t(eligible ? "otherEligible" : "otherValid")} <OperatorLink of={other} />
+      {t(eligible ? "otherEligible" : "otherValid")} <OperatorLink authorization={other} />
     </>
   );
 }
@@ -102,7 +102,7 @@ export function OtherAuthorizations({
                 title: t("number"),
                 cell: (authorization) => (
                   <>
-                    <OperatorLink of={authorization} />
+                    <OperatorLink authorization={authorization} />
                     <div>{authorization.name}</div>
                   </>
                 ),
@@ -110,7 +110,7 @@ export function OtherAuthorizations({
               { title: t("status"), cell: (it) => <Standing standing={it.standing} /> },
               { title: t("since"), cell: (it) => sinceDay(it) && <Day at={it.since_ms} /> },
               { title: t("issuer"), cell: (it) => <Issuer id={it.member} /> },
-              { title: t("eligible"), cell: (it) => <Eligible of={it} /> },
+              { title: t("eligible"), cell: (it) => <Eligible eligibility={it} /> },
             ]}
           />
         )}
@@ -160,7 +160,7 @@ export function CompanyFacts({ query, member, id }: CompanyProps): ReactElement 
   const eraseButton =
     id &&
     query.data &&
-    session.can("supervisor") &&
+    session.hasAnyRole("supervisor") &&
     (member !== session.member ? (
       <EraseCopy {...record} {...{ member, id }} />
     ) : (

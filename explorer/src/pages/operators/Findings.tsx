@@ -6,7 +6,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { READERS } from "../../records/paths";
 import { pathOf } from "../../records/results";
-import { useControlledText, useFoundText, useNotPermitted } from "../../shared/findings";
+import { useControlDateText, useCategoriesText, useNotPermittedText } from "../../shared/findings";
 import { useText } from "../../text";
 import { ErrorNote, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
@@ -22,7 +22,7 @@ export function useFindings(operator: string): FindingsQuery {
   return useQuery({
     queryKey: ["controls", "findings", operator],
     queryFn: () => ok(api.GET("/v1/aeo/findings", { params: { query: { operator } } })),
-    enabled: useSession().can(...READERS),
+    enabled: useSession().hasAnyRole(...READERS),
     gcTime: 0,
   });
 }
@@ -36,11 +36,11 @@ export function Findings(props: { query: FindingsQuery; onWithhold?: (result: st
   const { query, onWithhold } = props;
   const { member } = useSession();
   const t = useText("withholding");
-  const controlledText = useControlledText();
+  const controlledText = useControlDateText();
   const members = useMembers();
-  const findingText = useFoundText();
+  const findingText = useCategoriesText();
   const { findings = [], total = 0 } = query.data ?? {};
-  const notPermittedText = useNotPermitted(query.data);
+  const notPermittedText = useNotPermittedText(query.data);
   return (
     <div className={css.findings}>
       {query.error && (

@@ -66,7 +66,7 @@ type State = Awaited<ReturnType<typeof load>>;
 export function Operator(path: Id): ReactElement {
   const t = useText("operators", "common");
   const format = useFormat();
-  const { member, can } = useSession();
+  const { member, hasAnyRole } = useSession();
   const unchangedPeriodText = useUnchangedPeriodText();
   const filters = useFilters("on");
   const day = filters.value.on;
@@ -134,7 +134,7 @@ export function Operator(path: Id): ReactElement {
                 {!state.day && !state.authorization.issuer_left_ms && (
                   <Schedule
                     versions={state.versions}
-                    cancellableNumber={path.member === member && can("officer") ? path.number : undefined}
+                    cancellableNumber={path.member === member && hasAnyRole("officer") ? path.number : undefined}
                   />
                 )}
                 <div className={css.day}>
@@ -246,7 +246,7 @@ function OperatorVerdict({
   return (
     <>
       {" "}
-      <Verdict tone={isRefused ? "neutral" : toneOf(standing)} then={benefits}>
+      <Verdict tone={isRefused ? "neutral" : toneOf(standing)} detail={benefits}>
         {t(`verdict.${standing}` as "verdict.valid", values)}
       </Verdict>
       {issuer_left_ms && standing !== "issuer-left" && (
@@ -387,7 +387,7 @@ function Provenance({ state }: { state: State }): ReactElement {
         effectiveMs={state.asOf.effective_ms}
         load={() => load(false)}
         loadWithOperatorName={() => load(true)}
-        supports={(proven) => proofMatchesPage(proven, state)}
+        matchesPage={(proven) => proofMatchesPage(proven, state)}
       />
       <Facts
         items={[

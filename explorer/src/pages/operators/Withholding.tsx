@@ -4,7 +4,7 @@ import { api, requireCommitted, ok, type Schemas, WAIT } from "../../api/client"
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { EraseGrounds } from "../../shared/EraseGrounds";
-import { useFoundText } from "../../shared/findings";
+import { useCategoriesText } from "../../shared/findings";
 import { OperatorLink } from "../../shared/operators";
 import { type Decision, ResultLink, useDecisionText, useGrounds, useWithholdings } from "../../shared/withholdings";
 import { isoDay, useFormat, useText } from "../../text";
@@ -45,7 +45,7 @@ function availableActions({ withheld, hasArrangement }: Props): Action[] {
 export function FindingsAndWithholdings(props: Props): ReactElement {
   const { authorization, name, isToday, withheld } = props;
   const t = useText("withholding");
-  const { member, can } = useSession();
+  const { member, hasAnyRole } = useSession();
   const decisionText = useDecisionText();
   const { operator } = authorization;
   const findings = useFindings(operator);
@@ -55,7 +55,7 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
     sameFirmQuery.data?.filter(() => isToday).flatMap((it) => it.authorizations.slice(0, 1)) ?? [];
   const inheritedFrom = linkedOperators.find((it) => it.operator === withheld?.extends);
   const [openedForm, setForm] = useState<{ action: Action; result?: string }>();
-  const actions = isToday && can("supervisor") ? availableActions(props) : [];
+  const actions = isToday && hasAnyRole("supervisor") ? availableActions(props) : [];
   const canWithhold = actions.includes("withhold");
   // The page "Today" uses this parameter to open the form for a specific finding.
   const filters = useFilters("withhold_for");
@@ -80,7 +80,7 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
         <Note tone="suspended">
           {inheritedFrom && (
             <p>
-              {t("source")} <OperatorLink of={inheritedFrom} /> {inheritedFrom.name}
+              {t("source")} <OperatorLink authorization={inheritedFrom} /> {inheritedFrom.name}
             </p>
           )}
           {linkedOperators.some((it) => it !== inheritedFrom) && <p>{t("relatives")}</p>}
@@ -88,7 +88,7 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
             .filter((it) => it !== inheritedFrom)
             .map((linked) => (
               <p key={linked.operator}>
-                <OperatorLink of={linked} /> {linked.name}
+                <OperatorLink authorization={linked} /> {linked.name}
               </p>
             ))}
           {withheld?.unrecorded && <p>{t("unrecorded")}</p>}
@@ -97,7 +97,7 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
       {authorization.member === member &&
         activeWithholdings.map((decision) => (
           <Note key={decision.party} tone="suspended">
-            {decisionText(decision)} <ResultLink of={decision} />
+            {decisionText(decision)} <ResultLink decision={decision} />
           </Note>
         ))}
       {actions.length > 0 && (
@@ -139,7 +139,7 @@ function DecisionDialog({
 }: DecisionDialogProps): ReactElement {
   const t = useText("withholding", "operators", "common");
   const format = useFormat();
-  const findingText = useFoundText();
+  const findingText = useCategoriesText();
   const { member, number } = authorization;
   const draft = useDraft(`${action}:${member}/${number}:${result}`, {
     class: "",
@@ -213,7 +213,7 @@ export function Decisions({ operator }: { operator: string }): ReactElement | fa
               title: t("reason"),
               cell: (decision) => (
                 <>
-                  {groundsText(decision)} <ResultLink of={decision} />
+                  {groundsText(decision)} <ResultLink decision={decision} />
                 </>
               ),
             },

@@ -54,7 +54,7 @@ export default function Operators(): ReactElement {
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
   const t = useText("operators", "common");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const [path] = useLocation();
   const checkText = useText("listCheck");
   const watchText = useText("watch");
@@ -73,7 +73,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
   return (
     <Page
       title={t("title")}
-      actions={hasCreateButtons && can(isArrangementsTab ? "supervisor" : "officer") && createButtons}
+      actions={hasCreateButtons && hasAnyRole(isArrangementsTab ? "supervisor" : "officer") && createButtons}
     >
       <Tabs
         tabs={[

@@ -64,7 +64,7 @@ function Results({ results, q }: { results: SearchResults; q: string }): ReactEl
         replaces_held && !withdrawn ? (
           <Corrected />
         ) : state === "current" ? undefined : (
-          <State of={{ state, withdrawn }} />
+          <State copy={{ state, withdrawn }} />
         ),
     })),
     ...results.documents.map((text) => ({ kind: "document", text, href: `/documents/${text}` })),
@@ -115,7 +115,7 @@ function Results({ results, q }: { results: SearchResults; q: string }): ReactEl
       {results.indexing && <Note tone="suspended">{t("indexing")}</Note>}
       {results.unknown_identifiers && <Note tone="suspended">{controlsText("unknownIdentifiers")}</Note>}
       {results.more && <Note>{t("more")}</Note>}
-      {session.can(...READERS) && (
+      {session.hasAnyRole(...READERS) && (
         <p>
           <Link href={`/controls?${new URLSearchParams({ text: q })}`}>{t("inResults", { q })}</Link>
         </p>
@@ -134,7 +134,7 @@ function Operators({ label, rows }: { label: string; rows: SearchResults["operat
       rows={rows.toSorted((one, other) => Number(other.standing === "valid") - Number(one.standing === "valid"))}
       empty=""
       columns={[
-        { title: t("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
+        { title: t("operator"), cell: (it) => <OperatorLink authorization={it} name={it.name} /> },
         {
           title: t("status"),
           cell: (row) => (

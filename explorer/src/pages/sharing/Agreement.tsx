@@ -77,7 +77,7 @@ function AgreementVerdict({ agreement, agreements }: Props): ReactElement {
   };
   return (
     <>
-      <Verdict tone={TONES[state]} then={!ownParty && t("notParty")}>
+      <Verdict tone={TONES[state]} detail={!ownParty && t("notParty")}>
         {t(`verdict.${state}`, values)}
       </Verdict>
       {state === "unsigned" && ownParty?.initialled_ms && partyState(ownParty) === "initialled" && (
@@ -118,7 +118,7 @@ function Parties({ agreement, agreements }: Props): ReactElement {
 
 function Steps({ agreement }: { agreement: AgreementData }): ReactElement | null {
   const t = useText("sharing", "common");
-  const { member, can } = useSession();
+  const { member, hasAnyRole } = useSession();
   const [openStep, setOpenStep] = useState<Step>();
   const steps = stepsOf(agreement, member);
   const isSigningStep = (step: Step): boolean => step === "sign" || step === "initial";
@@ -134,7 +134,7 @@ function Steps({ agreement }: { agreement: AgreementData }): ReactElement | null
     announce(t("done"));
     await refresh("agreements");
   }
-  if (!can("supervisor") || !partyOf(agreement, member)) return null;
+  if (!hasAnyRole("supervisor") || !partyOf(agreement, member)) return null;
   return (
     <Actions>
       {steps.map((step) => (

@@ -24,7 +24,7 @@ export function Agreements(): ReactElement {
   const states = STATES.map((it) => [it, t(`state.${it}`)] as const);
   return (
     <>
-      <FilterBar of={filters.value}>
+      <FilterBar filters={filters.value}>
         <Select label={t("party")} blank={c("all")} options={members.filterOptions} {...filters.bind("party")} />
         <Select label={c("status")} blank={c("all")} options={states} {...filters.bind("status")} />
       </FilterBar>

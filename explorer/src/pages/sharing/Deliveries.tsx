@@ -23,7 +23,7 @@ type Count = "given" | "owed" | "held" | "lacking" | "refused";
 
 export function Deliveries(): ReactElement {
   const t = useText("erasure");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   return (
     <Loaded query={useExchange()}>
       {({ partners, erasures = [], lost = [], lost_files, recovery }) => (
@@ -32,9 +32,9 @@ export function Deliveries(): ReactElement {
           <Counts partners={partners} hasNoLosses={lost.length === 0 && !recovery} />
           {lost.length > 0 && <Losses losses={lost} kind="records" />}
           {lost_files && <Losses losses={[lost_files]} kind="files" />}
-          <Erasures of={erasures} />
+          <Erasures erasures={erasures} />
           <Reports partners={partners} />
-          {can("supervisor") && (
+          {hasAnyRole("supervisor") && (
             <Section title={t("received")}>
               <p>{t("receivedLead")}</p>
               <Actions>

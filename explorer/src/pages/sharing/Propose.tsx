@@ -24,7 +24,7 @@ const DEFAULT_RULES: Record<string, Rule> = { "control-result": { withheld: NOTE
 
 export function Propose(): ReactElement {
   const t = useText("sharing", "common");
-  const { can, member } = useSession();
+  const { hasAnyRole, member } = useSession();
   const filters = useFilters("replaces");
   const query = useQuery(AGREEMENTS);
   function renderForm(agreements: Agreement[]): ReactElement {
@@ -46,7 +46,7 @@ export function Propose(): ReactElement {
   return (
     <Page title={t("propose")} lead={t("termsLead")}>
       <div className={css.form}>
-        {can("supervisor") ? (
+        {hasAnyRole("supervisor") ? (
           <Loaded query={query}>{renderForm}</Loaded>
         ) : (
           <ErrorNote error={new ApiError("role-required")} />

@@ -37,14 +37,14 @@ export default function Sharing(): ReactElement {
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
   const t = useText("sharing");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const proposeButton = (
     <LinkButton kind="primary" href="/sharing/propose">
       {t("propose")}
     </LinkButton>
   );
   return (
-    <Page title={t("title")} actions={can("supervisor") && proposeButton}>
+    <Page title={t("title")} actions={hasAnyRole("supervisor") && proposeButton}>
       <Tabs
         tabs={[
           ["/sharing", t("matrix")],

@@ -154,7 +154,7 @@ function Provenance(shown: VersionOnDay): ReactElement {
         name={`table-${table.owner}-${table.name}`}
         limits={t("proofLimits")}
         load={() => ok(api.GET("/v1/tables/{owner}/{name}/proof", { params, parseAs: "arrayBuffer" }))}
-        supports={(proven) => proofMatchesPage(proven, shown)}
+        matchesPage={(proven) => proofMatchesPage(proven, shown)}
       />
       <Facts
         items={[

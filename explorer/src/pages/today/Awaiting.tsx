@@ -43,12 +43,12 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
   const t = useText("today");
   const c = useText("common");
   const format = useFormat();
-  const { account, member, can } = useSession();
+  const { account, member, hasAnyRole } = useSession();
   const members = useMembers();
   const proposalText = useProposalText();
   const [openReview, setOpenReview] = useState<{ title: string; proposal: RecordProposal }>();
-  const isSupervisor = can("supervisor");
-  const aeoProposals = useQuery({ ...AEO_PROPOSALS, enabled: can("supervisor", "officer") });
+  const isSupervisor = hasAnyRole("supervisor");
+  const aeoProposals = useQuery({ ...AEO_PROPOSALS, enabled: hasAnyRole("supervisor", "officer") });
   const arrangements = useQuery({ ...ARRANGEMENTS, enabled: isSupervisor });
   const agreements = useQuery({ ...AGREEMENTS, enabled: isSupervisor });
   const recordProposals = useQuery({ ...RECORD_PROPOSALS, enabled: isSupervisor });
@@ -58,15 +58,15 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
     enabled: isSupervisor,
     gcTime: 0,
   });
-  const keys = useQuery({ ...EXPIRING_KEYS, enabled: can("admin") });
-  const ballots = useQuery({ ...PENDING, enabled: can("admin") });
+  const keys = useQuery({ ...EXPIRING_KEYS, enabled: hasAnyRole("admin") });
+  const ballots = useQuery({ ...PENDING, enabled: hasAnyRole("admin") });
   const summary = useSummary();
 
   const partnerNames = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
   const items: PendingItem[] = [
     // Check the role again. Other sections share these queries, so a query can have cached data even if it is disabled
     // here.
-    ...((can("admin") && ballots.data) || [])
+    ...((hasAnyRole("admin") && ballots.data) || [])
       .filter((it) => needsBallot(it, member))
       .map(({ id, changes, expires_ms }) => ({
         id: `ballot-${id}`,

@@ -54,7 +54,7 @@ function useChangeDescription(): (change: Change) => [summary: string, detail?: 
       t("lost"),
       validAlternative && (
         <>
-          {operatorsText("validOther")} <OperatorLink of={validAlternative} />
+          {operatorsText("validOther")} <OperatorLink authorization={validAlternative} />
         </>
       ),
     ];

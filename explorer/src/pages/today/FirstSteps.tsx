@@ -19,25 +19,25 @@ const STEPS = [
 ] as const satisfies { name: string; role: Role; href: string }[];
 
 export function FirstSteps(): ReactElement | false {
-  const { account, genesis, can } = useSession();
+  const { account, genesis, hasAnyRole } = useSession();
   const key = `first-steps:${genesis}:${account.name}`;
   const [isHidden, setHidden] = useState(() => localStorage.getItem(key) !== null);
   useEffect(() => {
     if (isHidden) localStorage.setItem(key, "hidden");
   }, [isHidden, key]);
   // Show the checklist only on the main channel. An additional channel may lack the contracts that these steps need.
-  return !isHidden && !channel && can(...STEPS.map((it) => it.role)) && <Steps onHide={setHidden} />;
+  return !isHidden && !channel && hasAnyRole(...STEPS.map((it) => it.role)) && <Steps onHide={setHidden} />;
 }
 
 /** The checklist. It hides itself permanently when all steps are done, so that the page stops querying their state. */
 function Steps({ onHide }: { onHide: (isHidden: true) => void }): ReactElement | false {
   const t = useText("firstSteps");
   const c = useText("common");
-  const { member, can } = useSession();
+  const { member, hasAnyRole } = useSession();
   const users = useQuery({
     queryKey: ["users", "first-steps"],
     queryFn: () => ok(api.GET("/v1/users")),
-    enabled: can("admin"),
+    enabled: hasAnyRole("admin"),
     gcTime: 0,
   }).data?.users.filter((it) => !it.disabled && (it.has_password || it.sso));
   const ownAuthorizations = useQuery({
@@ -57,7 +57,7 @@ function Steps({ onHide }: { onHide: (isHidden: true) => void }): ReactElement |
     ),
   };
   // Only an administrator can read the accounts.
-  const steps = STEPS.filter((it) => it.name !== "accounts" || can("admin"));
+  const steps = STEPS.filter((it) => it.name !== "accounts" || hasAnyRole("admin"));
   const isComplete = steps.every((it) => done[it.name]);
   useEffect(() => {
     if (isComplete) onHide(true);
@@ -88,7 +88,7 @@ function Steps({ onHide }: { onHide: (isHidden: true) => void }): ReactElement |
             title: c("actions"),
             cell: ({ name, role, href }) =>
               !done[name] &&
-              (can(role) ? (
+              (hasAnyRole(role) ? (
                 <LinkButton href={href}>{t(`do.${name}`)}</LinkButton>
               ) : (
                 <small>{t("needsRole", { role: c.code("accountRole", role) })}</small>

@@ -13,7 +13,7 @@ export function Holder({ authorization, watched }: { authorization: Authorizatio
   const t = useText("watch");
   return (
     <>
-      <OperatorLink of={authorization} name={authorization.name} />{" "}
+      <OperatorLink authorization={authorization} name={authorization.name} />{" "}
       {watched && <b className={css.tag}>{t("watched")}</b>}
       {authorization.name && <code className={css.detail}>{authorization.number}</code>}
     </>
@@ -30,7 +30,7 @@ export function HolderStatus(props: {
   hidesSuspendLink?: boolean;
 }): ReactElement {
   const t = useText("watch");
-  const { member, can } = useSession();
+  const { member, hasAnyRole } = useSession();
   const { authorization } = props;
   return (
     <div className={css.status}>
@@ -38,7 +38,7 @@ export function HolderStatus(props: {
       {!props.hidesSuspendLink &&
         authorization.member === member &&
         authorization.standing === "valid" &&
-        can("officer") && (
+        hasAnyRole("officer") && (
           <Link
             href={`${operatorPath(authorization)}?do=suspend`}
             aria-label={`${t("suspend")} ${authorization.name ?? authorization.number}`}

@@ -6,7 +6,7 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
 import { pathOf } from "../../records/results";
-import { useControlledText, useFoundText } from "../../shared/findings";
+import { useControlDateText, useCategoriesText } from "../../shared/findings";
 import { operatorPath } from "../../shared/operators";
 import { useText } from "../../text";
 import { Button } from "../../ui/fields";
@@ -34,8 +34,8 @@ function Operators({ notice }: { notice: Notice }): ReactElement[] {
 
 export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismiss }): ReactElement {
   const t = useText("withholding", "watch", "operators", "common");
-  const findingText = useFoundText();
-  const controlledText = useControlledText();
+  const findingText = useCategoriesText();
+  const controlledText = useControlDateText();
   return (
     <>
       <div className={css.findings}>

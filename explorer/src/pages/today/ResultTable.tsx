@@ -6,7 +6,7 @@ import { useSession } from "../../api/session";
 import { useOutlineWords } from "../../records/outline";
 import { pathOf } from "../../records/results";
 import { useWords } from "../../records/words";
-import { useControlledText, useFoundText } from "../../shared/findings";
+import { useControlDateText, useCategoriesText } from "../../shared/findings";
 import { operatorPath } from "../../shared/operators";
 import { useFormat, useText } from "../../text";
 import { Button } from "../../ui/fields";
@@ -29,8 +29,8 @@ const shownFinding = ({ finding, before }: Notice): Finding | undefined =>
 
 function useFindingText(): (finding: Finding) => string {
   const outline = useOutlineWords();
-  const categoriesText = useFoundText();
-  return (it) => (it.subject && outline.found(it.subject)) || categoriesText(it);
+  const categoriesText = useCategoriesText();
+  return (it) => (it.subject && outline.irregularities(it.subject)) || categoriesText(it);
 }
 
 function FindingCell({ notice }: { notice: Notice }): ReactElement {
@@ -184,7 +184,7 @@ export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
   const t = useText("watch", "common");
   const fieldText = useText("resultFields");
   const findingText = useFindingText();
-  const controlledText = useControlledText();
+  const controlledText = useControlDateText();
   return (
     <>
       <div className={css.findings}>

@@ -47,7 +47,7 @@ export function Review(props: { title: string; proposal: RecordProposal; onClose
           {t("replacedHint")} {t("final")} {t("lastReplaced")}
         </Note>
       )}
-      {record && <Fields of={readFields(JSON.stringify(record))} />}
+      {record && <Fields fields={readFields(JSON.stringify(record))} />}
       <TechnicalDetails items={[[c("record"), <Hash value={id} />]]} />
       <p>{t("declineHint")}</p>
       {error && <ErrorNote error={error} />}

@@ -6,8 +6,8 @@ import { type ReactElement, type ReactNode, useRef, useState } from "react";
 import { Link } from "wouter";
 import { useSession } from "../../api/session";
 import { READERS } from "../../records/paths";
-import { useNotPermitted } from "../../shared/findings";
-import { countOf, type Notices } from "../../shared/watching";
+import { useNotPermittedText } from "../../shared/findings";
+import { countNotices, type Notices } from "../../shared/watching";
 import { useText } from "../../text";
 import { announce, Empty, ErrorNote, Loaded, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
@@ -33,11 +33,11 @@ const ROW_LIMITS = [10, 100, 1000];
  */
 export function StatusChanges({ children }: { children: (hasNotices: boolean) => ReactNode }): ReactElement {
   const t = useText("watch", "common");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const sectionRef = useRef<HTMLDivElement>(null);
   const [limit, setLimit] = useState(ROW_LIMITS[0] ?? 0);
   const query = useNotices(limit);
-  const notPermittedText = useNotPermitted(query.data);
+  const notPermittedText = useNotPermittedText(query.data);
   const [dismiss, error] = useDismiss(() => {
     announce(t("dismissed"));
     // Move the focus to the section, because the pressed button no longer exists.
@@ -66,7 +66,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       own_findings = [],
       total_own_findings = 0,
     } = notices;
-    const count = countOf(notices);
+    const count = countNotices(notices);
     const areResultsPending = total_results === undefined;
     // Withholdings, extensions and this member's findings can only be dismissed individually, so count only those that
     // the page has loaded.
@@ -76,7 +76,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       <>
         {count === 0 && (
           <Empty>
-            {t(areResultsPending || notPermittedText || !can(...READERS) ? "noStatusChanges" : "noChanges")}
+            {t(areResultsPending || notPermittedText || !hasAnyRole(...READERS) ? "noStatusChanges" : "noChanges")}
           </Empty>
         )}
         {extensions.length > 0 && <WithholdingTable kind="extensions" rows={extensions} dismiss={dismiss} />}
@@ -103,7 +103,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
   }
   // The section stays first after the last dismissal, because moving it would drop the focus.
   const [isFirst, setIsFirst] = useState(false);
-  const hasNotices = Boolean(query.data && countOf(query.data) > 0);
+  const hasNotices = Boolean(query.data && countNotices(query.data) > 0);
   if (!isFirst && hasNotices) setIsFirst(true);
   const section = (
     <div ref={sectionRef} className={css.changes} tabIndex={-1}>

@@ -52,10 +52,10 @@ export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
           cell: (row) => (
             <>
               <span className={dismiss && row.action === "withhold" ? css.loss : undefined}>{decisionText(row)}</span>{" "}
-              <ResultLink of={row} />
+              <ResultLink decision={row} />
               {row.source && (
                 <small className={css.detail}>
-                  {t("source")} <OperatorLink of={row.source} /> {row.source.name}
+                  {t("source")} <OperatorLink authorization={row.source} /> {row.source.name}
                 </small>
               )}
               {kind === "extensions" && (

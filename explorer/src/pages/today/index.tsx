@@ -15,7 +15,7 @@ import { OpenWithholdings } from "./Withholdings";
 export default function Today(): ReactElement {
   const t = useText("today");
   const format = useFormat();
-  const { member, members, can } = useSession();
+  const { member, members, hasAnyRole } = useSession();
   const check = useText("listCheck");
   return (
     <Page
@@ -27,7 +27,7 @@ export default function Today(): ReactElement {
       <OpenWithholdings />
       <OutstandingErasures />
       <FirstSteps />
-      {can("officer", "supervisor") && (
+      {hasAnyRole("officer", "supervisor") && (
         <Section title={t("expiring", { days: EXPIRY_WARNING_DAYS })}>
           <AuthorizationList
             filters={{ member, standing: "valid", ends_within_days: EXPIRY_WARNING_DAYS }}

@@ -28,7 +28,7 @@ export function useProposalText(): (proposal: RecordProposal) => string {
     const [type, drug, amount, unit] = ["/type", "/drug/type", "/quantity/amount", "/quantity/unit"].map((it) =>
       textAt(worst, it),
     );
-    const found = outline.found({
+    const found = outline.irregularities({
       found: [{ type, drug, amount, unit }],
       irregularities: listAt(result, "/irregularities").length,
     });

@@ -16,7 +16,7 @@ import { documentOf, reload } from "../record";
 import { RESULTS } from "../results";
 import { cargoOf, containersOf, isIrregular, proposedCargo, withCargo } from "./cargo";
 import { Losses } from "./Losses";
-import { useConflicts } from "./saving";
+import { useConflictHandler } from "./saving";
 import { SCANS, type StoredRecord, type } from "./scans";
 import { ThreatFields, useCodes } from "./ThreatFields";
 
@@ -57,7 +57,7 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
   const t = useText("scanFacts", "upload");
   const scanText = useText("scan");
   const format = useFormat();
-  const handleConflict = useConflicts();
+  const handleConflict = useConflictHandler();
   const concealments = useCodes("concealment-methods");
   const storedCargo = cargoOf(document);
   // The draft stores only the fields that the user changed. If a colleague saves a new version of the scan, the

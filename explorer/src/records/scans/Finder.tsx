@@ -10,7 +10,7 @@ import { Form } from "../../ui/forms";
 import { Day } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { type RelatedRecord, scanToRelatedRecord } from "../consignment";
-import { scansOf } from "./scans";
+import { fetchScans } from "./scans";
 
 /** The maximum number of matches that the dialog lists. */
 const MAX_MATCHES = 10;
@@ -29,7 +29,7 @@ async function findByReference(
 ): Promise<{ rows: RelatedRecord[]; hasMore: boolean }> {
   const query = { member, reference, limit: MAX_MATCHES };
   if (type === "reference-data") {
-    const { rows, next } = await scansOf(query);
+    const { rows, next } = await fetchScans(query);
     return { rows: rows.map(scanToRelatedRecord), hasMore: Boolean(next) };
   }
   const params = { path: { type }, query: { ...query, outline: true, withdrawn: false } };

@@ -12,7 +12,7 @@ import { documentOf } from "../record";
 import { SameConsignment } from "../SameConsignment";
 import { Correction } from "./Correction";
 import { Finder } from "./Finder";
-import { scansOf, type StoredRecord } from "./scans";
+import { fetchScans, type StoredRecord } from "./scans";
 
 /**
  * The control results of a scan. `isEditable` is true if the member owns the scan and the page shows its newest
@@ -50,7 +50,7 @@ export function LinkedScans({ result, current }: { result: StoredRecord; current
   const type = "reference-data";
   const query = { member: result.member, control_result: result.id };
   const load = async (): Promise<RelatedRecord[]> =>
-    (await allPages((cursor) => scansOf({ ...query, cursor }))).map(scanToRelatedRecord);
+    (await allPages((cursor) => fetchScans({ ...query, cursor }))).map(scanToRelatedRecord);
   const isEditable = current && result.member === member;
   return (
     <Links
@@ -74,11 +74,11 @@ interface Props {
 
 function Links({ consignment, linked, canLink, canUnlink, pairWith }: Props): ReactElement {
   const t = useText("scanFacts");
-  const { member, can } = useSession();
+  const { member, hasAnyRole } = useSession();
   // The dialog shows a search form until the user has chosen the record to link.
   const [dialog, setDialog] = useState<{ chosenId?: string; isUnlinking?: boolean }>();
   const { type } = consignment;
-  const isOfficer = can("officer");
+  const isOfficer = hasAnyRole("officer");
   const pair = dialog?.chosenId ? pairWith(dialog.chosenId) : undefined;
   const close = (): void => setDialog(undefined);
   function rowAction({ id, member: owner, isLinked }: RelatedRecord): ReactElement | false {

@@ -5,7 +5,7 @@ import { reload } from "../record";
 import { SCANS } from "./scans";
 
 /** Returns a handler for a failed save. It explains a conflict with another person, and loads that person's version. */
-export function useConflicts(onConflict?: () => void): (error: unknown) => Promise<never> {
+export function useConflictHandler(onConflict?: () => void): (error: unknown) => Promise<never> {
   const t = useText("scan");
   return async (error) => {
     const code = error instanceof ApiError && error.code;

@@ -14,7 +14,7 @@ export const factsOf = (record: StoredRecord): Facts => record.public.facts as F
 const PAGE_SIZE = 100;
 
 /** Returns a page of scans. Throws while the node builds its index, because scans would be missing. */
-export async function scansOf(query: object): Promise<{ rows: Schemas["ScanOutline"][]; next?: string | null }> {
+export async function fetchScans(query: object): Promise<{ rows: Schemas["ScanOutline"][]; next?: string | null }> {
   // The filter values can come from the URL, and the node validates them.
   const page = await ok(api.GET("/v1/library/scans", { params: { query: { limit: PAGE_SIZE, ...query } } }));
   if (page.indexing) throw new ApiError("index-incomplete", "", "", true);

@@ -7,7 +7,7 @@ import { useText } from "../../../text";
 import { Check, Input } from "../../../ui/fields";
 import { Section } from "../../../ui/layout";
 import { type Classes, useClasses } from "./classes";
-import { copyOf, isFrom, isUndecided, chosenShapeOf, keyOf } from "./decision";
+import { copyOf, isCopiedFrom, isUndecided, chosenShapeOf, keyOf } from "./decision";
 import type { EditorDraft } from "./draft";
 import { type MatchedObject, objectsOf } from "./matched";
 import { SawNothing, ShowButton } from "./Objects";
@@ -52,7 +52,7 @@ export function Decisions({ scan, viewer, draft }: Props): ReactElement {
   const { marks, decided } = draft;
   const objects = objectsOf(scan).filter((it) => it.marks.length > 0 && (!it.unanimous || !chosenShapeOf(it, draft)));
   function choose(object: MatchedObject, mark?: Annotation): void {
-    marks.set([...marks.all.filter((it) => !isFrom(object, it)), ...(mark ? [copyOf(mark)] : [])]);
+    marks.set([...marks.all.filter((it) => !isCopiedFrom(object, it)), ...(mark ? [copyOf(mark)] : [])]);
     marks.select(undefined);
     decided.onChange([...new Set([...decided.value, keyOf(object)])]);
   }

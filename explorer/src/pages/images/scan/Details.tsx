@@ -44,7 +44,7 @@ function CorrectButton({ id }: { id: string }): ReactElement {
 export function Details({ scan, isEditable }: { scan: ScanData; isEditable: boolean }): ReactElement {
   const t = useText("scan", "images", "codes", "common");
   const uploadText = useText("upload");
-  const { can } = useSession();
+  const { hasAnyRole } = useSession();
   const agreedObjects = useAgreedObjects(scan);
   const { record, content, review, labels } = scan;
   const facts = factsOf(record);
@@ -61,7 +61,10 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
       ? entries.map(({ description, hs }, index) => <p key={index}>{[description, hs && `(${hs})`].join(" ")}</p>)
       : undefined;
   return (
-    <Section title={t("details")} actions={isEditable && can(...SCANS.authors) && <CorrectButton id={record.id} />}>
+    <Section
+      title={t("details")}
+      actions={isEditable && hasAnyRole(...SCANS.authors) && <CorrectButton id={record.id} />}
+    >
       <Facts
         items={[
           [t("nature"), t.code("nature", facts.nature)],
@@ -75,7 +78,7 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
           [uploadText("field./goods/confirmed"), goods?.confirmed && uploadText.code("confirmed", goods.confirmed)],
           [t("consignment"), content?.identifiers?.flatMap((it) => it.value ?? []).join(", ")],
           // Omit this row for users who may read control results. They see the linked result in a separate section.
-          [t("controlResult"), content?.control_result && !can(...READERS) && t("linked")],
+          [t("controlResult"), content?.control_result && !hasAnyRole(...READERS) && t("linked")],
           [t("captured"), orWithheld(captured && <Time at={captured} />)],
           [t("scanner"), orWithheld([device?.maker, device?.model].filter(Boolean).join(" "))],
           [t("labelTable"), table && nameOf(table)],
@@ -91,7 +94,7 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
 const ANNOTATION_FIELDS = ["annotations", "answers", "agreement"];
 
 /** Returns a function that describes how a version of a scan differs from the previous version. */
-export function useChange(): (version: Version, before: Version) => string {
+export function useChangeDescription(): (version: Version, before: Version) => string {
   const t = useText("scan", "records");
   const format = useFormat();
   const members = useMembers();

@@ -8,15 +8,15 @@ import {
   cornersOf,
   distance,
   MAX_CORNERS,
-  moved,
+  moveShape,
   type Point,
   polygonThrough,
   problemOf,
-  reshaped,
+  moveCorner,
   type Shape,
   snap,
 } from "./geometry";
-import { distinct, type Kind, type LabelledShape, Labels, Outline, pointsText } from "./Outline";
+import { oneShapePerObject, type Kind, type LabelledShape, Labels, Outline, pointsText } from "./Outline";
 import { positionIn } from "./Pane";
 import css from "./scan.module.css";
 import type { Tools } from "./tools";
@@ -103,7 +103,7 @@ export function Drawing({ viewer, marks, tools, classes, backgroundShapes }: Pro
       const cornerHandle = handle(`corner ${corner}`, point, 5, (event) => {
         if (event.altKey && shape.polygon && points.length > 3)
           marks.update(index, { shape: { polygon: shape.polygon.toSpliced(corner, 1) } });
-        else beginGesture(event, index, (to) => reshaped(shape, corner, snap(to, view), view));
+        else beginGesture(event, index, (to) => moveCorner(shape, corner, snap(to, view), view));
       });
       if (shape.box || points.length >= MAX_CORNERS || distance(point, next) * scale < 4 * HIT_RADIUS_PX)
         return [cornerHandle];
@@ -155,7 +155,7 @@ export function Drawing({ viewer, marks, tools, classes, backgroundShapes }: Pro
           key={index}
           className={css.movable}
           onPointerDown={onMainPress((event) =>
-            beginGesture(event, index, (to, from) => moved(shape, { x: to.x - from.x, y: to.y - from.y }, view)),
+            beginGesture(event, index, (to, from) => moveShape(shape, { x: to.x - from.x, y: to.y - from.y }, view)),
           )}
         >
           <Outline {...{ viewer, shape, kind, colour }} />
@@ -163,7 +163,7 @@ export function Drawing({ viewer, marks, tools, classes, backgroundShapes }: Pro
       ))}
       <Labels
         viewer={viewer}
-        items={[...distinct(backgroundShapes.filter((it) => it.kind === "disputed")), ...visibleShapes]}
+        items={[...oneShapePerObject(backgroundShapes.filter((it) => it.kind === "disputed")), ...visibleShapes]}
       />
       {draggedShape && gesture.markIndex === undefined && (
         <Outline viewer={viewer} shape={draggedShape} kind="selected" colour={colour} />

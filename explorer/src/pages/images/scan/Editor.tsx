@@ -8,7 +8,7 @@ import { Link } from "wouter";
 import { api, requireFiled, ok, type Schemas, WAIT } from "../../../api/client";
 import { useSession } from "../../../api/session";
 import { Losses } from "../../../records/scans/Losses";
-import { useConflicts } from "../../../records/scans/saving";
+import { useConflictHandler } from "../../../records/scans/saving";
 import { useText } from "../../../text";
 import { announce, ErrorNote, Loaded } from "../../../ui/feedback";
 import { Button } from "../../../ui/fields";
@@ -55,7 +55,7 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
   const tools = useTools(viewer, marks, choice);
   const queue = useQueue(scan.record, scan.content?.captured, task);
   const hadConflict = useRef(false);
-  const handleConflict = useConflicts(() => (hadConflict.current = true));
+  const handleConflict = useConflictHandler(() => (hadConflict.current = true));
   const nextButton = useRef<HTMLButtonElement>(null);
   const unmountController = useRef(new AbortController());
   useEffect(() => {
@@ -158,10 +158,10 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
         alerts={alerts}
         submit={t(action)}
         onSubmit={() => save().then(onSaved)}
-        other={queue && { submit: t(`${action}AndNext`), onSubmit: saveAndNext, ref: nextButton }}
+        secondAction={queue && { submit: t(`${action}AndNext`), onSubmit: saveAndNext, ref: nextButton }}
         cancel={draft.changed ? t("discardDraft") : undefined}
         onCancel={discard}
-        further={queueLinks}
+        extraControls={queueLinks}
       >
         <div className={isAdjudicating ? css.beside : undefined}>
           <LightTable viewer={viewer} tools={<Toolbar {...{ tools, choice }} />} panes={[{ shapes }]} />

@@ -13,7 +13,7 @@ import { MAX_CONTRAST, type Pixels, valuesAt, windowOf } from "./pixels";
 import css from "./scan.module.css";
 import type { Viewer } from "./viewer";
 
-export const TABLE_ID = "light-table";
+export const LIGHT_TABLE_ID = "light-table";
 
 interface Props {
   viewer: Viewer;
@@ -39,7 +39,7 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
   ];
   return (
     <Stack>
-      {pixels?.contradicts && (
+      {pixels?.hasSizeMismatch && (
         <Note tone="ended">
           {t("contradicts", {
             recorded: `${view.width} × ${view.height}`,
@@ -48,7 +48,7 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
         </Note>
       )}
       {pixels?.exceedsDepth && <Note tone="ended">{t("exceedsDepth", { bits: view.bit_depth ?? 16 })}</Note>}
-      <section id={TABLE_ID} className={css.table} aria-label={t("lightTable")}>
+      <section id={LIGHT_TABLE_ID} className={css.table} aria-label={t("lightTable")}>
         <div className={css.bar}>
           {views.length > 1 && (
             <select
@@ -72,7 +72,7 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
               <div key={paneIndex}>
                 {title && <div className={css.title}>{title}</div>}
                 <Pane viewer={viewer} pixels={pixels} label={name(index)} focus={Boolean(tools)} onPoint={setPointer}>
-                  {viewer.overlay && shapes}
+                  {viewer.showsOverlay && shapes}
                 </Pane>
               </div>
             ))}
@@ -94,7 +94,7 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
           </a>
         </div>
       </section>
-      {pixels && !pixels.contradicts && pixels.width < view.width && (
+      {pixels && !pixels.hasSizeMismatch && pixels.width < view.width && (
         <small>{t("reduced", { size: `${pixels.width} × ${pixels.height}` })}</small>
       )}
     </Stack>
@@ -163,7 +163,7 @@ function Controls({ viewer }: { viewer: Viewer }): ReactElement {
         </Button>
         <Button onClick={viewer.reset}>{t("reset")}</Button>
       </div>
-      <Check label={t("annotations")} checked={viewer.overlay} onChange={viewer.setOverlay} />
+      <Check label={t("annotations")} checked={viewer.showsOverlay} onChange={viewer.setOverlay} />
     </>
   );
 }

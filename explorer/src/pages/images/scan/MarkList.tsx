@@ -60,7 +60,7 @@ export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) =>
 
 function Row(props: Props & { mark: DraftMark; index: number; focus: boolean; onRemove: () => void }): ReactElement {
   const { viewer, marks, mark, index } = props;
-  const { labels, classes, labelled, labelOf, meaningChangeOf } = props.choice;
+  const { labels, classes, createLabel, labelOf, meaningChangeOf } = props.choice;
   const t = useText("scan", "common");
   const { shape } = mark;
   const view = viewer.views[mark.image];
@@ -81,7 +81,7 @@ function Row(props: Props & { mark: DraftMark; index: number; focus: boolean; on
     required: true,
     autoFocus: props.focus,
     value: labelOf(mark),
-    onChange: (label: string) => marks.update(index, labelled(label), `${index} label`),
+    onChange: (label: string) => marks.update(index, createLabel(label), `${index} label`),
   };
   return (
     <fieldset

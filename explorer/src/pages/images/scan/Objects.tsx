@@ -8,7 +8,7 @@ import { Status } from "../../../ui/marks";
 import { Table } from "../../../ui/tables";
 import { useClasses } from "./classes";
 import { boundsOf, cornersOf } from "./geometry";
-import { TABLE_ID } from "./LightTable";
+import { LIGHT_TABLE_ID } from "./LightTable";
 import { isOverruled, type MatchedObject, objectsOf, effectiveMarks } from "./matched";
 import { type LabelledShape, Shapes, Swatch } from "./Outline";
 import { isFinal, type Mark, type ScanData, useAuthor, useAnnotationAuthor } from "./record";
@@ -39,7 +39,7 @@ export function ShowButton({ viewer, marks, text }: { viewer: Viewer; marks: Mar
   const t = useText("scan");
   function show(): void {
     viewer.show(marks[0]?.image ?? 0, boundsOf(marks.flatMap((it) => cornersOf(it.shape))));
-    document.getElementById(TABLE_ID)?.scrollIntoView({ block: "nearest" });
+    document.getElementById(LIGHT_TABLE_ID)?.scrollIntoView({ block: "nearest" });
   }
   return (
     <Button kind="link" title={t("show")} onClick={show}>

@@ -82,7 +82,7 @@ export function Labels({ viewer, items }: { viewer: Viewer; items: LabelledShape
 }
 
 /** Keeps one shape for each number, so that an object gets only one label. */
-export const distinct = (items: LabelledShape[]): LabelledShape[] => [
+export const oneShapePerObject = (items: LabelledShape[]): LabelledShape[] => [
   ...new Map(items.map((it) => [it.number, it])).values(),
 ];
 
@@ -93,7 +93,7 @@ export function Shapes({ viewer, items }: { viewer: Viewer; items: LabelledShape
       {items.map((it, index) => (
         <Outline key={index} viewer={viewer} {...it} />
       ))}
-      <Labels viewer={viewer} items={distinct(items)} />
+      <Labels viewer={viewer} items={oneShapePerObject(items)} />
     </>
   );
 }

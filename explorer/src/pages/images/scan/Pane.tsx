@@ -68,7 +68,7 @@ export function Pane({ viewer, pixels, label, focus, onPoint, children }: Props)
       f: viewer.fit,
       a: viewer.autoLevels,
       i: () => viewer.adjust({ invert: !levels.invert }),
-      h: () => viewer.setOverlay(!viewer.overlay),
+      h: () => viewer.setOverlay(!viewer.showsOverlay),
       arrowleft: () => viewer.pan({ x: PAN_STEP_PX, y: 0 }),
       arrowright: () => viewer.pan({ x: -PAN_STEP_PX, y: 0 }),
       arrowup: () => viewer.pan({ x: 0, y: PAN_STEP_PX }),

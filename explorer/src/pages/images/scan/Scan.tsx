@@ -51,7 +51,7 @@ export default function Scan({ member, id }: Id): ReactElement {
 
   const { pseudonym } = session.account;
   const isCurrent = firstView && scan?.review && !scan.record.withdrawn;
-  const canEdit = isCurrent && member === session.member && session.can(...SCANS.authors);
+  const canEdit = isCurrent && member === session.member && session.hasAnyRole(...SCANS.authors);
   const allowedModes = {
     compare: firstView && (scan?.review?.annotators ?? 0) > 1 && scan?.annotations.some((it) => it.author),
     // The adjudicator cannot annotate: their shapes are the final decision, which only a new adjudication can change.
@@ -83,10 +83,10 @@ export default function Scan({ member, id }: Id): ReactElement {
       {MODES.filter((it) => allowedModes[it]).map(modeButton)}
       {isCurrent &&
         member !== session.member &&
-        session.can("annotator") &&
+        session.hasAnyRole("annotator") &&
         scan.annotations.length > 0 &&
         !scan.record.public.endorsed_by.includes(session.member) && <Agree record={scan.record} />}
-      {scan && !version && member === session.member && <Withdraw subject={SCANS} record={scan.record} />}
+      {scan && !version && member === session.member && <Withdraw kind={SCANS} record={scan.record} />}
       {scan?.content && member !== session.member && (
         <EraseCopy type={SCANS.type} {...{ member, id }} name={reference} onErased={query.refetch} />
       )}

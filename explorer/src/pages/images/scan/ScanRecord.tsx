@@ -9,7 +9,7 @@ import { LinkedResults } from "../../../records/scans/Links";
 import { SCANS } from "../../../records/scans/scans";
 import { useText } from "../../../text";
 import { Columns } from "../../../ui/layout";
-import { Details, useChange } from "./Details";
+import { Details, useChangeDescription } from "./Details";
 import type { ScanData, View } from "./record";
 import css from "./scan.module.css";
 
@@ -23,9 +23,9 @@ const hasDigests = ({ disclosure: { fields } }: Disclosed, views: View[]): boole
 export function ScanRecord({ scan, children }: { scan: ScanData; children?: ReactNode }): ReactElement {
   const t = useText("scan");
   const { member } = useSession();
-  const describeChange = useChange();
+  const describeChange = useChangeDescription();
   const { record, content, review } = scan;
-  const recordProps = { subject: SCANS, record };
+  const recordProps = { kind: SCANS, record };
   const isOwn = record.member === member;
   const isEditable = isOwn && Boolean(review && content) && !record.withdrawn;
   const views = content?.images ?? [];
@@ -58,7 +58,7 @@ export function ScanRecord({ scan, children }: { scan: ScanData; children?: Reac
       {children}
       <Details {...{ scan, isEditable }} />
       <LinkedResults scan={record} isEditable={isEditable} />
-      {(!review || record.version > 1) && <Versions {...recordProps} change={describeChange} />}
+      {(!review || record.version > 1) && <Versions {...recordProps} describeChange={describeChange} />}
       {isOwn && <Holders {...recordProps} />}
     </Columns>
   );

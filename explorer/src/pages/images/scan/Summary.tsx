@@ -26,7 +26,7 @@ export function Summary({ scan, version, hasViewableImages, hidesAnnotations }: 
   const { by: adjudicator, decided: decidedAt, reason } = content?.adjudication ?? {};
   return (
     <Stack>
-      <Notices subject={SCANS} {...{ record, version }}>
+      <Notices kind={SCANS} {...{ record, version }}>
         {hidesAnnotations ? <Verdict tone="neutral">{t("oneAnswer")}</Verdict> : <Result scan={scan} />}
         {decidedAt && (
           <p>
@@ -48,7 +48,7 @@ function Result({ scan: { record, content, review, annotations } }: { scan: Scan
   const members = useMembers();
   if (record.withdrawn) {
     return (
-      <Verdict tone="neutral" then={`${t.code("withdrawal", record.withdrawn)}.`}>
+      <Verdict tone="neutral" detail={`${t.code("withdrawal", record.withdrawn)}.`}>
         {t("verdict.withdrawn", { owner: members.name(record.member), day: format.day(record.recorded_ms) })}
       </Verdict>
     );
@@ -72,7 +72,7 @@ function Result({ scan: { record, content, review, annotations } }: { scan: Scan
   const foundNothing = isSettled ? consensus.length === 0 : state === "proposed" && annotations.length === 0;
   if (isSettled && foundNothing && categories.length > 0) {
     return (
-      <Verdict tone="suspended" then={endorsementText}>
+      <Verdict tone="suspended" detail={endorsementText}>
         {t("threatUnseen")}
       </Verdict>
     );
@@ -82,7 +82,7 @@ function Result({ scan: { record, content, review, annotations } }: { scan: Scan
     !foundNothing &&
     t("measured", { annotators, overlap: format.number(overlap, { style: "percent" }) });
   return (
-    <Verdict tone={toneOf(state)} then={[overlapText, endorsementText].filter(Boolean).join(" ")}>
+    <Verdict tone={toneOf(state)} detail={[overlapText, endorsementText].filter(Boolean).join(" ")}>
       {state === "contested" && unsettledCount > 0
         ? t("disagree", { open: unsettledCount, total: objects.length })
         : t.code(foundNothing ? "nothing" : "verdict", state)}

@@ -3,7 +3,7 @@ import type { ReactElement } from "react";
 import { useText } from "../../../text";
 import { Note } from "../../../ui/feedback";
 import { Select } from "../../../ui/fields";
-import { COMMON } from "../library";
+import { COMMON_OWNER } from "../library";
 import css from "./scan.module.css";
 import { nameOf, type TableChoice } from "./table";
 
@@ -21,7 +21,7 @@ export function TableField({ choice }: { choice: TableChoice }): ReactElement {
             blank={chosen ? false : undefined}
             options={availableTables.map((it) => [
               nameOf(it),
-              it.owner === COMMON ? t("commonTable", { table: nameOf(it) }) : nameOf(it),
+              it.owner === COMMON_OWNER ? t("commonTable", { table: nameOf(it) }) : nameOf(it),
             ])}
             value={chosen ? nameOf(chosen) : ""}
             onChange={choice.choose}

@@ -12,7 +12,7 @@ export function Unseen({ viewer }: { viewer: Viewer }): ReactElement | null {
   const t = useText("scan");
   const format = useFormat();
   // Ignore the current view while it is loading, because the editor already refuses to save during that time.
-  const unseen = viewer.unseen.filter((it) => it !== viewer.index || !viewer.pixels?.isPending);
+  const unseen = viewer.unseenViewIndexes.filter((it) => it !== viewer.index || !viewer.pixels?.isPending);
   if (unseen.length === 0) return null;
   const views = format.list(unseen.map((it) => format.number(it + 1)));
   return (

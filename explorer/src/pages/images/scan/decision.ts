@@ -24,12 +24,12 @@ export function initialAdjudication(scan: ScanData): { marks: DraftMark[]; decid
 }
 
 /** Whether the adjudicator copied a draft shape from one of the object's annotations. */
-export const isFrom = ({ annotations }: MatchedObject, { source }: DraftMark): boolean =>
+export const isCopiedFrom = ({ annotations }: MatchedObject, { source }: DraftMark): boolean =>
   source !== undefined && annotations.includes(source);
 
 /** Returns the final shape that the adjudicator chose for an object, if any. */
 export const chosenShapeOf = (object: MatchedObject, { marks }: EditorDraft): DraftMark | undefined =>
-  marks.all.find((it) => isFrom(object, it));
+  marks.all.find((it) => isCopiedFrom(object, it));
 
 export const isUndecided = (object: MatchedObject, draft: EditorDraft): boolean =>
   !chosenShapeOf(object, draft) && !draft.decided.value.includes(keyOf(object));

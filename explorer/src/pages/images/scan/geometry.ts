@@ -52,7 +52,7 @@ export const polygonThrough = (points: Point[]): Shape => ({
 });
 
 /** Moves a shape, at most to the edge of the image. */
-export function moved(shape: Shape, offset: Point, image: Size): Shape {
+export function moveShape(shape: Shape, offset: Point, image: Size): Shape {
   const corners = cornersOf(shape);
   const { x, y, width, height } = boundsOf(corners);
   const dx = clamp(offset.x, -x, image.width - x - width);
@@ -62,7 +62,7 @@ export function moved(shape: Shape, offset: Point, image: Size): Shape {
 }
 
 /** Moves one corner. In a box, the opposite corner stays in place. */
-export function reshaped(shape: Shape, corner: number, to: Point, image: Size): Shape {
+export function moveCorner(shape: Shape, corner: number, to: Point, image: Size): Shape {
   if (shape.polygon) return { polygon: shape.polygon.with(corner, { x: String(to.x), y: String(to.y) }) };
   return boxAround([snap(cornersOf(shape)[(corner + 2) % 4] ?? to, image), to]);
 }

@@ -29,7 +29,7 @@ export interface Pixels extends DecodedPng {
   /** Whether the values need more bits than the record states. */
   exceedsDepth: boolean;
   /** Whether the file's size or proportions differ from those in the record. */
-  contradicts: boolean;
+  hasSizeMismatch: boolean;
 }
 
 export interface Levels {
@@ -51,7 +51,7 @@ export async function loadPixels({ member, id }: Id, view: View): Promise<Pixels
   // down.
   const contradicts =
     png.width !== Math.min(width, view.width) || Math.abs(png.height - (png.width * view.height) / view.width) >= 1;
-  return { ...png, ...rangeOf(png, view.bit_depth), contradicts };
+  return { ...png, ...rangeOf(png, view.bit_depth), hasSizeMismatch: contradicts };
 }
 
 /** Counts the samples of an area by their value. */

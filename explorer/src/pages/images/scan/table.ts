@@ -2,7 +2,7 @@
 import type { Schemas } from "../../../api/client";
 import { useSession } from "../../../api/session";
 import { useDraft } from "../../../ui/state";
-import { COMMON } from "../library";
+import { COMMON_OWNER } from "../library";
 import { type Classes, classesOf, useClasses } from "./classes";
 import type { DraftMark, LabelMeaning, EditorDraft } from "./draft";
 import type { ScanData, Taxonomy } from "./record";
@@ -20,7 +20,7 @@ export interface TableChoice {
   labels?: string[];
   classes: Classes;
   /** Creates a shape's label from a code of the chosen table. */
-  labelled: (code: string) => Label;
+  createLabel: (code: string) => Label;
   /** Returns the old and the new meaning of a label if the chosen table changes its meaning. */
   meaningChangeOf: (label: Label) => { before: LabelMeaning; now: LabelMeaning } | undefined;
   /** Returns the label's code, or an empty string if the chosen table changes its meaning. */
@@ -42,7 +42,7 @@ export const nameOf = (it: Taxonomy): string => `${it.table} ${it.version}`;
  * there are no common ones. With several candidates, there is no default.
  */
 function defaultTable(tables: LabelTable[]): LabelTable | undefined {
-  const common = tables.filter((it) => it.owner === COMMON);
+  const common = tables.filter((it) => it.owner === COMMON_OWNER);
   const candidates = common.length > 0 ? common : tables;
   return new Set(candidates.map((it) => it.table)).size === 1 ? candidates[0] : undefined;
 }
@@ -54,7 +54,7 @@ export function useTableChoice(scan: ScanData, tables: LabelTable[], draft: Edit
   // scan already has a table, the choice applies only to this scan.
   const rememberedChoice = useDraft("label-table", { table: "" });
   const current = scan.labels?.table ?? scan.content?.taxonomy;
-  const usableTables = tables.filter((it) => it.owner === member || it.owner === COMMON);
+  const usableTables = tables.filter((it) => it.owner === member || it.owner === COMMON_OWNER);
   const isCurrentUsable = !current || usableTables.some((it) => nameOf(it) === nameOf(current));
   const availableTables = isCurrentUsable ? usableTables : [current, ...usableTables];
   const requestedName = current ? draft.table.value : rememberedChoice.value.table;
@@ -69,7 +69,7 @@ export function useTableChoice(scan: ScanData, tables: LabelTable[], draft: Edit
   };
   return {
     meaningChangeOf,
-    labelled: (label) => ({ label, sense: chosenTable && meaningIn(chosenTable, label) }),
+    createLabel: (label) => ({ label, sense: chosenTable && meaningIn(chosenTable, label) }),
     labelOf: (it) => (meaningChangeOf(it) ? "" : it.label),
     availableTables,
     current,

@@ -29,7 +29,7 @@ export interface Tools {
   actionFor: (event: KeyPress) => (() => void) | undefined;
 }
 
-export function useTools(viewer: Viewer, marks: Marks, { labels, labelled, labelOf }: TableChoice): Tools {
+export function useTools(viewer: Viewer, marks: Marks, { labels, createLabel, labelOf }: TableChoice): Tools {
   const [tool, setTool] = useState<Tool>("box");
   const [pickedLabel, setPickedLabel] = useState<Label>({ label: "" });
   const [openPolygon, setOpenPolygon] = useState({ image: 0, corners: [] as Point[] });
@@ -45,7 +45,7 @@ export function useTools(viewer: Viewer, marks: Marks, { labels, labelled, label
 
   /** Adds a shape. If it has no label yet, it stays selected, so that the user can press a digit to choose one. */
   function add(shape: Shape): void {
-    marks.set([...marks.all, { image: viewer.index, ...labelled(label), shape }]);
+    marks.set([...marks.all, { image: viewer.index, ...createLabel(label), shape }]);
     marks.select(label ? undefined : marks.all.length);
   }
   function closePolygon(): void {
@@ -60,8 +60,8 @@ export function useTools(viewer: Viewer, marks: Marks, { labels, labelled, label
     if (tool !== "select") marks.select(undefined);
   }
   function pickLabel(label: string): void {
-    setPickedLabel(labelled(label));
-    if (selected !== undefined) marks.update(selected, labelled(label), `${selected} label`);
+    setPickedLabel(createLabel(label));
+    if (selected !== undefined) marks.update(selected, createLabel(label), `${selected} label`);
   }
   function typeDigit(digit: number, time: number): void {
     const combinedNumber = typedNumber.current.number * 10 + digit;

@@ -25,7 +25,7 @@ export interface Viewer {
   /** The query for the view's pixels; absent if the node cannot render a preview of the file's format. */
   pixels?: UseQueryResult<Pixels>;
   /** The indexes of the views whose pixels have not been shown. */
-  unseen: number[];
+  unseenViewIndexes: number[];
   /** The size of a pane on the screen. */
   pane: Size;
   setPane: (size: Size) => void;
@@ -46,7 +46,7 @@ export interface Viewer {
   autoLevels: () => void;
   reset: () => void;
   /** Whether the annotations are drawn over the image. */
-  overlay: boolean;
+  showsOverlay: boolean;
   setOverlay: (shown: boolean) => void;
 }
 
@@ -109,9 +109,9 @@ export function useViewer(record: StoredRecord, views: [View, ...View[]]): Viewe
   }
   return {
     id: record,
-    ...{ views, view, choose, pane, setPane, zoom, scale, toImage, levels, adjust, overlay, setOverlay },
+    ...{ views, view, choose, pane, setPane, zoom, scale, toImage, levels, adjust, showsOverlay: overlay, setOverlay },
     index: views.indexOf(view),
-    unseen: views.flatMap((it, index) => (seenDigests.includes(it.sha256) ? [] : index)),
+    unseenViewIndexes: views.flatMap((it, index) => (seenDigests.includes(it.sha256) ? [] : index)),
     pixels: enabled ? pixels : undefined,
     toPane: (it) => ({ x: origin.x + it.x * scale, y: origin.y + it.y * scale }),
     zoomBy: (factor, around = middle) => moveCamera(factor, around, { x: 0, y: 0 }),

@@ -7,7 +7,7 @@ import { digestOf, upload } from "../../../api/files";
 import { localTime } from "../../../records/draft";
 import { isWithin } from "../../../records/json";
 import { allPending } from "../../../records/proposals";
-import { scansOf, type } from "../../../records/scans/scans";
+import { fetchScans, type } from "../../../records/scans/scans";
 import { pagesOf } from "../../../ui/paging";
 import { scanPath } from "../library";
 import type { Content } from "../scan/record";
@@ -97,7 +97,7 @@ export async function prepareBatchUpload({
   async function readCovers(): Promise<Map<string, ScanLink>> {
     const scansByCover = new Map<string, ScanLink>();
     const limits = { maxPages: MAX_SEARCHED_PAGES, tooLong: libraryTooLargeMessage, signal };
-    for await (const scans of pagesOf((cursor) => scansOf({ member, cursor }), limits))
+    for await (const scans of pagesOf((cursor) => fetchScans({ member, cursor }), limits))
       for (const it of scans)
         if (it.cover) scansByCover.set(it.cover.sha256, { reference: it.reference ?? "", href: scanPath(it) });
     return scansByCover;

@@ -47,7 +47,7 @@ export function CheckList(): ReactElement {
   const schemes = useSchemeOptions();
   const draft = useDraft("list-check", { text: "", date: "", role: "", type: "", scheme: "", ...DEFAULT_FILE_OPTIONS });
   const { text, sheet, encoding, separator, ...criteria } = draft.value;
-  const withFindings = useSession().can(...READERS);
+  const withFindings = useSession().hasAnyRole(...READERS);
   const resultFilters = useFilters("outcome", "page");
   const [, rerender] = useReducer((count: number) => count + 1, 0);
   const { file, preview, column, parts, request, problem } = checkState;

@@ -35,7 +35,7 @@ export function Queue({ checkResult, unconfirmedRows, row, onMove }: Props): Rea
   const panel = useRef<HTMLElement>(null);
   useEffect(() => panel.current?.focus(), [row.position]);
   const [remember, setRemember] = useState(true);
-  const mayRemember = useSession().can("officer") && Boolean(row.spelling);
+  const mayRemember = useSession().hasAnyRole("officer") && Boolean(row.spelling);
   const count = checkResult.rows.filter((it) => it.group === row.group).length;
   function throwReadableError(error: unknown): never {
     const code = error instanceof ApiError ? error.code : "";

@@ -2,7 +2,7 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
 import { useSession } from "../../../api/session";
-import { useNotPermitted } from "../../../shared/findings";
+import { useNotPermittedText } from "../../../shared/findings";
 import { type Authorization, identifierText, OperatorLink, Standing, useStandingText } from "../../../shared/operators";
 import { changeWatchList } from "../../../shared/watching";
 import { isoDay, useFormat, useText } from "../../../text";
@@ -78,8 +78,8 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
       <div>
         <Verdict
           tone={eligible === rows.length ? "valid" : "neutral"}
-          of={checkResult}
-          then={count > 0 && t("withFindings", { count })}
+          cachedResult={checkResult}
+          detail={count > 0 && t("withFindings", { count })}
         >
           {t("verdict", { eligible, count: rows.length })}
         </Verdict>
@@ -135,7 +135,7 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
     onSuccess: () => announce(t("watching", { count: operators.length })),
   });
   const standingText = useStandingText();
-  const notPermittedText = useNotPermitted(checkResult);
+  const notPermittedText = useNotPermittedText(checkResult);
   function exportRows(): Cell[][] {
     const day = isoDay(effective_ms);
     const time = new Date(checkResult.cut_off?.now_ms ?? known_ms).toISOString();
@@ -183,7 +183,7 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
             {t("watch")}
           </Button>
         )}
-        <Export label={t("export")} name={name} rows={exportRows} of={checkResult} />
+        <Export label={t("export")} name={name} rows={exportRows} cachedResult={checkResult} />
         <Button kind="link" aria-disabled={proof.isPending} onClick={() => proof.isPending || proof.mutate()}>
           {t(proof.isPending ? "working" : "downloadProof")}
         </Button>
@@ -210,13 +210,13 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
   const reasonOf = useReasonText(checkResult);
   const evidenceOf = useEvidenceText();
   const containerRef = useRef<HTMLDivElement>(null);
-  const notPermittedText = useNotPermitted(checkResult);
+  const notPermittedText = useNotPermittedText(checkResult);
   const rowsWith = (outcome?: string): Row[] => checkResult.rows.filter((it) => !outcome || it.outcome === outcome);
   const rows = rowsWith(filters.value.outcome);
   const firstRowByGroup = new Map<string, Row>();
   for (const row of rowsWith("undecided")) firstRowByGroup.set(row.group, firstRowByGroup.get(row.group) ?? row);
   const unconfirmedRows = [...firstRowByGroup.values()];
-  const canDeleteConfirmation = useSession().can("officer");
+  const canDeleteConfirmation = useSession().hasAnyRole("officer");
   const pages = Math.ceil(rows.length / PAGE_ROWS);
   const clampPage = (page: number): number => Math.max(1, Math.min(page, pages));
   const page = clampPage(Math.trunc(Number(filters.value.page)) || 1);
@@ -329,7 +329,7 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
                   <small>{reasonOf(row)}</small>
                   {other && (
                     <small>
-                      {t("validOther")} <OperatorLink of={other} />
+                      {t("validOther")} <OperatorLink authorization={other} />
                     </small>
                   )}
                 </div>

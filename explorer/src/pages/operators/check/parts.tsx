@@ -35,7 +35,7 @@ export function Values({ row }: { row: Row }): ReactElement {
 export function Company({ authorization }: { authorization: Authorization }): ReactElement {
   return (
     <>
-      <OperatorLink of={authorization} name={authorization.name} />
+      <OperatorLink authorization={authorization} name={authorization.name} />
       {authorization.name && <code className={css.number}>{authorization.number}</code>}
     </>
   );
