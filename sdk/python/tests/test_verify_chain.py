@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import json
 from base64 import b64decode
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
+from precinto.cbor import decode, encode
 from precinto.decode import from_ms
-from precinto.verify import ProofError, Trust, verify
+from precinto.signer import tagged
+from precinto.verify import ProofError, Trust, verify, verify_list
 from precinto.verify.__main__ import main
-from precinto.verify.report import Report
+from precinto.verify.report import ListReport, Report
 
 VECTORS = json.loads((Path(__file__).parents[3] / "schemas/vectors/chain.json").read_text())
 TRUSTS = {name: Trust.from_json(json.dumps(it["file"])) for name, it in VECTORS["trusts"].items()}
@@ -77,3 +80,20 @@ def test_former_members(vector, tmp_path, capsys):
         fields = ("party", "issuer", "number", "reason", "since_ms")
         rows = [[str(it[name]) for name in fields] for it in benefit["results"]]
         assert rows == [it.split(",")[: len(fields)] for it in asked["results"]]
+
+
+@pytest.mark.parametrize("newest_first", [False, True])
+def test_a_list_that_spans_a_recovery_reports_the_highest_epoch(newest_first):
+    trust = replace(TRUSTS["current"], contracts={"aeo": 1})
+    bundles = {it["name"]: b64decode(it["bundle"]) for it in VECTORS["bundles"]}
+    before = bundles["the last block before a recovery"]
+    after = bundles["a short proof"]
+    assert [verify(it, trust).epoch for it in (before, after)] == [0, 1]
+    rows = [["", "none", []]]
+    parts = [[rows, decode(decode(it)[1])] for it in (before, after)]
+    body = encode(["uy-dna", [0, 0], None, None, parts[::-1] if newest_first else parts])
+
+    proven = verify_list(encode(["precinto/list/1", body, tagged("precinto/list", body)]), trust)
+
+    assert proven.proof == replace(verify(before, trust), epoch=1)
+    assert "Epoch 1: the members recovered this channel" in ListReport(proven).text()

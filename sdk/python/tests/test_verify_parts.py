@@ -19,7 +19,9 @@ from precinto.verify.authorizations import ProvenAuthorization, read_authorizati
 from precinto.verify.ed25519 import check_key, is_signed
 from precinto.verify.head import checkpoint_note
 from precinto.verify.log import root_by_path, root_of
+from precinto.verify.notarized import versions
 from precinto.verify.reader import Reader, moment, read_all
+from precinto.verify.records import Record
 from precinto.verify.state import (
     Leaf,
     check_absence,
@@ -238,3 +240,27 @@ def test_the_last_day_that_there_is() -> None:
     stood = replace(authorization, history=(endless,)).standing(datetime.max.replace(tzinfo=UTC))
     assert stood is not None
     assert stood.in_force
+
+
+# --- Notarized records --------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("number", "status_code", "withdrawal_code", "expected"),
+    [
+        (1, 0, None, "candidate"),
+        (2, 0, None, "approved"),
+        (3, 0, None, "approved"),
+        (2, 0, 0, "candidate"),
+        (2, 1, None, "active"),
+        (3, 2, None, "retired"),
+    ],
+)
+def test_a_later_candidate_version_is_approved_unless_withdrawn(
+    number: int, status_code: int, withdrawal_code: int | None, expected: str
+) -> None:
+    required_fields = ["uy-dna", bytes(16), number, bytes(32), bytes(32), [], [status_code], [], 0]
+    approver = bytes(16)
+    record = Record((), encode([*required_fields, withdrawal_code, approver]))
+    [version] = versions(record, "models")
+    assert version.facts == {"status": expected}

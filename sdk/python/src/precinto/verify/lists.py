@@ -68,7 +68,10 @@ class ProvenList:
     """The results of a verified list. The proof does not show that the list is complete."""
 
     proof: Proof
-    """The oldest of the file's bundles. Its time counts as the time of the whole proof."""
+    """The oldest of the file's bundles. Its time counts as the time of the whole proof.
+
+    Its `epoch` is the highest of all bundles, so that it also counts a recovery between them.
+    """
     party: str
     """The member that would grant the benefits."""
     type: AeoType | None
@@ -134,6 +137,7 @@ def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> P
     question = BenefitQuestion(type=kind, role=role)
     rows: list[ProvenRow] = []
     earliest = None
+    highest_epoch = 0
     for _ in range(reader.array(1, _MAX_ROWS)):
         field_count = reader.array(2, 3 if label == _DETAILED_FORMAT else 2)
         claimed_rows = [_read_row(reader, key) for _ in range(reader.array(1, _MAX_ROWS))]
@@ -147,10 +151,11 @@ def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> P
             _Part(party, inputs, _arrangements(proof), holders, key is not None).decide, claimed_rows
         )
         earliest = min(earliest or proof, proof, key=lambda it: it.time)
+        highest_epoch = max(highest_epoch, proof.epoch)
     assert earliest is not None  # noqa: S101, the array has an item
     known = min(known, earliest.time)
     return ProvenList(
-        proof=earliest,
+        proof=replace(earliest, epoch=highest_epoch),
         party=party,
         type=kind,
         role=role,

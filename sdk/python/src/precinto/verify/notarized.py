@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 
 from precinto.analytics.types import ModelStatus
@@ -75,7 +75,7 @@ def versions(record: Record, contract: str | None) -> Iterator[RecordVersion]:
 
 def _read_version(reader: Reader, contract: str | None) -> RecordVersion:
     field_count = reader.array(_MIN_FIELDS, _MAX_FIELDS)
-    return RecordVersion(
+    version = RecordVersion(
         member=reader.text(),
         id=reader.binary(_ID_BYTES).hex(),
         number=reader.number(MAX_U32),
@@ -88,6 +88,11 @@ def _read_version(reader: Reader, contract: str | None) -> RecordVersion:
         withdrawn=reader.trailing(10, field_count, lambda it: it.choice(WithdrawalReason)),
         approved_by=reader.trailing(11, field_count, lambda it: it.binary(_ID_BYTES).hex()),
     )
+    # The ledger stores a model's approval as a new version whose status is still `candidate`.
+    is_candidate = version.facts.get("status") is ModelStatus.CANDIDATE
+    if is_candidate and version.number > 1 and version.withdrawn is None:
+        return replace(version, facts={"status": "approved"})
+    return version
 
 
 def _control_facts(reader: Reader) -> Facts:
