@@ -24,12 +24,14 @@ def test_the_consensus_is_that_of_the_node(name, caplog):
     case = CASES[name]
     stated = case["record"].get("consensus")
     objects = objects_of(read_json(text), from_json(text))
-    assert [it.id for found in objects for it in found.holding(stated) or []] == case["holds"]
-    undecided = [[it.id for it in found.members] for found in objects if found.holding(stated) is None]
+    assert [it.id for found in objects for it in found.consensus_annotations(stated) or []] == case["holds"]
+    undecided = [
+        [it.id for it in found.members] for found in objects if found.consensus_annotations(stated) is None
+    ]
     assert undecided == case["open"]
 
     is_unreviewed = stated is None and all(it.annotators == 1 for it in objects)
-    unsettled = {found.members[0].image for found in objects if found.holding(stated) is None}
+    unsettled = {found.members[0].image for found in objects if found.consensus_annotations(stated) is None}
     if is_unreviewed:
         exported = case["holds"] + [it for ids in case["open"] for it in ids]
     else:

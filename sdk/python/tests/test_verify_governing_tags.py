@@ -91,7 +91,7 @@ def test_the_authorizations_of_a_row_govern_each_other() -> None:
     part = _Part("br-rfb", aliased(VALID, [SILENT], decision(VALID)), (MRA,), {}, has_key=False)
     row = _Row("", "", ((VALID, None),), None)
     assert (part.decide(row).reason, part.decide(row).withheld) == ("withheld", decision(VALID))
-    assert part.decide(replace(row, only=("uy-dna", "UY-SILENT"))).reason == "withheld"
+    assert part.decide(replace(row, issuer_and_number=("uy-dna", "UY-SILENT"))).reason == "withheld"
 
 
 @pytest.mark.parametrize("vector", VECTORS["released"], ids=lambda it: " ".join(it["reasons"]))

@@ -21,7 +21,10 @@ export interface Item {
   parts?: { proven: Proven; rows: Row[] }[];
 }
 
-export const chosenOf = (file: File): ChosenFile => ({ path: file.webkitRelativePath || file.name, file });
+export const toChosenFile = (file: File): ChosenFile => ({
+  path: file.webkitRelativePath || file.name,
+  file,
+});
 
 /** The part of the File System Access API that only Chromium has. */
 interface Handle extends FileSystemFileHandle {

@@ -18,7 +18,7 @@ import { unlessRefused } from "../src/refused.js";
 import { signerSetHash } from "../src/signers.js";
 import { description, facts, problem } from "./description.js";
 import { element, requireElement } from "./dom.js";
-import { addDirectory, checkAll, type ChosenFile, chosenOf, type Item, MAX_FILES } from "./files.js";
+import { addDirectory, checkAll, type ChosenFile, toChosenFile, type Item, MAX_FILES } from "./files.js";
 import { type Member, memberNames, provenMembers, readNames } from "./members.js";
 import { notesOf } from "./notes.js";
 import { report, summary } from "./report.js";
@@ -45,7 +45,7 @@ let currentCheck = new AbortController();
 let messages = LOCALES.en;
 let members: Member[] = [];
 // Start with the input's files, because a browser may restore the selection after a reload.
-let chosenFiles: ChosenFile[] = [...(proofInput.files ?? [])].map(chosenOf);
+let chosenFiles: ChosenFile[] = [...(proofInput.files ?? [])].map(toChosenFile);
 
 function show(area: HTMLElement, view: (words: Words) => HTMLElement[]): void {
   const names = memberNames(members, messages["language.locale"]);
@@ -205,7 +205,7 @@ async function handleDrop(items: DataTransferItem[], signal: AbortSignal): Promi
       const file = item.getAsFile();
       const bytes = file && acceptsTrustFile && (await readTrustBytes(file));
       if (bytes && unlessRefused(() => readTrust(bytes))) trustFiles.push(file);
-      else if (file) proofFiles.push(chosenOf(file));
+      else if (file) proofFiles.push(toChosenFile(file));
     }),
   );
   signal.throwIfAborted();
@@ -236,11 +236,13 @@ translate(navigator.languages);
 trustInput.addEventListener("change", () => restartCheck());
 for (const input of [proofInput, directoryInput]) {
   input.addEventListener("change", () =>
-    restartCheck(() => setChosenFiles([...(input.files ?? [])].map(chosenOf), input)),
+    restartCheck(() => setChosenFiles([...(input.files ?? [])].map(toChosenFile), input)),
   );
 }
 requireElement("#verify-text", HTMLElement).addEventListener("click", () => {
-  void restartCheck(() => setChosenFiles([chosenOf(new File([scannedTextInput.value], messages.scanned))]));
+  void restartCheck(() =>
+    setChosenFiles([toChosenFile(new File([scannedTextInput.value], messages.scanned))]),
+  );
 });
 document.addEventListener("dragover", (event) => event.preventDefault());
 document.addEventListener("drop", (event) => {

@@ -123,7 +123,7 @@ const FINDINGS = ["refused", "other-network", "not-checked", "overtaken"] as con
  * Groups the files that need attention by result, and returns the other files separately. Each group is
  * sorted by path.
  */
-export function grouped(
+export function groupByResult(
   items: Item[],
   notes: Notes,
 ): { findings: [(typeof FINDINGS)[number], Item[]][]; others: Item[] } {

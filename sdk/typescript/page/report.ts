@@ -7,7 +7,7 @@ import type { ProvenHead } from "../src/list.js";
 import { cell, facts, limits, titledCell } from "./description.js";
 import { element } from "./dom.js";
 import type { Item } from "./files.js";
-import { grouped, type Notes, notesOf } from "./notes.js";
+import { groupByResult, type Notes, notesOf } from "./notes.js";
 
 /** `build.ts` inserts the package's version. */
 declare const VERSION: string;
@@ -49,7 +49,7 @@ export function report(
   open: (item: Item) => void,
 ): HTMLElement {
   const notes = notesOf(items, trust, words);
-  const { findings, others: unflagged } = grouped(items, notes);
+  const { findings, others: unflagged } = groupByResult(items, notes);
   const flagged = findings.flatMap(([, files]) => files);
   const verifiedCount = items.filter((it) => it.checked.result === "verified").length;
   const headlineParts = [

@@ -83,7 +83,7 @@ export interface Benefit {
 
 type ResolvedQuery = BenefitQuestion & { effectiveMs: bigint; knownMs: bigint } & Pick<Proven, "removals">;
 type Times = Pick<ResolvedQuery, "effectiveMs" | "knownMs">;
-type Inputs = ReturnType<typeof inputsOf>;
+type Inputs = ReturnType<typeof indexByLookupTag>;
 type PartyAndIssuer = [party: string, issuer: string];
 type Outcome = [reason: BenefitReason, sinceMs: bigint | null];
 
@@ -102,7 +102,7 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
   const knownMs = question.knownMs ?? timeMs;
   const query = { ...question, removals, knownMs, effectiveMs: question.effectiveMs ?? knownMs };
   const listings = claims.filter((it) => it.kind === "listing");
-  const inputs = inputsOf(listings);
+  const inputs = indexByLookupTag(listings);
   const { histories, aliases } = inputs;
   const isLinkedToWithheld = listings.some((it) => it.authorizations?.joined);
   if (query.tag !== undefined && !histories.has(query.tag)) return [];
@@ -147,7 +147,7 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
  * Indexes listings by lookup tag. Only complete listings are used: all histories and withholdings of an
  * operator, and all aliases of an identifier.
  */
-export function inputsOf(listings: ProvenListing[]): {
+export function indexByLookupTag(listings: ProvenListing[]): {
   histories: Map<string, Authorization[]>;
   aliases: Map<string, Alias[]>;
   withholdings: Map<string, Withholding[]>;

@@ -7,7 +7,7 @@ import { decode, type CborReader } from "./cbor.js";
 import { checkChannel, checkHead, type Cosigner, type Head, readHead, requireMembers } from "./head.js";
 import { NeedsSeals, Refused } from "./refused.js";
 import { majority, readSignerSet, type SignerSet, signerSetHash } from "./signers.js";
-import { GOVERNANCE, isValue, type Path, readPath, stateKey } from "./state.js";
+import { GOVERNANCE, provesValue, type Path, readPath, stateKey } from "./state.js";
 import type { Trust } from "./trust.js";
 
 const NEXT_SIGNER_SET = stateKey(GOVERNANCE, "next-signer-set");
@@ -51,7 +51,8 @@ function verifySeals(seals: Seal[], trust: Trust): SignerSet[] {
     const signers = sets.at(-1) as SignerSet;
     checkHead(head, signers, trust, Math.min(majority(signers), requiredMembers(signers, trust)));
     const isProven =
-      next.version === signers.version + 1n && isValue(proof, NEXT_SIGNER_SET, value, head.block.stateRoot);
+      next.version === signers.version + 1n &&
+      provesValue(proof, NEXT_SIGNER_SET, value, head.block.stateRoot);
     if (!isProven) throw new Refused("signatures", `signer set ${next.version} is not proven`);
     sets.push(next);
   }

@@ -10,7 +10,7 @@ import { type Movements, movements } from "./movements.js";
 import { type RecordVersion, versions } from "./notarized.js";
 import { Refused, unlessRefused } from "./refused.js";
 import {
-  isAbsent,
+  provesAbsence,
   isCompleteListing,
   type Leaf,
   parseKey,
@@ -136,7 +136,7 @@ export function checkListing(
 ): ProvenListing {
   const isProven =
     "absence" in proof
-      ? isAbsent(proof.absence, prefix, stateRoot)
+      ? provesAbsence(proof.absence, prefix, stateRoot)
       : isCompleteListing(proof.records, proof.steps, prefix, stateRoot);
   if (!isProven) throw new Refused("unproven", `the listing of ${toHex(prefix)} does not match the state`);
   const records =

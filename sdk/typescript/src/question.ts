@@ -1,6 +1,6 @@
 /** The question that a proof stores, and its answer. */
 import { type Authorization, DAY_MS, type Standing, SUPPLY_CHAIN_ROLES, type Terms, TYPES } from "./aeo.js";
-import { type BenefitReason, benefits, inputsOf, aliasResolvesTo } from "./benefit.js";
+import { type BenefitReason, benefits, indexByLookupTag, aliasResolvesTo } from "./benefit.js";
 import type { Proven } from "./bundle.js";
 import { compare, toHex, utf8 } from "./bytes.js";
 import type { CborReader } from "./cbor.js";
@@ -130,7 +130,7 @@ function evaluateQuestion(proven: Proven, question: Question): PartialAnswer {
     authorizationsOf(proven).find((it) => it.member === issuer && it.number === number);
   switch (subject.kind) {
     case "operator": {
-      const { histories, aliases } = inputsOf(listings);
+      const { histories, aliases } = indexByLookupTag(listings);
       const aliased = (aliases.get(subject.tag) ?? []).flatMap((alias) =>
         (histories.get(alias.operator) ?? []).filter((it) =>
           aliasResolvesTo(alias, subject.party, it, knownMs),

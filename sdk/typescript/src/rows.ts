@@ -15,7 +15,7 @@ import {
   type BenefitReason,
   evaluate,
   withholdingLogsFor,
-  inputsOf,
+  indexByLookupTag,
   aliasResolvesTo,
   REASONS,
 } from "./benefit.js";
@@ -130,7 +130,7 @@ export function rowDecider(
   hasLookupKey: boolean,
 ): (row: Row) => ProvenRow {
   const listings = claims.filter((it) => it.kind === "listing");
-  const inputs = inputsOf(listings);
+  const inputs = indexByLookupTag(listings);
   const { histories, aliases } = inputs;
   // The key component "m" is the prefix of all arrangements.
   const prefix = aeo === undefined ? null : stateKey(aeo, "m");

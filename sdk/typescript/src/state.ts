@@ -117,14 +117,14 @@ export function isPathOf(path: Path, key: Uint8Array, root: Uint8Array): boolean
 }
 
 /** Whether `path` proves that `key` has this plain value under `root`. */
-export function isValue(path: Path, key: Uint8Array, value: Uint8Array, root: Uint8Array): boolean {
+export function provesValue(path: Path, key: Uint8Array, value: Uint8Array, root: Uint8Array): boolean {
   if (path === null || !isPathOf(path, key, root)) return false;
   const { key: leafKey, entry } = path.leaf;
   return equal(leafKey, key) && equal(entry.digest, plainEntry(value).digest);
 }
 
 /** Whether `path` proves that no key under `root` begins with `prefix`. */
-export function isAbsent(path: Path, prefix: Uint8Array, root: Uint8Array): boolean {
+export function provesAbsence(path: Path, prefix: Uint8Array, root: Uint8Array): boolean {
   return isPathOf(path, prefix, root) && !(path !== null && startsWith(path.leaf.key, prefix));
 }
 

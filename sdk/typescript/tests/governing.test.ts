@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { Authorization, type Withholding } from "../src/aeo.js";
 import type { Alias } from "../src/arrangement.js";
-import { inputsOf } from "../src/benefit.js";
+import { indexByLookupTag } from "../src/benefit.js";
 import {
   answerOf,
   benefits,
@@ -28,7 +28,7 @@ const { trust } = withholdingProofs[0] as Bundle;
 const english = JSON.parse(readFileSync(new URL("../src/locales/en.json", import.meta.url), "utf8"));
 const proof = verify(fileOf(withholding.answers[2]), trust);
 const listings = proof.claims.filter((it) => it.kind === "listing");
-const base = inputsOf(listings);
+const base = indexByLookupTag(listings);
 /** BARE has no authorization; uy-dna issued the others. */
 const [VALID, BARE, SILENT] = [...base.histories.keys()].sort() as [string, string, string];
 const times = { effectiveMs: proof.timeMs, knownMs: proof.timeMs };

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { File as NodeFile } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { checkAll, chosenOf, type Item } from "../page/files.js";
-import { grouped, notesOf } from "../page/notes.js";
+import { checkAll, toChosenFile, type Item } from "../page/files.js";
+import { groupByResult, notesOf } from "../page/notes.js";
 import { encode } from "../src/cbor.js";
 import { transaction } from "../src/describe/records.js";
 import { answerOf, type Question } from "../src/question.js";
@@ -88,7 +88,7 @@ test("a newer proof overtakes the proof of a forged document, and worse findings
   ];
   const notes = notesOf(items, { ...trust, contracts: new Map([["documents", 6]]) }, w);
   assert.deepEqual(notes.get(older), ["With the newer data in a, the answer is: REVOKED"]);
-  const { findings, others } = grouped(items, notes);
+  const { findings, others } = groupByResult(items, notes);
   assert.deepEqual(
     findings.map(([finding, files]) => `${finding} ${files.map((it) => it.path)}`),
     ["refused e", "other-network d", "not-checked c", "overtaken b"],
@@ -100,7 +100,7 @@ test("a report marks exactly the answers that newer data changes", async () => {
   const { trust: file, sets } = vectors("report");
   const trust = readTrust(Buffer.from(JSON.stringify(file)));
   for (const set of sets) {
-    const chosen = set.map((it: Json) => chosenOf(new File([Buffer.from(it.file, "base64")], it.name)));
+    const chosen = set.map((it: Json) => toChosenFile(new File([Buffer.from(it.file, "base64")], it.name)));
     const items = await checkAll(chosen, trust, new AbortController().signal, () => {});
     const notes = notesOf(items, trust, w);
     assert.deepEqual(

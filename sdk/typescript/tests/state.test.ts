@@ -6,10 +6,10 @@ import { decode, type CborReader } from "../src/cbor.js";
 import { Refused } from "../src/index.js";
 import { rootOf } from "../src/log.js";
 import {
-  isAbsent,
+  provesAbsence,
   isCompleteListing,
   isPathOf,
-  isValue,
+  provesValue,
   parseKey,
   plainEntry,
   readLeaf,
@@ -26,7 +26,7 @@ const state = vectors("state");
 function proves(proof: string, prefix: Uint8Array, root: Uint8Array): boolean {
   return decode(hex(proof), "the proof", (reader: CborReader) =>
     reader.variant<boolean>(
-      [1, () => isAbsent(readPath(reader), prefix, root)],
+      [1, () => provesAbsence(readPath(reader), prefix, root)],
       [
         2,
         () =>
@@ -71,7 +71,10 @@ test("values: only of the key itself", () => {
       // this value.
       const value = utf8("value");
       const path = decode(hex(proof), "the proof", readPath);
-      assert.equal(isValue(path, hex(key), value, hex(root)), digest === toHex(plainEntry(value).digest));
+      assert.equal(
+        provesValue(path, hex(key), value, hex(root)),
+        digest === toHex(plainEntry(value).digest),
+      );
     }
   }
 });

@@ -47,14 +47,14 @@ class Outage:
 _CURRENT_OUTAGE: ContextVar[Outage | None] = ContextVar("outage", default=None)
 
 
-def observe(since: datetime) -> None:
-    """Records the start of an outage that a response reported. Has no effect outside `watching`."""
+def record_outage(since: datetime) -> None:
+    """Records the start of an outage that a response reported. Has no effect outside `capture_outage`."""
     if (outage := _CURRENT_OUTAGE.get()) and outage.since is None:
         outage.since = since
 
 
 @contextmanager
-def watching() -> Iterator[Outage]:
+def capture_outage() -> Iterator[Outage]:
     """Captures the first outage that a response reports to this thread while the block runs."""
     outage = Outage()
     token = _CURRENT_OUTAGE.set(outage)
@@ -69,7 +69,7 @@ def marks_outage(read_frame: Callable[P, pd.DataFrame]) -> Callable[P, pd.DataFr
 
     @wraps(read_frame)
     def read_and_mark(*args: P.args, **kwargs: P.kwargs) -> pd.DataFrame:
-        with watching() as outage:
+        with capture_outage() as outage:
             return outage.mark(read_frame(*args, **kwargs))
 
     return read_and_mark

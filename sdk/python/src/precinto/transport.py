@@ -19,7 +19,7 @@ from urllib.parse import quote
 
 import httpx
 
-from precinto._outage import observe
+from precinto._outage import record_outage
 from precinto.decode import from_ms, problem_error, unexpected
 from precinto.errors import CutOffWarning, PrecintoError, Retry
 
@@ -313,7 +313,7 @@ def _warn_of_outage(response: httpx.Response) -> None:
         start = f"{from_ms(int(since)):%Y-%m-%d %H:%M:%S} UTC" if since.isdecimal() else since
         message = f"the node is cut off from the network since {start}; results may lack later changes"
         # Record the outage even if its start cannot be parsed.
-        observe(from_ms(int(since) if since.isdecimal() else 0))
+        record_outage(from_ms(int(since) if since.isdecimal() else 0))
         warnings.warn(message, CutOffWarning, stacklevel=1)
 
 

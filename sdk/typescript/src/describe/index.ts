@@ -1,6 +1,6 @@
 /** Builds the description of a checked file. Both the offline page and the explorer render it. */
 import { decidingWithholding } from "../aeo.js";
-import { type BenefitReason, benefits, withholdingLogsForBenefit, inputsOf } from "../benefit.js";
+import { type BenefitReason, benefits, withholdingLogsForBenefit, indexByLookupTag } from "../benefit.js";
 import type { Proven } from "../bundle.js";
 import { toHex } from "../bytes.js";
 import { AlteredRecord, type Exported } from "../exported.js";
@@ -214,7 +214,7 @@ function summarizeQuestion(words: Words, proven: Proven, question: Question, ans
       role: words.t(`role.${subject.role}`),
     }),
   };
-  const inputs = inputsOf(proven.claims.filter((it) => it.kind === "listing"));
+  const inputs = indexByLookupTag(proven.claims.filter((it) => it.kind === "listing"));
   const withholdingLogs =
     authorization && subject.kind === "benefit"
       ? withholdingLogsForBenefit(inputs, authorization, subject, question)

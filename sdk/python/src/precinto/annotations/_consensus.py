@@ -33,7 +33,7 @@ class ScanObject:
         """Whether all annotators drew the object with one label."""
         return len(self.members) >= self.annotators and len({it.label for it in self.members}) == 1
 
-    def holding(self, consensus_ids: Collection[str] | None) -> list[Annotation] | None:
+    def consensus_annotations(self, consensus_ids: Collection[str] | None) -> list[Annotation] | None:
         """Returns the consensus annotations, one for each label; `None` if the object is undecided.
 
         `consensus_ids` is the consensus that the record lists, and takes precedence. Without that

@@ -102,8 +102,7 @@ def standing(text: str | bytes) -> AnnotationSet:
     contested_images: set[int] = set()
     undecided_count = disagreement_count = unreviewed_count = 0
     for scan_object in objects_of(root, annotation_set):
-        # `holding` returns the object's consensus annotations, or `None` if the object is undecided.
-        accepted = scan_object.holding(consensus_ids)
+        accepted = scan_object.consensus_annotations(consensus_ids)
         candidates = [it for it in scan_object.members if it.review is not Review.REJECTED]
         if consensus_ids is not None and not is_record:
             # `compare` writes one agreed shape for each object, so overlapping shapes are distinct objects.

@@ -11,7 +11,7 @@ from functools import cache
 from typing import Any
 
 from precinto import Client, PrecintoError
-from precinto._outage import watching
+from precinto._outage import capture_outage
 from precinto.annotations.shapes import plain
 from precinto.library import directory
 from precinto.library._meanings import HeldTable, TableFetcher
@@ -62,7 +62,7 @@ def build(client: Client, asked: Namespace) -> Summary:
             lambda: _missing_counts(client), default_wait if asked.wait is None else asked.wait
         )
         listed_at = datetime.now(UTC)
-        with watching() as outage:
+        with capture_outage() as outage:
             entries = _list_entries(client, selection, summary)
         split_by_consignment(entries, asked.validation)
         directory.remove_labels(root)

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from precinto import Client
-from precinto._outage import watching
+from precinto._outage import capture_outage
 from precinto.records.arrival import lost_for_good, still_to_come
 from precinto.records.columns import CAUSE
 from precinto.records.exports import write_export
@@ -55,7 +55,7 @@ def export(client: Client, asked: Namespace) -> int:
         if previous_state and previous_state.delivered is None:
             notes.append(UPGRADE_NOTE)
     options = {"withdrawn": asked.withdrawn, "wait": asked.wait, "allow_incomplete": asked.allow_incomplete}
-    with watching() as outage:
+    with capture_outage() as outage:
         increment = pull(client, filters, previous_state, **options) if asked.state else None
         listing = increment.listing if increment else results.collect(**options, **filters)
     frame = _table(asked, listing, increment, notes)
